@@ -53,12 +53,12 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   private final ReplicaReports reports;
   private final ReplicaDigests digests;
   private final BrokerStatuses statuses;
-  private final ForcedGroups forced;
+  private final ForcedRaftGroups forced;
   private final DamagedReplicas damaged;
   private final RecoveryRecords records;
   private final CoordinatorTopic coordinators;
   private final RetentionImpacts impacts;
-  private final SpareDisks spares;
+  private final DiskRedundancyCheck spares;
 
   BrokerServiceImpl(ControlParts parts) {
     this.parts = parts;
@@ -66,12 +66,12 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     this.reports = new ReplicaReports(parts);
     this.digests = new ReplicaDigests(parts);
     this.statuses = new BrokerStatuses(parts);
-    this.forced = new ForcedGroups(parts.context());
+    this.forced = new ForcedRaftGroups(parts.context());
     this.damaged = new DamagedReplicas(parts);
     this.records = new RecoveryRecords(parts);
     this.coordinators = new CoordinatorTopic(parts);
     this.impacts = new RetentionImpacts(parts);
-    this.spares = new SpareDisks(parts);
+    this.spares = new DiskRedundancyCheck(parts);
   }
 
   @Override

@@ -21,10 +21,10 @@ import java.util.concurrent.CompletableFuture;
 /** Brokers as the API shows them: from metadata, links, and what they say of themselves. */
 final class BrokerViews {
   private final ControlParts parts;
-  private final FactsSource source;
+  private final ClusterFactsCollector source;
   private final BrokerStatuses statuses;
 
-  BrokerViews(ControlParts parts, FactsSource source) {
+  BrokerViews(ControlParts parts, ClusterFactsCollector source) {
     this.parts = parts;
     this.source = source;
     this.statuses = new BrokerStatuses(parts);

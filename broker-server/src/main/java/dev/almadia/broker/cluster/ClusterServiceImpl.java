@@ -79,19 +79,19 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
 
   private final ControlParts parts;
   private final ReplicaReports reports;
-  private final FactsSource source;
-  private final ClusterOrders orders;
+  private final ClusterFactsCollector source;
+  private final AdminRequests orders;
   private final LeaderTransfer transfers;
   private final OperationWaits operations;
   private final BrokerViews brokers;
   private final ClusterWatches watches;
   private final UnsafeRecovery recovery;
 
-  ClusterServiceImpl(ControlParts parts, ReplicaReports reports, FactsSource source) {
+  ClusterServiceImpl(ControlParts parts, ReplicaReports reports, ClusterFactsCollector source) {
     this.parts = parts;
     this.reports = reports;
     this.source = source;
-    this.orders = new ClusterOrders(parts, source);
+    this.orders = new AdminRequests(parts, source);
     this.transfers = new LeaderTransfer(parts);
     this.operations = new OperationWaits(parts, source);
     this.brokers = new BrokerViews(parts, source);
@@ -104,7 +104,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
     Answers.sendWhenDone(
         out,
         orders.begin(
-            new ClusterOrders.Asked<>(
+            new AdminRequests.Asked<>(
                 ClusterServiceGrpc.getDrainBrokerMethod(),
                 request,
                 request.getValidateOnly(),
@@ -118,7 +118,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
     Answers.sendWhenDone(
         out,
         orders.begin(
-            new ClusterOrders.Asked<>(
+            new AdminRequests.Asked<>(
                 ClusterServiceGrpc.getDecommissionBrokerMethod(),
                 request,
                 request.getValidateOnly(),
@@ -131,7 +131,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
     Answers.sendWhenDone(
         out,
         orders.begin(
-            new ClusterOrders.Asked<>(
+            new AdminRequests.Asked<>(
                 ClusterServiceGrpc.getMoveReplicasMethod(),
                 request,
                 request.getValidateOnly(),
@@ -145,7 +145,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
     Answers.sendWhenDone(
         out,
         orders.begin(
-            new ClusterOrders.Asked<>(
+            new AdminRequests.Asked<>(
                 ClusterServiceGrpc.getChangeReplicationFactorMethod(),
                 request,
                 request.getValidateOnly(),
@@ -158,7 +158,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
     Answers.sendWhenDone(
         out,
         orders.begin(
-            new ClusterOrders.Asked<>(
+            new AdminRequests.Asked<>(
                 ClusterServiceGrpc.getRebalanceMethod(),
                 request,
                 request.getValidateOnly(),

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import dev.almadia.broker.cluster.core.ClusterNews;
-import dev.almadia.broker.cluster.core.ClusterSight;
+import dev.almadia.broker.cluster.core.ClusterEvents;
+import dev.almadia.broker.cluster.core.ClusterSnapshot;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -41,7 +41,7 @@ final class ClusterWatches {
   private final List<ClusterWatcher> watchers = new ArrayList<>();
 
   /** How the cluster was at the last look; null while nobody reads. Guarded by this. */
-  private @Nullable ClusterSight last;
+  private @Nullable ClusterSnapshot last;
 
   ClusterWatches(ControlParts parts) {
     this.parts = parts;
@@ -64,7 +64,7 @@ final class ClusterWatches {
     if (watchers.size() >= WATCHERS_MAX) {
       return Errors.throttled("list of those who watch the cluster", WATCHERS_MAX);
     }
-    ClusterSight sight = last;
+    ClusterSnapshot sight = last;
     if (sight == null) {
       sight = sight();
       last = sight;
@@ -75,7 +75,7 @@ final class ClusterWatches {
     }
     watchers.add(watcher);
     if (includePresent) {
-      watcher.offer(timed(ClusterNews.present(sight)));
+      watcher.offer(timed(ClusterEvents.present(sight)));
     }
     return null;
   }
@@ -99,14 +99,14 @@ final class ClusterWatches {
     boolean ends = parts.context().isShuttingDown();
     synchronized (this) {
       present = List.copyOf(watchers);
-      ClusterSight before = last;
+      ClusterSnapshot before = last;
       if (present.isEmpty() || ends || before == null) {
         watchers.clear();
         last = null;
       } else {
-        ClusterSight after = sight();
+        ClusterSnapshot after = sight();
         last = after;
-        List<ClusterEvent> events = timed(ClusterNews.between(before, after));
+        List<ClusterEvent> events = timed(ClusterEvents.between(before, after));
         present.forEach(watcher -> watcher.offer(events));
         ends = !lookLater();
       }
@@ -127,7 +127,7 @@ final class ClusterWatches {
     return timed;
   }
 
-  private ClusterSight sight() {
+  private ClusterSnapshot sight() {
     MetadataImage image = parts.context().image();
     NavigableMap<Long, Leader> leaders = new TreeMap<>();
     note(leaders, MetadataImage.METADATA_GROUP);
@@ -138,7 +138,7 @@ final class ClusterWatches {
         connected.add(broker);
       }
     }
-    return new ClusterSight(image, leaders, connected);
+    return new ClusterSnapshot(image, leaders, connected);
   }
 
   private void note(NavigableMap<Long, Leader> leaders, long groupId) {

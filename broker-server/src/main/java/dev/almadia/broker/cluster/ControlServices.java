@@ -16,7 +16,7 @@ public final class ControlServices {
    */
   public static List<BindableService> forClients(ControlParts parts) {
     ReplicaReports reports = new ReplicaReports(parts);
-    FactsSource source = new FactsSource(parts, reports);
+    ClusterFactsCollector source = new ClusterFactsCollector(parts, reports);
     new ControllerLoop(parts, source).start();
     BindableService cluster = new ClusterServiceImpl(parts, reports, source);
     return List.of(

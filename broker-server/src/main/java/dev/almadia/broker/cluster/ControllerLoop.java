@@ -34,13 +34,13 @@ final class ControllerLoop {
   private static final long CALL_MS = 2000;
 
   private final ControlParts parts;
-  private final FactsSource source;
+  private final ClusterFactsCollector source;
   private @Nullable ClusterController controller;
   private @Nullable DiskReliefLoop relief;
   private long term;
   private @Nullable CompletableFuture<?> turn;
 
-  ControllerLoop(ControlParts parts, FactsSource source) {
+  ControllerLoop(ControlParts parts, ClusterFactsCollector source) {
     this.parts = parts;
     this.source = source;
   }

@@ -28,13 +28,13 @@ final class DiskReliefLoop {
   private static final int RESERVE_PART = 8;
 
   private final ControlParts parts;
-  private final FactsSource source;
+  private final ClusterFactsCollector source;
   private final BrokerStatuses statuses;
   private final DiskRelief relief = new DiskRelief(DiskRelief.SHORT_MILLIS);
   private @Nullable CompletableFuture<?> turn;
   private long lastMillis;
 
-  DiskReliefLoop(ControlParts parts, FactsSource source) {
+  DiskReliefLoop(ControlParts parts, ClusterFactsCollector source) {
     this.parts = parts;
     this.source = source;
     this.statuses = new BrokerStatuses(parts);

@@ -23,9 +23,9 @@ final class OperationWaits {
   private static final long MARGIN_MS = 300;
 
   private final ControlParts parts;
-  private final FactsSource source;
+  private final ClusterFactsCollector source;
 
-  OperationWaits(ControlParts parts, FactsSource source) {
+  OperationWaits(ControlParts parts, ClusterFactsCollector source) {
     this.parts = parts;
     this.source = source;
   }

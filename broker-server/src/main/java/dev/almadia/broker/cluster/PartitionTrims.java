@@ -6,8 +6,8 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.partition.core.retention.LogCut;
 import dev.almadia.broker.partition.core.retention.PartitionLog;
+import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
@@ -73,7 +73,7 @@ final class PartitionTrims {
     private final RetryBudget budget = RetryBudget.of(parts.context(), deadline, BUDGET_MS);
 
     /** What was asked to go; null while nothing was. */
-    private @Nullable LogCut asked;
+    private @Nullable TrimPoint asked;
 
     Trim(TrimPartitionRequest request, Hop hop) {
       this.request = request;
@@ -141,7 +141,7 @@ final class PartitionTrims {
       }
     }
 
-    private LogCut find(GroupView view) {
+    private TrimPoint find(GroupView view) {
       long before = request.getBeforeOffset();
       if (before > view.highWatermark()) {
         throw new BrokerException(
@@ -155,7 +155,7 @@ final class PartitionTrims {
         if (log.endOffset() < before) {
           throw new BrokerException(notNow()); // the leader's own disk is behind
         }
-        return LogCut.before(log, before);
+        return TrimPoint.before(log, before);
       } catch (StoreException e) {
         if (e.reason() == StoreException.Reason.NOT_FOUND) {
           throw new BrokerException(notNow()); // the log was cut meanwhile
@@ -164,8 +164,8 @@ final class PartitionTrims {
       }
     }
 
-    private CompletableFuture<TrimPartitionResponse> trim(long groupId, LogCut cut) {
-      LogCut first = asked == null ? cut : asked;
+    private CompletableFuture<TrimPartitionResponse> trim(long groupId, TrimPoint cut) {
+      TrimPoint first = asked == null ? cut : asked;
       if (cut.index() == 0 || request.getValidateOnly()) {
         return CompletableFuture.completedFuture(answer(first));
       }
@@ -173,7 +173,7 @@ final class PartitionTrims {
       return advance(groupId, cut);
     }
 
-    private CompletableFuture<TrimPartitionResponse> advance(long groupId, LogCut cut) {
+    private CompletableFuture<TrimPartitionResponse> advance(long groupId, TrimPoint cut) {
       GroupView view = parts.context().groups().view(groupId);
       if (view != null && view.firstIndex() > cut.index()) {
         return CompletableFuture.completedFuture(answer(asked == null ? cut : asked));
@@ -186,7 +186,7 @@ final class PartitionTrims {
       return Later.pause(parts.context(), pauseMs).thenCompose(unused -> advance(groupId, cut));
     }
 
-    private TrimPartitionResponse answer(LogCut cut) {
+    private TrimPartitionResponse answer(TrimPoint cut) {
       return TrimPartitionResponse.newBuilder()
           .setLogStartOffset(cut.startOffset())
           .setRemovedRecords(cut.records())

@@ -186,7 +186,7 @@ final class ReplicaReports {
 
   private void addReport(GetReplicasResponse.Builder answer, long group) {
     GroupView view = parts.context().groups().view(group);
-    String problem = GroupProblems.of(parts.context(), group);
+    String problem = ReplicaProblems.of(parts.context(), group);
     if (view == null && problem == null) {
       return;
     }

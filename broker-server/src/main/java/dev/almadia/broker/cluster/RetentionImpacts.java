@@ -5,9 +5,9 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.core.retention.LogCut;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
+import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.MeasureRetentionRequest;
@@ -132,7 +132,7 @@ final class RetentionImpacts {
         continue;
       }
       try {
-        LogCut cut = parts.logs().beyond(view, limits, RetentionHold.NONE);
+        TrimPoint cut = parts.logs().beyond(view, limits, RetentionHold.NONE);
         impacts.put(
             groupId,
             PartitionImpact.newBuilder()

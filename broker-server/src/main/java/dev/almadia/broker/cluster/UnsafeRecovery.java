@@ -64,15 +64,15 @@ final class UnsafeRecovery {
 
   private final ControlParts parts;
   private final ReplicaReports reports;
-  private final ForcedGroups forced;
+  private final ForcedRaftGroups forced;
   private final RecoveryRecords records;
-  private final FactsSource source;
+  private final ClusterFactsCollector source;
 
-  UnsafeRecovery(ControlParts parts, ReplicaReports reports, FactsSource source) {
+  UnsafeRecovery(ControlParts parts, ReplicaReports reports, ClusterFactsCollector source) {
     this.parts = parts;
     this.reports = reports;
     this.source = source;
-    this.forced = new ForcedGroups(parts.context());
+    this.forced = new ForcedRaftGroups(parts.context());
     this.records = new RecoveryRecords(parts);
   }
 

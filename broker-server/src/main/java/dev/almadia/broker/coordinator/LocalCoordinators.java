@@ -59,7 +59,7 @@ final class LocalCoordinators implements GroupMachines.Events {
   private final BrokerContext broker;
   private final GroupMachines machines;
   private final ReplicatedCommands<GroupMachine, GroupResult> commands;
-  private final Map<Long, LedCoordinator> led = new ConcurrentHashMap<>();
+  private final Map<Long, ActiveCoordinator> led = new ConcurrentHashMap<>();
 
   LocalCoordinators(BrokerContext broker, GroupMachines machines) {
     this.broker = broker;
@@ -89,7 +89,7 @@ final class LocalCoordinators implements GroupMachines.Events {
 
   @Override
   public void groupChanged(long coordinator, String group) {
-    LedCoordinator present = led.get(coordinator);
+    ActiveCoordinator present = led.get(coordinator);
     GroupMachine machine = machines.machineOf(coordinator);
     if (present == null || machine == null) {
       return;
@@ -102,7 +102,7 @@ final class LocalCoordinators implements GroupMachines.Events {
 
   @Override
   public void viewChanged(GroupView view) {
-    LedCoordinator present = led.get(view.groupId());
+    ActiveCoordinator present = led.get(view.groupId());
     boolean leads = view.role() == Role.LEADER && view.confirmed();
     if (present != null && (!leads || present.term() != view.term())) {
       led.remove(view.groupId());
@@ -110,12 +110,12 @@ final class LocalCoordinators implements GroupMachines.Events {
       present = null;
     }
     if (leads && present == null) {
-      led.put(view.groupId(), new LedCoordinator(view.groupId(), view.term()));
+      led.put(view.groupId(), new ActiveCoordinator(view.groupId(), view.term()));
     }
   }
 
   /** Has the keeper look, on the shard's thread: by a proposal that appends nothing. */
-  private void look(LedCoordinator coordinator) {
+  private void look(ActiveCoordinator coordinator) {
     broker
         .groups()
         .propose(
@@ -156,7 +156,7 @@ final class LocalCoordinators implements GroupMachines.Events {
             });
   }
 
-  private void act(LedCoordinator coordinator, GroupMachine machine, GroupReconciler.Now now) {
+  private void act(ActiveCoordinator coordinator, GroupMachine machine, GroupReconciler.Now now) {
     for (GroupCommand command : coordinator.turn(machine, broker.image(), now)) {
       // What is refused was overtaken by another change, and is looked at again after that.
       var unused = append(coordinator.groupId(), command);
@@ -215,7 +215,7 @@ final class LocalCoordinators implements GroupMachines.Events {
   private void read(
       long coordinator,
       CompletableFuture<?> answer,
-      BiConsumer<LedCoordinator, GroupMachine> step) {
+      BiConsumer<ActiveCoordinator, GroupMachine> step) {
     broker
         .groups()
         .read(
@@ -223,7 +223,7 @@ final class LocalCoordinators implements GroupMachines.Events {
             new ReadCallback() {
               @Override
               public void onReady(GroupView view) {
-                LedCoordinator present = led.get(coordinator);
+                ActiveCoordinator present = led.get(coordinator);
                 GroupMachine machine = machines.machineOf(coordinator);
                 if (present == null || machine == null) {
                   answer.completeExceptionally(noLeader(coordinator));

@@ -13,7 +13,7 @@ public final class ClusterErrors {
   public static BrokerError brokerNotFound(int brokerId, Collection<Integer> known) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_BROKER_NOT_FOUND,
-        "There is no broker " + brokerId + "; known are " + Shown.of(known.toString()),
+        "There is no broker " + brokerId + "; known are " + SafeText.of(known.toString()),
         "broker_id",
         brokerId);
   }
@@ -75,14 +75,14 @@ public final class ClusterErrors {
             + needsVersion
             + " or later there",
         "broker_ids",
-        Shown.of(numbers(brokerIds)),
+        SafeText.of(numbers(brokerIds)),
         "needs_version",
         needsVersion);
   }
 
   /** Such as "Broker 3" or "Brokers 1, 3". */
   public static String named(Collection<Integer> brokerIds) {
-    return (brokerIds.size() == 1 ? "Broker " : "Brokers ") + Shown.of(numbers(brokerIds));
+    return (brokerIds.size() == 1 ? "Broker " : "Brokers ") + SafeText.of(numbers(brokerIds));
   }
 
   private static String numbers(Collection<Integer> brokerIds) {
@@ -102,7 +102,7 @@ public final class ClusterErrors {
 
   /** There is no such operation. */
   public static BrokerError operationNotFound(String name) {
-    String shown = Shown.of(name);
+    String shown = SafeText.of(name);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_OPERATION_NOT_FOUND,
         "There is no operation '" + shown + "', or it ended long ago",

@@ -12,7 +12,7 @@ public final class Errors {
 
   /** A field has a value that the rule does not allow. */
   public static BrokerError invalid(String field, String value, String rule) {
-    String shown = Shown.of(value);
+    String shown = SafeText.of(value);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_INVALID_ARGUMENT,
         field + " is '" + shown + "': " + rule,

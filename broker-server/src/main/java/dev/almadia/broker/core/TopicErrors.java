@@ -9,7 +9,7 @@ public final class TopicErrors {
 
   /** No topic of this name. */
   public static BrokerError notFound(String name) {
-    String shown = Shown.of(name);
+    String shown = SafeText.of(name);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND,
         "There is no topic '" + shown + "'",

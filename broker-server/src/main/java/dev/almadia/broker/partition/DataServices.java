@@ -4,21 +4,21 @@ package dev.almadia.broker.partition;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.produce.ByteBudget;
 import dev.almadia.broker.partition.produce.DataLimits;
-import dev.almadia.broker.partition.produce.OpeningProducers;
+import dev.almadia.broker.partition.produce.OpenProducerHandler;
 import dev.almadia.broker.partition.produce.PartitionAppender;
+import dev.almadia.broker.partition.produce.ProduceHandler;
+import dev.almadia.broker.partition.produce.ProduceStreamContext;
+import dev.almadia.broker.partition.produce.ProduceStreamOpener;
 import dev.almadia.broker.partition.produce.ProduceStreamSession;
 import dev.almadia.broker.partition.produce.ProducerQueries;
-import dev.almadia.broker.partition.produce.Producing;
-import dev.almadia.broker.partition.produce.StreamOpening;
-import dev.almadia.broker.partition.produce.Streaming;
-import dev.almadia.broker.partition.read.Fetching;
+import dev.almadia.broker.partition.read.FetchHandler;
 import dev.almadia.broker.partition.read.Freshness;
 import dev.almadia.broker.partition.read.LocalOffsetLookup;
 import dev.almadia.broker.partition.read.LogReader;
 import dev.almadia.broker.partition.read.OffsetLookup;
 import dev.almadia.broker.partition.read.PartitionReads;
-import dev.almadia.broker.partition.read.Resolving;
-import dev.almadia.broker.partition.read.Subscribing;
+import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
+import dev.almadia.broker.partition.read.SubscribeHandler;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.TopicLookup;
@@ -57,13 +57,13 @@ public final class DataServices implements AutoCloseable {
 
   private final BrokerContext broker;
   private final DataLimits limits;
-  private final Producing producing;
-  private final OpeningProducers openings;
+  private final ProduceHandler producing;
+  private final OpenProducerHandler openings;
   private final ProducerQueries queries;
-  private final Streaming streaming;
-  private final Fetching fetching;
-  private final Resolving resolving;
-  private final Subscribing subscribing;
+  private final ProduceStreamContext streaming;
+  private final FetchHandler fetching;
+  private final ResolveOffsetsHandler resolving;
+  private final SubscribeHandler subscribing;
   private final OffsetLookup places;
   private final Queue<ProduceStreamSession> streams = new ConcurrentLinkedQueue<>();
   private final Future<?> ticker;
@@ -76,19 +76,19 @@ public final class DataServices implements AutoCloseable {
     LogReader reader = new LogReader(broker);
     ByteBudget budget = new ByteBudget(limits.produceBytesMax());
     PartitionAppender writer = new PartitionAppender(leaders);
-    producing = new Producing(broker, topics, writer, budget, limits.retryMs());
-    openings = new OpeningProducers(leaders, topics);
+    producing = new ProduceHandler(broker, topics, writer, budget, limits.retryMs());
+    openings = new OpenProducerHandler(leaders, topics);
     queries = new ProducerQueries(leaders, topics);
-    streaming = new Streaming(new StreamOpening(topics, openings), writer, budget);
-    resolving = new Resolving(leaders, topics, reader);
+    streaming = new ProduceStreamContext(new ProduceStreamOpener(topics, openings), writer, budget);
+    resolving = new ResolveOffsetsHandler(leaders, topics, reader);
     Freshness freshness = new Freshness(broker, resolving);
-    fetching = new Fetching(leaders, topics, reader, freshness);
-    subscribing = new Subscribing(broker, topics, resolving, fetching);
+    fetching = new FetchHandler(leaders, topics, reader, freshness);
+    subscribing = new SubscribeHandler(broker, topics, resolving, fetching);
     places = new OffsetLookup(leaders, topics, new LocalOffsetLookup(broker, reader));
     ticker =
         broker.timers().scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
     Metric.PRODUCE_HELD_BYTES.read(broker.meters(), budget, ByteBudget::taken);
-    Metric.SUBSCRIPTIONS.read(broker.meters(), subscribing, Subscribing::sessionCount);
+    Metric.SUBSCRIPTIONS.read(broker.meters(), subscribing, SubscribeHandler::sessionCount);
   }
 
   /**

@@ -8,7 +8,7 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Version;
 import dev.almadia.broker.coordinator.GroupServiceImpl;
 import dev.almadia.broker.coordinator.GroupServices;
-import dev.almadia.broker.coordinator.session.Consuming;
+import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.partition.DataServices;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.partition.produce.DataLimits;
@@ -24,7 +24,7 @@ import java.util.List;
 /** All gRPC services of a broker, whatever brings their calls. Any thread. */
 public final class BrokerServices implements AutoCloseable {
   private final DataServices data;
-  private final Consuming consuming;
+  private final ConsumeSessions consuming;
   private final List<ServerServiceDefinition> forClients;
   private final List<ServerServiceDefinition> forBrokers;
 
@@ -48,7 +48,7 @@ public final class BrokerServices implements AutoCloseable {
             running.router(),
             running.forwarder(),
             new CoordinatorTopic(parts));
-    consuming = new Consuming(running, data.reads(), groups.calls());
+    consuming = new ConsumeSessions(running, data.reads(), groups.calls());
     new RetentionLoop(running, parts.logs(), name -> groups.calls().read(name, null)).start();
     List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming));
     for (BindableService service : ControlServices.forClients(parts)) {

@@ -9,7 +9,7 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.routing.BrokerIdentity;
-import dev.almadia.broker.routing.LeaderBoard;
+import dev.almadia.broker.routing.LeaderCache;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.MemberTarget;
 import dev.almadia.raft.core.config.ReplicaId;
@@ -49,7 +49,7 @@ final class PartitionManager implements MetadataListener {
   private final String incarnation;
   private final RaftGroups groups;
   private final PartitionMachines machines;
-  private final LeaderBoard leaders;
+  private final LeaderCache leaders;
 
   /** Replica ids of this broker's replicas, by group. */
   private final Map<Long, Integer> running = new TreeMap<>();
@@ -71,7 +71,7 @@ final class PartitionManager implements MetadataListener {
       int self,
       RaftGroups groups,
       PartitionMachines machines,
-      LeaderBoard leaders) {
+      LeaderCache leaders) {
     this.incarnation = identity.incarnation();
     this.self = self;
     this.groups = groups;

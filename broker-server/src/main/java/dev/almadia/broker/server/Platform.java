@@ -2,8 +2,8 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
-import dev.almadia.broker.transport.peer.PeerWorld;
 import dev.almadia.raft.link.PeerInbox;
 import dev.almadia.raft.shard.RaftAgent;
 import dev.almadia.raft.shard.RaftNodeConfig;
@@ -53,7 +53,7 @@ public interface Platform extends AutoCloseable {
   }
 
   /** The links of Raft; called once. */
-  PeerNetwork links(PeerWorld world, PeerInbox inbox);
+  PeerNetwork links(PeerContext world, PeerInbox inbox);
 
   /** Ends agents after their present turn, and executors; nothing runs afterwards. */
   @Override

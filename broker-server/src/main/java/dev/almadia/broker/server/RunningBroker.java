@@ -3,17 +3,17 @@ package dev.almadia.broker.server;
 
 import dev.almadia.broker.cluster.DiskGuard;
 import dev.almadia.broker.cluster.membership.BrokerClocks;
-import dev.almadia.broker.cluster.membership.ClusterEntry;
+import dev.almadia.broker.cluster.membership.ClusterBootstrap;
 import dev.almadia.broker.cluster.membership.ClusterMembership;
 import dev.almadia.broker.cluster.membership.DamageReports;
-import dev.almadia.broker.cluster.membership.HandOver;
-import dev.almadia.broker.cluster.membership.NewerGroups;
-import dev.almadia.broker.cluster.membership.OtherBrokers;
+import dev.almadia.broker.cluster.membership.DiskRollbackHandler;
+import dev.almadia.broker.cluster.membership.LeaderHandover;
+import dev.almadia.broker.cluster.membership.MoveCompletionReports;
+import dev.almadia.broker.cluster.membership.PeerDirectory;
 import dev.almadia.broker.cluster.membership.PeerDiskPositions;
 import dev.almadia.broker.cluster.membership.PeerExchange;
-import dev.almadia.broker.cluster.membership.PutBackDisk;
 import dev.almadia.broker.cluster.membership.Readiness;
-import dev.almadia.broker.cluster.membership.SettleReports;
+import dev.almadia.broker.cluster.membership.UnsupportedReplicas;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.coordinator.GroupMachines;
@@ -30,7 +30,7 @@ import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.ImageWaits;
-import dev.almadia.broker.routing.LeaderBoard;
+import dev.almadia.broker.routing.LeaderCache;
 import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.broker.routing.ViewHub;
 import dev.almadia.broker.routing.core.LeaderTable;
@@ -40,9 +40,9 @@ import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.PeerChannels;
 import dev.almadia.broker.transport.peer.HelloRules;
 import dev.almadia.broker.transport.peer.PeerAddresses;
+import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerFailureDetector;
 import dev.almadia.broker.transport.peer.PeerNetwork;
-import dev.almadia.broker.transport.peer.PeerWorld;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.DiskPosition;
 import dev.almadia.internal.v1.DiskRuns;
@@ -98,16 +98,16 @@ public final class RunningBroker implements BrokerContext {
   private final LogStore store;
   private final MeterRegistry meters;
   private final Platform platform;
-  private final LeaderBoard leaders = new LeaderBoard();
+  private final LeaderCache leaders = new LeaderCache();
   private final ViewHub hub = new ViewHub();
   private final MetadataStateMachine metadata = new MetadataStateMachine();
   private final ImageWaits waits;
-  private final OtherBrokers others;
+  private final PeerDirectory others;
   private final PeerFailureDetector signs;
   private final BrokerClocks clocks;
   private final PeerDiskPositions disks;
   private final PeerExchange exchange;
-  private final PutBackDisk putBack;
+  private final DiskRollbackHandler putBack;
   private final PeerChannels channels;
   private final PeerNetwork links;
   private final RaftNode node;
@@ -118,12 +118,12 @@ public final class RunningBroker implements BrokerContext {
   private final PartitionManager partitions;
   private final ReplicatedCommands<MetadataStateMachine, MetadataResult> metadataCommands;
   private final DiskGuard disk;
-  private final NewerGroups newerGroups = new NewerGroups(this);
+  private final UnsupportedReplicas newerGroups = new UnsupportedReplicas(this);
   private final Readiness readiness;
   // Set once by start, before anybody asks whether the broker is ready.
   private volatile @Nullable ClusterMembership membership;
   // Likewise.
-  private volatile @Nullable ClusterEntry entry;
+  private volatile @Nullable ClusterBootstrap entry;
   // Set once each by stop, in this order; read by all calls.
   private volatile boolean shuttingDown;
   private volatile boolean stopping;
@@ -148,7 +148,7 @@ public final class RunningBroker implements BrokerContext {
     this.meters = base.meters();
     this.platform = base.platform();
     waits = new ImageWaits(metadata::image, platform.timers());
-    others = new OtherBrokers(config, metadata::image);
+    others = new PeerDirectory(config, metadata::image);
     signs = new PeerFailureDetector(silentTurns(config), this::endCalls);
     clocks = new BrokerClocks(config.brokerId(), platform.environment(), this::knownBrokers);
     machines = new PartitionMachines(this::onView, groupMachines, this::mayCorrectLogTime);
@@ -160,7 +160,7 @@ public final class RunningBroker implements BrokerContext {
     disks = new PeerDiskPositions(config.brokerId(), identity, store, drawRun(), platform.reads());
     exchange = new PeerExchange(clocks, disks, forwarder, platform.ticker(), this::recheckLinks);
     putBack =
-        new PutBackDisk(
+        new DiskRollbackHandler(
             beginAnew, (int) (2L * config.timing().electionTimeoutMs() / DISK_TURN_MS) + 1);
     InboxRelay relay = new InboxRelay(channels, signs);
     links = platform.links(world(), relay);
@@ -197,7 +197,7 @@ public final class RunningBroker implements BrokerContext {
         },
         () -> {
           BrokerError ofDisk = exchange.ownProblem();
-          ClusterEntry looking = entry;
+          ClusterBootstrap looking = entry;
           return ofDisk == null && looking != null ? looking.problem() : ofDisk;
         },
         this::isStopping,
@@ -210,14 +210,14 @@ public final class RunningBroker implements BrokerContext {
         platform.channel(address), Metric.DAMAGED_MESSAGES.counter(meters)::increment);
   }
 
-  private PeerWorld world() {
+  private PeerContext world() {
     HelloRules rules =
         new HelloRules(
             new HelloRules.Self(config.brokerId(), identity.incarnation(), this::clusterId),
             metadata::image,
             others::expected,
             exchange);
-    return new PeerWorld(
+    return new PeerContext(
         config.brokerId(),
         rules,
         others,
@@ -251,11 +251,11 @@ public final class RunningBroker implements BrokerContext {
     LOG.info("found {} groups on disk", restored.size());
     partitions.openRestored(restored, own == null);
     if (own != null) {
-      openMetadata(new ClusterEntry.Entered(config.brokerId(), GroupConfig.UNKNOWN), own);
+      openMetadata(new ClusterBootstrap.Entered(config.brokerId(), GroupConfig.UNKNOWN), own);
     }
-    ClusterEntry looking =
-        new ClusterEntry(
-            new ClusterEntry.Parts(
+    ClusterBootstrap looking =
+        new ClusterBootstrap(
+            new ClusterBootstrap.Parts(
                 identity, disks.runs(), registration, others::seeds, config.initialBrokers()),
             this::openChannel,
             platform.ticker(),
@@ -268,9 +268,11 @@ public final class RunningBroker implements BrokerContext {
             registration,
             thrown -> LOG.error("cannot record the cluster: {}", thrown.getMessage()));
     membership = member;
-    HandOver draining = new HandOver(this, brokerId -> image().isActive(brokerId), true);
-    HandOver relieving = new HandOver(this, brokerId -> image().isActive(brokerId), false);
-    SettleReports settling = new SettleReports(this, router, forwarder);
+    LeaderHandover draining =
+        new LeaderHandover(this, brokerId -> image().isActive(brokerId), true);
+    LeaderHandover relieving =
+        new LeaderHandover(this, brokerId -> image().isActive(brokerId), false);
+    MoveCompletionReports settling = new MoveCompletionReports(this, router, forwarder);
     everyMillis(
         TURN_MS,
         () -> {
@@ -305,7 +307,7 @@ public final class RunningBroker implements BrokerContext {
    * Runs the groups and connects, when the others have been asked. Before that nothing here votes,
    * leads or writes: the disk may have forgotten votes, and that its groups have other members.
    */
-  private void takePart(ClusterEntry looking) {
+  private void takePart(ClusterBootstrap looking) {
     if (!takesPart && looking.mayTakePart()) {
       takesPart = true;
       platform.start(node.agents());
@@ -325,7 +327,7 @@ public final class RunningBroker implements BrokerContext {
   }
 
   /** Others may have said that the disk was put back to an older state. */
-  private void judgeDisk(ClusterEntry looking) {
+  private void judgeDisk(ClusterBootstrap looking) {
     BrokerError told = looking.problem();
     if (told != null) {
       exchange.refused(told);
@@ -389,7 +391,7 @@ public final class RunningBroker implements BrokerContext {
    *
    * @param restored what its disk has of it; null if it has just come into the cluster
    */
-  private void openMetadata(ClusterEntry.Entered how, @Nullable RestoredGroup restored) {
+  private void openMetadata(ClusterBootstrap.Entered how, @Nullable RestoredGroup restored) {
     connect();
     List<Integer> voters = how.config().voters();
     node.open(
@@ -494,20 +496,20 @@ public final class RunningBroker implements BrokerContext {
 
   /** Hands leaders to the best followers; blocks until done, at most so long. */
   public void handOver(long millisMax) {
-    if (!Waiting.until(newHandOver()::turn, millisMax)) {
+    if (!StopWait.until(newHandOver()::turn, millisMax)) {
       LOG.warn("not all groups could be handed over in time");
     }
   }
 
   /** The same in steps, for one who must not block. */
-  public HandOver newHandOver() {
-    return new HandOver(this, brokerId -> true, true);
+  public LeaderHandover newHandOver() {
+    return new LeaderHandover(this, brokerId -> true, true);
   }
 
   /** Ends groups in order: proposals hear of it. Blocks until the shards are through. */
   public void stopGroups() {
     beginStopGroups();
-    boolean unused = Waiting.until(this::groupsStopped, config.timing().stopMs());
+    boolean unused = StopWait.until(this::groupsStopped, config.timing().stopMs());
   }
 
   /** The same without waiting. */
@@ -527,7 +529,7 @@ public final class RunningBroker implements BrokerContext {
 
   /** Ends links, threads and timers. Nothing runs afterwards; the store may be closed. */
   public void close() {
-    ClusterEntry looking = entry;
+    ClusterBootstrap looking = entry;
     if (looking != null) {
       looking.close();
     }

@@ -5,8 +5,8 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.transport.grpc.PeerChannels;
 import dev.almadia.broker.transport.peer.GrpcPeerLinks;
+import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
-import dev.almadia.broker.transport.peer.PeerWorld;
 import dev.almadia.raft.link.PeerInbox;
 import dev.almadia.raft.shard.RaftAgent;
 import dev.almadia.raft.shard.ShardEnvironment;
@@ -80,7 +80,7 @@ public final class SystemPlatform implements Platform {
   }
 
   @Override
-  public PeerNetwork links(PeerWorld world, PeerInbox inbox) {
+  public PeerNetwork links(PeerContext world, PeerInbox inbox) {
     return new GrpcPeerLinks(world, inbox, meters);
   }
 

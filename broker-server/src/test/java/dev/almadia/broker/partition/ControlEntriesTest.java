@@ -3,7 +3,7 @@ package dev.almadia.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.partition.core.producer.Opening;
+import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.raft.core.EntryDraft;
 import dev.almadia.raft.core.EntryKind;
@@ -113,7 +113,7 @@ class ControlEntriesTest {
           EntryKind.CONTROL,
           place.nextOffset(),
           place.lastMaxTimestampMs(),
-          new Opening("p", 1, 1).encode());
+          new ProducerEpochEntry("p", 1, 1).encode());
     }
 
     @Override

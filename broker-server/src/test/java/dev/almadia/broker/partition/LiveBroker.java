@@ -3,7 +3,7 @@ package dev.almadia.broker.partition;
 
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.coordinator.GroupCalls;
-import dev.almadia.broker.coordinator.session.Consuming;
+import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
@@ -81,7 +81,7 @@ final class LiveBroker implements BrokerContext {
   private final ExecutorService readPool = Executors.newFixedThreadPool(2);
   private final MeterRegistry meters = new SimpleMeterRegistry();
   private final DataServices services;
-  private final @Nullable Consuming consuming;
+  private final @Nullable ConsumeSessions consuming;
   private final Server server;
   private volatile boolean running = true;
   private volatile boolean stopping;
@@ -122,7 +122,7 @@ final class LiveBroker implements BrokerContext {
     Router router = new Router(brokerId, this::image, leaders(), node::view);
     Forwarder forwarder = new Forwarder(brokerId, ticker(), this::channelTo);
     services = new DataServices(new Leaders(this, router, forwarder, limits.retryMs()), limits);
-    consuming = groups == null ? null : new Consuming(this, services.reads(), groups);
+    consuming = groups == null ? null : new ConsumeSessions(this, services.reads(), groups);
     server =
         new GrpcServers(meters, method -> null, 10_000)
             .startInternal(new Endpoint("127.0.0.1", 0), services.definitions(this::consume));

@@ -2,7 +2,7 @@
 package dev.almadia.broker.released;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.partition.core.producer.Opening;
+import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
 import dev.almadia.broker.partition.core.producer.ProducerStamp;
 import dev.almadia.broker.partition.core.producer.ProducerStamps;
 import dev.almadia.broker.partition.core.producer.Segment;
@@ -34,7 +34,8 @@ final class PartitionEntries {
     }
     // More transient ones than are remembered.
     for (int i = 0; i <= 1_000; i++) {
-      made.log.add(EntryKind.CONTROL, made.nextOffset, new Opening("~u" + i, 1, 1).encode());
+      made.log.add(
+          EntryKind.CONTROL, made.nextOffset, new ProducerEpochEntry("~u" + i, 1, 1).encode());
     }
     return made.log.named("batches of producers of all kinds");
   }
@@ -52,7 +53,7 @@ final class PartitionEntries {
       log.add(
           EntryKind.CONTROL,
           nextOffset,
-          new Opening(producer, Math.max(1, epoch), log.random.nextInt(99)).encode());
+          new ProducerEpochEntry(producer, Math.max(1, epoch), log.random.nextInt(99)).encode());
       return;
     }
     int count = 1 + log.random.nextInt(4);

@@ -4,8 +4,8 @@ package dev.almadia.simulation.cluster;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.server.Platform;
+import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
-import dev.almadia.broker.transport.peer.PeerWorld;
 import dev.almadia.internal.v1.PeerHello;
 import dev.almadia.raft.link.PeerBatch;
 import dev.almadia.raft.link.PeerInbox;
@@ -163,7 +163,7 @@ final class SimPlatform implements Platform {
   }
 
   @Override
-  public PeerNetwork links(PeerWorld peers, PeerInbox inbox) {
+  public PeerNetwork links(PeerContext peers, PeerInbox inbox) {
     ground.world().peers().put(peers.self(), peers);
     LinkOptions options =
         ground.world().options().datagrams() ? LinkOptions.datagrams() : LinkOptions.streams();
@@ -178,8 +178,8 @@ final class SimPlatform implements Platform {
   }
 
   /** What the two would say of each other's hello. A peer that is down refuses nothing. */
-  private boolean mayLink(PeerWorld own, int other) {
-    PeerWorld peer = ground.world().peers().get(other);
+  private boolean mayLink(PeerContext own, int other) {
+    PeerContext peer = ground.world().peers().get(other);
     if (peer == null) {
       return true;
     }

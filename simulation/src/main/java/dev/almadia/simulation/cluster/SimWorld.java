@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.cluster;
 
-import dev.almadia.broker.transport.peer.PeerWorld;
+import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.simulation.check.Invariants;
 import dev.almadia.simulation.check.Violations;
 import dev.almadia.simulation.kernel.EventLoop;
@@ -25,4 +25,4 @@ public record SimWorld(
     SimNetwork network,
     Violations violations,
     Invariants invariants,
-    SortedMap<Integer, PeerWorld> peers) {}
+    SortedMap<Integer, PeerContext> peers) {}

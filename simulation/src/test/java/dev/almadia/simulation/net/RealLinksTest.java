@@ -7,8 +7,8 @@ import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.transport.peer.GrpcPeerLinks;
 import dev.almadia.broker.transport.peer.HelloRules;
+import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNotes;
-import dev.almadia.broker.transport.peer.PeerWorld;
 import dev.almadia.internal.v1.PeerHello;
 import dev.almadia.raft.core.Message;
 import dev.almadia.raft.link.GroupMessage;
@@ -52,8 +52,8 @@ class RealLinksTest {
               () -> MetadataImage.EMPTY,
               () -> Set.of(1, 2),
               new Silence());
-      PeerWorld peers =
-          new PeerWorld(
+      PeerContext peers =
+          new PeerContext(
               id,
               rules,
               other -> List.of(new Endpoint("b", other)),

@@ -61,26 +61,26 @@ public final class AdminPlanner {
   public record Caller(String requestedBy, long throttleBytesPerSecond) {}
 
   /** Drains a broker. */
-  public Decision<Order> drain(int brokerId) {
+  public Decision<AdminPlan> drain(int brokerId) {
     return state(brokerId, BrokerState.BROKER_STATE_DRAINING, OperationKind.DRAIN);
   }
 
   /** Decommissions a broker; the plan says where its replicas go if nothing changes. */
-  public Decision<Order> decommission(int brokerId) {
+  public Decision<AdminPlan> decommission(int brokerId) {
     return state(brokerId, BrokerState.BROKER_STATE_DECOMMISSIONING, OperationKind.DECOMMISSION);
   }
 
   /** Lets a drained broker lead again. */
-  public Decision<Order> undrain(int brokerId) {
+  public Decision<AdminPlan> undrain(int brokerId) {
     return activate(brokerId, BrokerState.BROKER_STATE_DECOMMISSIONING, "recommission it");
   }
 
   /** Keeps a broker that was to be decommissioned. */
-  public Decision<Order> recommission(int brokerId) {
+  public Decision<AdminPlan> recommission(int brokerId) {
     return activate(brokerId, BrokerState.BROKER_STATE_DRAINING, "undrain it");
   }
 
-  private Decision<Order> activate(int brokerId, BrokerState other, String instead) {
+  private Decision<AdminPlan> activate(int brokerId, BrokerState other, String instead) {
     var broker = image.brokers().get(brokerId);
     if (broker == null) {
       return Decision.refuse(ClusterErrors.brokerNotFound(brokerId, image.brokers().keySet()));
@@ -104,7 +104,7 @@ public final class AdminPlanner {
         List.of());
   }
 
-  private Decision<Order> state(int brokerId, BrokerState state, OperationKind kind) {
+  private Decision<AdminPlan> state(int brokerId, BrokerState state, OperationKind kind) {
     NavigableSet<Integer> unreachable = facts.unreachable(image.brokers().keySet());
     BrokerError error = BrokerStates.refusalOf(image, brokerId, state, unreachable);
     if (error != null) {
@@ -140,7 +140,7 @@ public final class AdminPlanner {
   }
 
   /** Moves replicas to where the caller says. */
-  public Decision<Order> move(List<ReplicaMove> moves) {
+  public Decision<AdminPlan> move(List<ReplicaMove> moves) {
     if (moves.isEmpty() || moves.size() > MOVES_MAX) {
       return Decision.refuse(
           Errors.invalid("moves", String.valueOf(moves.size()), "must be from 1 to " + MOVES_MAX));
@@ -179,7 +179,7 @@ public final class AdminPlanner {
   }
 
   /** Changes how many replicas each partition of a topic has. */
-  public Decision<Order> replication(String name, int replicationFactor) {
+  public Decision<AdminPlan> replication(String name, int replicationFactor) {
     Decision<TopicImage> found = TopicQueries.topic(image, name);
     if (found instanceof Decision.Refused<TopicImage> refused) {
       return Decision.refuse(refused.error());
@@ -230,11 +230,11 @@ public final class AdminPlanner {
   }
 
   /** Evens out replicas and preferred leaders. */
-  public Decision<Order> rebalance() {
+  public Decision<AdminPlan> rebalance() {
     return start(record(OperationKind.REBALANCE), RebalancePlan.of(image, usable(), MOVES_MAX));
   }
 
-  private Decision<Order> start(OperationRecord.Builder record, List<Move> plan) {
+  private Decision<AdminPlan> start(OperationRecord.Builder record, List<Move> plan) {
     for (Move move : plan) {
       record.addMoves(
           GroupTarget.newBuilder()
@@ -273,13 +273,13 @@ public final class AdminPlanner {
   }
 
   /** What would be refused when it is applied is refused at once, also if only a plan is asked. */
-  private Decision<Order> accept(MetadataCommand.Builder command, List<Move> plan) {
+  private Decision<AdminPlan> accept(MetadataCommand.Builder command, List<Move> plan) {
     MetadataCommand built = command.build();
     BrokerError throttle = CatchUpThrottles.refusalOf(caller.throttleBytesPerSecond());
     if (throttle != null) {
       return Decision.refuse(throttle);
     }
     BrokerError error = MetadataImages.apply(image, image.revision() + 1, built).error();
-    return error != null ? Decision.refuse(error) : Decision.accept(new Order(built, plan));
+    return error != null ? Decision.refuse(error) : Decision.accept(new AdminPlan(built, plan));
   }
 }

@@ -30,13 +30,13 @@ final class Blockers {
 
   private final MetadataImage image;
   private final ClusterFacts facts;
-  private final WantedTargets wanted;
+  private final TargetPlanner wanted;
   private final List<Blocker> all = new ArrayList<>();
 
   Blockers(MetadataImage image, ClusterFacts facts) {
     this.image = image;
     this.facts = facts;
-    wanted = new WantedTargets(image, facts);
+    wanted = new TargetPlanner(image, facts);
   }
 
   List<Blocker> all() {
@@ -209,7 +209,7 @@ final class Blockers {
   private void underWay(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
     NavigableSet<Integer> gone = facts.unreachable(brokersOf(partition));
-    GroupReport report = facts.reportOf(partition.groupId());
+    RaftGroupReport report = facts.reportOf(partition.groupId());
     if (facts.leaderOf(partition.groupId()) == 0) {
       add(
           placed.resource(),

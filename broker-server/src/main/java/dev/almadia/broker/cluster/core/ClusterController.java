@@ -89,7 +89,7 @@ public final class ClusterController {
     if (!group.isManaged()) {
       return;
     }
-    List<Integer> wanted = new VoterChoice(image, facts, settings.voterGoneMillis()).wanted();
+    List<Integer> wanted = new VoterSelector(image, facts, settings.voterGoneMillis()).wanted();
     if (!wanted.equals(group.voterBrokers())
         && mayAsk("voters " + group.targetRevision() + wanted, facts)) {
       commands.add(
@@ -114,17 +114,17 @@ public final class ClusterController {
         || !mayAsk("coordinators", facts)) {
       return;
     }
-    Decision<Order> order =
+    Decision<AdminPlan> order =
         new AdminPlanner(image, facts, new AdminPlanner.Caller("the cluster", 0))
             .replication(TopicNames.GROUPS, wanted);
-    if (order instanceof Decision.Accepted<Order> accepted) {
+    if (order instanceof Decision.Accepted<AdminPlan> accepted) {
       commands.add(accepted.value().command());
     }
   }
 
   private void moveReplicas(
       MetadataImage image, ClusterFacts facts, List<MetadataCommand> commands) {
-    WantedTargets wanted = new WantedTargets(image, facts);
+    TargetPlanner wanted = new TargetPlanner(image, facts);
     NavigableMap<Integer, Integer> coming = coming(image, facts);
     SetTargets.Builder targets = SetTargets.newBuilder();
     for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
@@ -164,7 +164,7 @@ public final class ClusterController {
   private NavigableSet<Integer> gone(PartitionImage partition, ClusterFacts facts) {
     NavigableSet<Integer> gone = new TreeSet<>();
     if (!partition.isSettled() && facts.reportOf(partition.groupId()) != null) {
-      for (int broker : ProgressOf.newcomers(partition, facts)) {
+      for (int broker : ProgressCalculator.newcomers(partition, facts)) {
         if (facts.isGoneFor(broker, settings.newcomerGoneMillis())) {
           gone.add(broker);
         }
@@ -176,7 +176,7 @@ public final class ClusterController {
   /**
    * A partition under way to a broker that is decommissioned, or with a wrong number of replicas.
    */
-  private static boolean mayTurnBack(PartitionOfTopic placed, WantedTargets wanted) {
+  private static boolean mayTurnBack(PartitionOfTopic placed, TargetPlanner wanted) {
     return wanted.mustLeave(placed.partition().replicas())
         || placed.partition().target().size() != placed.topic().replicationFactor();
   }
@@ -186,7 +186,7 @@ public final class ClusterController {
     NavigableMap<Integer, Integer> coming = new TreeMap<>();
     for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
       if (!placed.partition().isSettled()) {
-        ProgressOf.newcomers(placed.partition(), facts)
+        ProgressCalculator.newcomers(placed.partition(), facts)
             .forEach(broker -> coming.merge(broker, 1, Integer::sum));
       }
     }
@@ -223,7 +223,7 @@ public final class ClusterController {
   private void endOperations(
       MetadataImage image, ClusterFacts facts, List<MetadataCommand> commands) {
     for (OperationImage operation : image.runningOperations()) {
-      OperationProgress progress = ProgressOf.operation(image, facts, operation);
+      OperationProgress progress = ProgressCalculator.operation(image, facts, operation);
       if (progress.isDone() && mayAsk("end " + operation.id(), facts)) {
         commands.add(
             command(facts)

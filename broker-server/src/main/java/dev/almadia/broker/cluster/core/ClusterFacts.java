@@ -23,7 +23,7 @@ public record ClusterFacts(
     long wallMillis,
     NavigableMap<Integer, Link> links,
     NavigableMap<Long, Integer> leaders,
-    NavigableMap<Long, GroupReport> reports) {
+    NavigableMap<Long, RaftGroupReport> reports) {
   /** Copies the maps. */
   public ClusterFacts {
     links = Collections.unmodifiableNavigableMap(new TreeMap<>(links));
@@ -73,7 +73,7 @@ public record ClusterFacts(
     return leaders.getOrDefault(groupId, 0);
   }
 
-  @Nullable GroupReport reportOf(long groupId) {
+  @Nullable RaftGroupReport reportOf(long groupId) {
     return reports.get(groupId);
   }
 

@@ -255,7 +255,7 @@ public final class DiskRelief {
   }
 
   private static long bytesOf(PartitionOfTopic placed, ClusterFacts facts) {
-    GroupReport report = facts.reportOf(placed.partition().groupId());
+    RaftGroupReport report = facts.reportOf(placed.partition().groupId());
     return report == null ? 0 : report.logBytes();
   }
 

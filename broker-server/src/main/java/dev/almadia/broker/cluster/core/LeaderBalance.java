@@ -57,11 +57,11 @@ final class LeaderBalance {
     if (!facts.isConnected(ReplicaId.broker(replica))) {
       return false;
     }
-    GroupReport report = facts.reportOf(partition.groupId());
+    RaftGroupReport report = facts.reportOf(partition.groupId());
     if (report == null) {
       return partition.isSettled();
     }
     return report.config().voters().contains(replica)
-        && report.matchOf(replica) >= report.lastIndex() - ProgressOf.CLOSE_ENTRIES;
+        && report.matchOf(replica) >= report.lastIndex() - ProgressCalculator.CLOSE_ENTRIES;
   }
 }

@@ -80,7 +80,7 @@ public final class Operations {
   }
 
   /** What an order would begin, without a name. */
-  public static Operation planned(Order order) {
+  public static Operation planned(AdminPlan order) {
     MetadataCommand command = order.command();
     OperationRecord record =
         command.hasSetBrokerState()
@@ -98,7 +98,7 @@ public final class Operations {
   /** How far a running operation is. */
   public static OperationProgress progress(
       MetadataImage image, ClusterFacts facts, OperationImage operation) {
-    return ProgressOf.operation(image, facts, operation);
+    return ProgressCalculator.operation(image, facts, operation);
   }
 
   /** The operation for an answer, with progress and blockers if it runs. */

@@ -4,7 +4,7 @@ package dev.almadia.broker.cluster.membership;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import dev.almadia.broker.cluster.core.DiskMemory;
+import dev.almadia.broker.cluster.core.DiskRollbackDetector;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.internal.v1.DiskPosition;
 import dev.almadia.internal.v1.DiskPositions;
@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Remembers how far the disks of other brokers were, so that one that was put back to an older
- * state is noticed ({@link DiskMemory}); and keeps what this broker's disk has to say of itself.
- * Both are small files beside the store. A damaged one counts as none. Any thread.
+ * state is noticed ({@link DiskRollbackDetector}); and keeps what this broker's disk has to say of
+ * itself. Both are small files beside the store. A damaged one counts as none. Any thread.
  */
 public final class PeerDiskPositions {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDiskPositions.class);
@@ -58,7 +58,7 @@ public final class PeerDiskPositions {
     this.store = store;
     this.writer = writer;
     DiskRuns before = read(RUNS, DiskRuns.parser(), DiskRuns.getDefaultInstance());
-    runs = DiskMemory.started(before, runId, store.openedRound());
+    runs = DiskRollbackDetector.started(before, runId, store.openedRound());
     // Before anybody is told of this run.
     identity.keepNote(RUNS, sealed(runs));
     read(PEERS, DiskPositions.parser(), DiskPositions.getDefaultInstance())
@@ -123,14 +123,14 @@ public final class PeerDiskPositions {
     DiskPosition position = known.get(brokerId);
     return position != null
             && position.getIncarnation().equals(incarnation)
-            && DiskMemory.hasForgotten(disk, position)
+            && DiskRollbackDetector.hasForgotten(disk, position)
         ? position.getSyncedRound()
         : 0;
   }
 
   /** Remembers it; done when it is on stable storage. */
   public CompletableFuture<Void> remember(DiskPosition told) {
-    known.merge(told.getBrokerId(), told, DiskMemory::newest);
+    known.merge(told.getBrokerId(), told, DiskRollbackDetector::newest);
     return keep();
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.membership;
 
-import dev.almadia.broker.cluster.core.DiskMemory;
+import dev.almadia.broker.cluster.core.DiskRollbackDetector;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -78,7 +78,8 @@ public final class PeerExchange implements PeerNotes {
       remembering.add(hello.getBrokerId());
       var unused =
           disks.remember(
-              DiskMemory.atStart(hello.getBrokerId(), hello.getIncarnation(), hello.getDiskRuns()));
+              DiskRollbackDetector.atStart(
+                  hello.getBrokerId(), hello.getIncarnation(), hello.getDiskRuns()));
     } else {
       remembering.remove(hello.getBrokerId());
     }

@@ -2,7 +2,7 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.Shown;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.v1.ErrorReason;
 
@@ -12,7 +12,7 @@ public final class GroupErrors {
 
   /** There is no such group. */
   public static BrokerError groupNotFound(String group) {
-    String shown = Shown.of(group);
+    String shown = SafeText.of(group);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_GROUP_NOT_FOUND,
         "There is no group '" + shown + "'",
@@ -25,24 +25,24 @@ public final class GroupErrors {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,
         "Group '"
-            + Shown.of(group)
+            + SafeText.of(group)
             + "' has "
             + members
             + " members; stop them first, or remove them",
         "group",
-        Shown.of(group),
+        SafeText.of(group),
         "members",
         members);
   }
 
   /** The group has no such member. */
   public static BrokerError memberNotFound(String group, String memberId) {
-    String shown = Shown.of(memberId);
+    String shown = SafeText.of(memberId);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_MEMBER_NOT_FOUND,
-        "Group '" + Shown.of(group) + "' has no member '" + shown + "'",
+        "Group '" + SafeText.of(group) + "' has no member '" + shown + "'",
         "group",
-        Shown.of(group),
+        SafeText.of(group),
         "member_id",
         shown);
   }
@@ -53,12 +53,12 @@ public final class GroupErrors {
    * @param cause replaced, left, removed, stalled or expired
    */
   public static BrokerError memberFenced(String group, String memberId, String cause) {
-    String shown = Shown.of(memberId);
+    String shown = SafeText.of(memberId);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_MEMBER_FENCED,
-        "Member '" + shown + "' is in group '" + Shown.of(group) + "' no more: " + why(cause),
+        "Member '" + shown + "' is in group '" + SafeText.of(group) + "' no more: " + why(cause),
         "group",
-        Shown.of(group),
+        SafeText.of(group),
         "member_id",
         shown,
         "cause",
@@ -88,33 +88,33 @@ public final class GroupErrors {
             ? "is nobody's now"
             : ownerId.equals(committerId)
                 ? "was given to the member anew since"
-                : "belongs to member '" + Shown.of(ownerId) + "'";
+                : "belongs to member '" + SafeText.of(ownerId) + "'";
     return BrokerError.of(
         ErrorReason.ERROR_REASON_COMMIT_STALE,
         "Partition "
             + source.getPartition()
             + " of '"
-            + Shown.of(source.getTopic())
+            + SafeText.of(source.getTopic())
             + "' "
             + why
             + "; nothing was committed",
         "group",
-        Shown.of(group),
+        SafeText.of(group),
         "topic",
-        Shown.of(source.getTopic()),
+        SafeText.of(source.getTopic()),
         "partition",
         source.getPartition(),
         "member_id",
-        Shown.of(ownerId));
+        SafeText.of(ownerId));
   }
 
   /** There are as many as there may be. */
   static BrokerError limit(String group, String resource, long limit) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_GROUP_LIMIT,
-        "Group '" + Shown.of(group) + "' cannot have this: at most " + limit + " " + resource,
+        "Group '" + SafeText.of(group) + "' cannot have this: at most " + limit + " " + resource,
         "group",
-        Shown.of(group),
+        SafeText.of(group),
         "resource",
         resource,
         "limit",

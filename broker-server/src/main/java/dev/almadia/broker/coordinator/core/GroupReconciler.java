@@ -54,7 +54,7 @@ public final class GroupReconciler {
    */
   static final int LOOKS_PER_TURN = 100_000;
 
-  private final Map<String, GroupWatch> watches = new HashMap<>();
+  private final Map<String, GroupTimers> watches = new HashMap<>();
   private final Set<String> changed = new LinkedHashSet<>();
   private final NavigableSet<Due> dues =
       new TreeSet<>(Comparator.comparingLong(Due::atMs).thenComparing(Due::group));
@@ -77,7 +77,7 @@ public final class GroupReconciler {
 
   /** A member's broker was heard (WatchMember), at this monotonic time. */
   public void heard(String group, String memberId, long memberEpoch, long nowMs) {
-    GroupWatch watch = watches.get(group);
+    GroupTimers watch = watches.get(group);
     if (watch != null) {
       watch.heard(memberId, memberEpoch, nowMs);
     }
@@ -108,7 +108,7 @@ public final class GroupReconciler {
     while (names.hasNext() && looks < LOOKS_PER_TURN) {
       String name = names.next();
       names.remove();
-      GroupWatch watch = watches.computeIfAbsent(name, unused -> new GroupWatch());
+      GroupTimers watch = watches.computeIfAbsent(name, unused -> new GroupTimers());
       dues.remove(new Due(watch.dueMs(), name));
       ConsumerGroup group = machine.find(name);
       if (group == null) {

@@ -2,7 +2,7 @@
 package dev.almadia.broker.coordinator.session;
 
 import dev.almadia.broker.coordinator.GroupCalls;
-import dev.almadia.broker.coordinator.core.MemberTerms;
+import dev.almadia.broker.coordinator.core.MemberOptions;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -183,7 +183,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
   }
 
   private void open(ConsumeOpen request) {
-    Decision<ConsumeOpen> decision = MemberTerms.of(request);
+    Decision<ConsumeOpen> decision = MemberOptions.of(request);
     if (decision instanceof Decision.Refused<ConsumeOpen> refused) {
       fail(refused.error());
       return;
@@ -198,7 +198,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
         GroupCommand.newBuilder()
             .setGroup(named.getGroup())
             .setJoin(
-                MemberTerms.join(named)
+                MemberOptions.join(named)
                     .setBrokerId(broker.brokerId())
                     .setMetadataRevision(broker.image().revision()))
             .build();

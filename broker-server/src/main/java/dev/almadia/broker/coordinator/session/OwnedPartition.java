@@ -45,7 +45,7 @@ final class OwnedPartition {
   private long commitMax;
   private long committedOffset;
   private long deliveredOffset;
-  private final SentGaps gaps = new SentGaps();
+  private final FilteredGaps gaps = new FilteredGaps();
   private long heldSinceNanos;
 
   // What is being read. Another place to read from is another round: older answers do not count.

@@ -4,7 +4,7 @@ package dev.almadia.broker.metadata.core;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.core.Shown;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.frozen.FrozenTopics;
@@ -153,9 +153,9 @@ final class TopicChanges {
     if (expectedRevision != 0 && expectedRevision != topic.revision()) {
       return BrokerError.of(
           ErrorReason.ERROR_REASON_ETAG_MISMATCH,
-          "Topic '" + Shown.of(name) + "' has changed since; its etag is " + topic.revision(),
+          "Topic '" + SafeText.of(name) + "' has changed since; its etag is " + topic.revision(),
           "topic",
-          Shown.of(name),
+          SafeText.of(name),
           "etag",
           topic.revision());
     }

@@ -82,7 +82,7 @@ final class AppendValidator {
       return false;
     }
     long expected = part.terms().expectedNextOffset();
-    if (expected != WriteTerms.ANY && expected != at.nextOffset()) {
+    if (expected != AppendConditions.ANY && expected != at.nextOffset()) {
       refusal = ProducerErrors.offsetMismatch(expected, at.nextOffset());
       return false;
     }

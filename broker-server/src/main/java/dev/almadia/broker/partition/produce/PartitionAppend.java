@@ -21,7 +21,7 @@ record PartitionAppend(
     TopicImage topic,
     int partition,
     ProducedBatch batch,
-    WriteTerms terms,
+    AppendConditions terms,
     CallContext call,
     boolean waitsWhenOverloaded,
     Consumer<AppendResult> done) {

@@ -289,7 +289,7 @@ public final class PartitionAppender {
       request.setForwarded(SequencesForward.of(write));
     }
     long expected = part.terms().expectedNextOffset();
-    if (expected != WriteTerms.ANY) {
+    if (expected != AppendConditions.ANY) {
       request.setExpectedNextOffset(expected);
     }
     return request.build();

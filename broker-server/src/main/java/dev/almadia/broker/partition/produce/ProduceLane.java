@@ -33,7 +33,8 @@ final class ProduceLane {
    *
    * @param place place of the part in its batch
    * @param sequences of its records, null if the producer has no name
-   * @param expectedNextOffset the offset that its first record must get, or {@link WriteTerms#ANY}
+   * @param expectedNextOffset the offset that its first record must get, or {@link
+   *     AppendConditions#ANY}
    */
   record Waiting(
       ProduceStreamSession.Batch of,
@@ -47,7 +48,7 @@ final class ProduceLane {
     }
 
     private boolean isAlone() {
-      return part.batch().compressed() || expectedNextOffset != WriteTerms.ANY;
+      return part.batch().compressed() || expectedNextOffset != AppendConditions.ANY;
     }
   }
 
@@ -78,12 +79,14 @@ final class ProduceLane {
     }
 
     /** On which terms they may be appended. */
-    WriteTerms terms(@Nullable StreamNumbering numbering) {
+    AppendConditions terms(@Nullable StreamNumbering numbering) {
       long expected = parts.get(0).expectedNextOffset();
       if (numbering == null) {
-        return expected == WriteTerms.ANY ? WriteTerms.NONE : new WriteTerms(null, expected);
+        return expected == AppendConditions.ANY
+            ? AppendConditions.NONE
+            : new AppendConditions(null, expected);
       }
-      return new WriteTerms(numbering.write(sequences()), expected);
+      return new AppendConditions(numbering.write(sequences()), expected);
     }
   }
 

@@ -83,7 +83,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
 
   private final BrokerContext broker;
   private final PartitionAppender writer;
-  private final StreamOpening opening;
+  private final ProduceStreamOpener opening;
   private final ByteBudget budget;
   private final DataLimits limits;
   private final CallContext call;
@@ -92,7 +92,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       new SynchronizationContext((thread, thrown) -> broke(thrown));
 
   // Set before the first batch is asked for, read by the event loop that brings it.
-  private volatile StreamOpening.@Nullable Opened opened;
+  private volatile ProduceStreamOpener.@Nullable Opened opened;
   private boolean opensOnce;
   private final Map<Integer, ProduceLane> lanes = new TreeMap<>();
   private final Deque<Batch> pending = new ArrayDeque<>();
@@ -110,7 +110,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
 
   public ProduceStreamSession(
       BrokerContext broker,
-      Streaming streaming,
+      ProduceStreamContext streaming,
       DataLimits limits,
       CallContext call,
       ServerCallStreamObserver<ProduceStreamResponse> out) {
@@ -150,7 +150,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
 
   @Override
   public void onNext(OpaqueProduceStreamRequest request) {
-    StreamOpening.Opened known = opened;
+    ProduceStreamOpener.Opened known = opened;
     switch (request.getMessageCase()) {
       case OPEN -> sync.execute(() -> open(request.getOpen()));
       case BATCH -> {
@@ -192,7 +192,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
         error -> sync.execute(() -> end(error)));
   }
 
-  private void opened(StreamOpening.Opened found) {
+  private void opened(ProduceStreamOpener.Opened found) {
     if (ended) {
       return;
     }
@@ -212,7 +212,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   /** Checks a batch, with the topic's present limits. */
-  private void check(StreamOpening.Opened known, OpaqueProduceStreamBatch batch) {
+  private void check(ProduceStreamOpener.Opened known, OpaqueProduceStreamBatch batch) {
     TopicImage openedTopic = known.topic();
     TopicImage now = broker.image().topic(openedTopic.name());
     TopicImage present = now != null && now.topicId() == openedTopic.topicId() ? now : openedTopic;
@@ -220,13 +220,13 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     int partitions = present.partitions().size();
     // No other is asked for before this one is taken; a half-close that comes first waits for it.
     sync.execute(() -> taking = true);
-    new BatchChecking(
+    new BatchChecker(
             broker,
             present,
             batch.hasPartition() ? batch.getPartition() : null,
             numbering == null
                 ? broker.random(partitions)
-                : Producing.keyless(numbering.producerId(), partitions),
+                : ProduceHandler.keyless(numbering.producerId(), partitions),
             batch.getBatch())
         .run(
             RetryBudget.of(broker, call.deadline(), limits.retryMs()),
@@ -234,7 +234,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   private void take(
-      StreamOpening.Opened known,
+      ProduceStreamOpener.Opened known,
       TopicImage present,
       OpaqueProduceStreamBatch sent,
       Decision<List<BatchParts.Part>> decision) {
@@ -264,7 +264,8 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     }
     Batch batch =
         new Batch(nextOrder++, batchId, BatchParts.bytesOf(sent.getBatch()), parts.size());
-    long expected = sent.hasExpectedNextOffset() ? sent.getExpectedNextOffset() : WriteTerms.ANY;
+    long expected =
+        sent.hasExpectedNextOffset() ? sent.getExpectedNextOffset() : AppendConditions.ANY;
     List<ProduceLane.Waiting> waiting = new ArrayList<>(parts.size());
     for (BatchParts.Part part : parts) {
       int count = part.batch().count();
@@ -284,7 +285,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       OpaqueProduceStreamBatch sent,
       List<BatchParts.Part> parts) {
     BrokerError badOffset =
-        WriteTerms.refusalOf(
+        AppendConditions.refusalOf(
             sent.hasExpectedNextOffset(), sent.getExpectedNextOffset(), sent.hasPartition());
     if (badOffset != null) {
       return badOffset;
@@ -409,7 +410,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   private @Nullable StreamNumbering numbering() {
-    StreamOpening.Opened known = opened;
+    ProduceStreamOpener.Opened known = opened;
     return known == null ? null : known.numbering();
   }
 

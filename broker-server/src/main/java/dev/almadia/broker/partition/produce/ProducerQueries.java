@@ -57,8 +57,8 @@ public final class ProducerQueries {
     if (badId != null) {
       return Later.refused(badId);
     }
-    ReadingProposal.Question question =
-        new ReadingProposal.Question(request.getProducerId(), "", 1);
+    ProducerStateQuery.Question question =
+        new ProducerStateQuery.Question(request.getProducerId(), "", 1);
     return topics
         .find(request.getTopic(), call)
         .thenCompose(topic -> ask(topic, question, call).thenApply(all -> positions(topic, all)));
@@ -86,8 +86,8 @@ public final class ProducerQueries {
             .thenCompose(
                 topic -> {
                   int limit = limit(asked, topic.partitions().size());
-                  ReadingProposal.Question question =
-                      new ReadingProposal.Question("", request.getPageToken(), limit);
+                  ProducerStateQuery.Question question =
+                      new ProducerStateQuery.Question("", request.getPageToken(), limit);
                   return ask(topic, question, call).thenApply(all -> page(all, limit));
                 });
   }
@@ -135,8 +135,8 @@ public final class ProducerQueries {
     if (call.hop() != Hop.FORWARDED || request.getPartitionsCount() == 0) {
       return Later.refused(Errors.invalid("partitions", "", "must be named, by a broker"));
     }
-    ReadingProposal.Question question =
-        new ReadingProposal.Question(
+    ProducerStateQuery.Question question =
+        new ProducerStateQuery.Question(
             request.getProducerId(), request.getAfter(), request.getLimit());
     return Later.all(
             request.getPartitionsList().stream()
@@ -147,13 +147,13 @@ public final class ProducerQueries {
 
   /** The answer is empty if the partition is not led here. */
   private CompletableFuture<KnownProducers> readIn(
-      String topic, int partition, ReadingProposal.Question question) {
+      String topic, int partition, ProducerStateQuery.Question question) {
     CompletableFuture<KnownProducers> read = new CompletableFuture<>();
     if (leaders.router().route(topic, partition, Hop.FORWARDED) instanceof Route.Local local) {
       leaders
           .broker()
           .groups()
-          .propose(local.groupId(), new ReadingProposal(partition, question, read));
+          .propose(local.groupId(), new ProducerStateQuery(partition, question, read));
     } else {
       read.complete(KnownProducers.getDefaultInstance());
     }
@@ -162,7 +162,7 @@ public final class ProducerQueries {
 
   /** What each partition of the topic knows; fails if one does not tell. */
   private CompletableFuture<List<KnownProducers>> ask(
-      TopicImage topic, ReadingProposal.Question question, CallContext call) {
+      TopicImage topic, ProducerStateQuery.Question question, CallContext call) {
     return LeaderFanOut.start(
             new LeaderFanOut.Asker(
                 leaders.broker(), Hop.PROXY, call.context(), leaders.budget(call.deadline())),
@@ -174,10 +174,10 @@ public final class ProducerQueries {
   /** One question to all partitions. */
   private final class InPartitions implements LeaderFanOut.Steps<KnownProducers> {
     private final TopicImage topic;
-    private final ReadingProposal.Question question;
+    private final ProducerStateQuery.Question question;
     private final CallContext call;
 
-    private InPartitions(TopicImage topic, ReadingProposal.Question question, CallContext call) {
+    private InPartitions(TopicImage topic, ProducerStateQuery.Question question, CallContext call) {
       this.topic = topic;
       this.question = question;
       this.call = call;

@@ -22,10 +22,10 @@ import java.util.concurrent.CompletableFuture;
  * <p>A replica cannot tell by itself how old it is. What it hears of a leader may have waited in a
  * buffer while this process was paused, and the leader may have been replaced since without
  * knowing. So the leader is asked for its end, which it tells only when a majority has confirmed
- * that it still leads ({@link Resolving}). All that was acknowledged before the question is below
- * that end, and only this broker's monotonic clock takes part. Nobody asks where nobody reads, so
- * it costs idle groups nothing; and what one reader learned holds for all others of the partition.
- * Any thread.
+ * that it still leads ({@link ResolveOffsetsHandler}). All that was acknowledged before the
+ * question is below that end, and only this broker's monotonic clock takes part. Nobody asks where
+ * nobody reads, so it costs idle groups nothing; and what one reader learned holds for all others
+ * of the partition. Any thread.
  */
 public final class Freshness {
   /** Partitions remembered; the one that was read longest ago goes first. */
@@ -47,7 +47,7 @@ public final class Freshness {
   private record Question(long askedNanos, CompletableFuture<Known> answer) {}
 
   private final BrokerContext broker;
-  private final Resolving resolving;
+  private final ResolveOffsetsHandler resolving;
   private final Map<Long, Question> questions =
       new LinkedHashMap<>(16, LOAD, true) {
         private static final long serialVersionUID = 1L;
@@ -58,7 +58,7 @@ public final class Freshness {
         }
       };
 
-  public Freshness(BrokerContext broker, Resolving resolving) {
+  public Freshness(BrokerContext broker, ResolveOffsetsHandler resolving) {
     this.broker = broker;
     this.resolving = resolving;
   }

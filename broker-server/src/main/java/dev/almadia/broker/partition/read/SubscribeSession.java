@@ -88,7 +88,7 @@ final class SubscribeSession {
   private record Answer(Follower of, OpaqueFetchResponse response) {}
 
   private final BrokerContext broker;
-  private final Fetching fetching;
+  private final FetchHandler fetching;
   private final TopicImage topic;
   private final CallContext call;
   private final ServerCallStreamObserver<OpaqueSubscribeResponse> out;
@@ -106,7 +106,7 @@ final class SubscribeSession {
 
   SubscribeSession(
       BrokerContext broker,
-      Fetching fetching,
+      FetchHandler fetching,
       SubscribeSpec spec,
       CallContext call,
       ServerCallStreamObserver<OpaqueSubscribeResponse> out) {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
-import dev.almadia.broker.partition.core.retention.AppendedBy;
-import dev.almadia.broker.partition.core.retention.LogCut;
+import dev.almadia.broker.partition.core.retention.AppendTimeBounds;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.PartitionLog;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
+import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
@@ -38,7 +38,7 @@ public final class PartitionLogs {
    * @param batch with the time that counts
    * @param appendedBy what is known of the batches behind it
    */
-  private record First(long startOffset, LoggedBatch batch, AppendedBy appendedBy) {}
+  private record First(long startOffset, LoggedBatch batch, AppendTimeBounds appendedBy) {}
 
   /** Remembers nothing yet. */
   public PartitionLogs(BrokerContext context) {
@@ -50,10 +50,10 @@ public final class PartitionLogs {
    * only, and they throw NOT_FOUND if the log was cut since the view.
    */
   public PartitionLog of(GroupView view) {
-    return of(view, AppendedBy.ITSELF);
+    return of(view, AppendTimeBounds.ITSELF);
   }
 
-  private PartitionLog of(GroupView view, AppendedBy appendedBy) {
+  private PartitionLog of(GroupView view, AppendTimeBounds appendedBy) {
     LogStore store = context.store();
     long groupId = view.groupId();
     long last = Math.min(view.appliedIndex(), view.durableIndex());
@@ -111,7 +111,8 @@ public final class PartitionLogs {
     if (log.isEmpty()) {
       return found; // it is not on this disk yet
     }
-    AppendedBy appendedBy = AppendedBy.of(log, found, context.wallMillis() + FUTURE_MS_MIN);
+    AppendTimeBounds appendedBy =
+        AppendTimeBounds.of(log, found, context.wallMillis() + FUTURE_MS_MIN);
     LoggedBatch first = appendedBy.of(found);
     firsts.put(view.groupId(), new First(view.logStartOffset(), first, appendedBy));
     return first;
@@ -130,12 +131,12 @@ public final class PartitionLogs {
   }
 
   /** What of a partition that is led here is outside of these limits now. Read pool only. */
-  public LogCut beyond(GroupView view, RetentionLimits limits, RetentionHold hold) {
+  public TrimPoint beyond(GroupView view, RetentionLimits limits, RetentionHold hold) {
     // Also tells by when the others were appended.
     LoggedBatch unused = first(view);
     First known = firsts.get(view.groupId());
-    AppendedBy appendedBy = known == null ? AppendedBy.ITSELF : known.appendedBy();
-    return LogCut.beyond(of(view, appendedBy), limits, end(view, limits), hold);
+    AppendTimeBounds appendedBy = known == null ? AppendTimeBounds.ITSELF : known.appendedBy();
+    return TrimPoint.beyond(of(view, appendedBy), limits, end(view, limits), hold);
   }
 
   /** Where limits count from. Any thread. */

@@ -4,9 +4,9 @@ package dev.almadia.broker.partition.retention;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metrics.Metric;
-import dev.almadia.broker.partition.core.retention.LogCut;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
+import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.raft.core.Role;
@@ -153,7 +153,7 @@ public final class RetentionLoop {
       return false;
     }
     if (view.logStartOffset() == view.highWatermark()) {
-      return LogCut.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex());
+      return TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex());
     }
     LoggedBatch first = logs.knownFirst(view);
     if (first == null) {
@@ -203,7 +203,7 @@ public final class RetentionLoop {
       return; // nothing was known of it but that it is there
     }
     RetentionLimits limits = RetentionLimits.of(partition.topic().config());
-    LogCut cut = logs.beyond(view, limits, holds.of(partition));
+    TrimPoint cut = logs.beyond(view, limits, holds.of(partition));
     if (cut.index() == 0) {
       return;
     }

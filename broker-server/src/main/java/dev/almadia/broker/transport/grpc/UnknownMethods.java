@@ -4,7 +4,7 @@ package dev.almadia.broker.transport.grpc;
 import dev.almadia.broker.config.Version;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.core.Shown;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.HandlerRegistry;
 import io.grpc.MethodDescriptor;
@@ -34,7 +34,7 @@ final class UnknownMethods extends HandlerRegistry {
   }
 
   private static BrokerError unknown(String method) {
-    String shown = Shown.of(method);
+    String shown = SafeText.of(method);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED,
         "Almadia "

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 public final class GrpcPeerLinks implements PeerNetwork {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcPeerLinks.class);
 
-  private final PeerWorld world;
+  private final PeerContext world;
   private final PeerInbox inbox;
   private final MeterRegistry meters;
   private final Function<Endpoint, ManagedChannel> channels;
@@ -63,7 +63,7 @@ public final class GrpcPeerLinks implements PeerNetwork {
   }
 
   /** Links that bring what arrives to the inbox; nothing is connected yet. */
-  public GrpcPeerLinks(PeerWorld world, PeerInbox inbox, MeterRegistry meters) {
+  public GrpcPeerLinks(PeerContext world, PeerInbox inbox, MeterRegistry meters) {
     this(world, inbox, meters, OutboundPeer::nettyChannel);
   }
 
@@ -73,7 +73,7 @@ public final class GrpcPeerLinks implements PeerNetwork {
    * @param channels makes a new channel to an address; it is shut down with its link
    */
   public GrpcPeerLinks(
-      PeerWorld world,
+      PeerContext world,
       PeerInbox inbox,
       MeterRegistry meters,
       Function<Endpoint, ManagedChannel> channels) {

@@ -54,7 +54,7 @@ final class OutboundPeer {
   private static final int READY_BYTES = 1 << 20;
 
   private final int brokerId;
-  private final PeerWorld world;
+  private final PeerContext world;
   private final Function<Endpoint, ManagedChannel> channels;
   private final PeerState state;
   private final PeerProblems problems;
@@ -74,7 +74,10 @@ final class OutboundPeer {
    * @param channels makes a new channel to an address; it is shut down with the attempt
    */
   OutboundPeer(
-      int brokerId, PeerWorld world, PeerState state, Function<Endpoint, ManagedChannel> channels) {
+      int brokerId,
+      PeerContext world,
+      PeerState state,
+      Function<Endpoint, ManagedChannel> channels) {
     this.brokerId = brokerId;
     this.channels = channels;
     this.world = world;

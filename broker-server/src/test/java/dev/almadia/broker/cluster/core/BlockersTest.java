@@ -40,8 +40,8 @@ class BlockersTest {
     cluster.image = Images.with(cluster.image, "orders", 1, 1);
     int holder = cluster.image.topic("orders").partitions().get(0).replicas().get(0);
     // Each is possible without the other.
-    Decision<Order> grow = orders().replication("orders", 3);
-    Decision<Order> leave = orders().decommission(holder);
+    Decision<AdminPlan> grow = orders().replication("orders", 3);
+    Decision<AdminPlan> leave = orders().decommission(holder);
     accept(leave);
     accept(grow);
 
@@ -71,9 +71,9 @@ class BlockersTest {
     return new AdminPlanner(cluster.image, cluster.facts(), new AdminPlanner.Caller("test", 0));
   }
 
-  private void accept(Decision<Order> decision) {
+  private void accept(Decision<AdminPlan> decision) {
     assertThat(decision).isInstanceOf(Decision.Accepted.class);
-    cluster.apply(((Decision.Accepted<Order>) decision).value().command());
+    cluster.apply(((Decision.Accepted<AdminPlan>) decision).value().command());
   }
 
   private Operation running() {

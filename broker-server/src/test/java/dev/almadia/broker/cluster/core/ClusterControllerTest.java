@@ -198,7 +198,7 @@ class ClusterControllerTest {
   private static int newcomer(ToyCluster cluster) {
     for (PartitionOfTopic placed : cluster.image.partitionsByGroup().values()) {
       if (!placed.partition().isSettled()) {
-        var brokers = ProgressOf.newcomers(placed.partition(), cluster.facts());
+        var brokers = ProgressCalculator.newcomers(placed.partition(), cluster.facts());
         if (!brokers.isEmpty()) {
           return brokers.first();
         }
@@ -289,10 +289,10 @@ class ClusterControllerTest {
     }
   }
 
-  private static void apply(ToyCluster cluster, Decision<Order> decision) {
-    if (decision instanceof Decision.Accepted<Order> order) {
+  private static void apply(ToyCluster cluster, Decision<AdminPlan> decision) {
+    if (decision instanceof Decision.Accepted<AdminPlan> order) {
       assertThat(cluster.apply(order.value().command()).error()).isNull();
-    } else if (decision instanceof Decision.Refused<Order> refused) {
+    } else if (decision instanceof Decision.Refused<AdminPlan> refused) {
       assertThat(refused.error().message()).isNotEmpty().doesNotContain("\n");
     }
   }

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 class OperationsTest {
   private final ToyCluster cluster = new ToyCluster(1, 3);
 
-  private void accept(Decision<Order> decision) {
-    var unused = cluster.apply(((Decision.Accepted<Order>) decision).value().command());
+  private void accept(Decision<AdminPlan> decision) {
+    var unused = cluster.apply(((Decision.Accepted<AdminPlan>) decision).value().command());
   }
 
   private List<Operation> behind(String pageToken) {
@@ -28,7 +28,7 @@ class OperationsTest {
     int holder = cluster.image.topic("orders").partitions().get(0).replicas().get(0);
     AdminPlanner orders =
         new AdminPlanner(cluster.image, cluster.facts(), new AdminPlanner.Caller("test", 0));
-    Decision<Order> grow = orders.replication("orders", 3);
+    Decision<AdminPlan> grow = orders.replication("orders", 3);
     accept(orders.decommission(holder));
     accept(grow);
     List<Operation> all = behind("");

@@ -22,7 +22,7 @@ class ProgressTest {
   private static final long BEGAN_MS = 50_000;
   private static final long LOG_BYTES = 1_000;
 
-  private final NavigableMap<Long, GroupReport> reports = new TreeMap<>();
+  private final NavigableMap<Long, RaftGroupReport> reports = new TreeMap<>();
   private MetadataImage image =
       Images.with(Images.register(Images.formed(3), 4, "i4", ""), "t", 4, 3);
 
@@ -65,8 +65,8 @@ class ProgressTest {
 
   @Test
   void aPlanSaysWhatItIsAbout() {
-    Order order =
-        ((Decision.Accepted<Order>)
+    AdminPlan order =
+        ((Decision.Accepted<AdminPlan>)
                 new AdminPlanner(image, facts(0), new AdminPlanner.Caller("ann", 0)).drain(2))
             .value();
 
@@ -88,9 +88,9 @@ class ProgressTest {
               .addAllBrokerIds(elsewhere(partition.replicas()))
               .build());
     }
-    Decision<Order> decision =
+    Decision<AdminPlan> decision =
         new AdminPlanner(image, facts(0), new AdminPlanner.Caller("test", 0)).move(moves);
-    image = Images.apply(image, ((Decision.Accepted<Order>) decision).value().command());
+    image = Images.apply(image, ((Decision.Accepted<AdminPlan>) decision).value().command());
   }
 
   /** One broker of it is exchanged for the one that does not hold it. */
@@ -124,15 +124,15 @@ class ProgressTest {
   private void report(int partition, long match) {
     PartitionImage placed = partitions().get(partition);
     List<Integer> voters = placed.createdWith();
-    List<GroupReport.Follower> followers = new ArrayList<>();
+    List<RaftGroupReport.Follower> followers = new ArrayList<>();
     for (int replica : placed.target()) {
       if (!voters.contains(replica)) {
-        followers.add(new GroupReport.Follower(replica, match, true));
+        followers.add(new RaftGroupReport.Follower(replica, match, true));
       }
     }
     reports.put(
         placed.groupId(),
-        new GroupReport(
+        new RaftGroupReport(
             voters.get(0),
             new GroupConfig(voters, List.of(), List.of(), 1),
             100,

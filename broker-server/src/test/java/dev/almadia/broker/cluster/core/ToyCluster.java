@@ -85,19 +85,20 @@ final class ToyCluster {
   ClusterFacts facts() {
     NavigableMap<Integer, ClusterFacts.Link> links = new TreeMap<>();
     since.forEach((id, at) -> links.put(id, new ClusterFacts.Link(alive.contains(id), at)));
-    NavigableMap<Long, GroupReport> reports = new TreeMap<>();
+    NavigableMap<Long, RaftGroupReport> reports = new TreeMap<>();
     leaders.forEach(
         (group, leader) ->
             reports.put(
-                group, new GroupReport(leader, configs.get(group), 100, followers(group), 1000)));
+                group,
+                new RaftGroupReport(leader, configs.get(group), 100, followers(group), 1000)));
     return new ClusterFacts(nowMillis, nowMillis, links, leaders, reports);
   }
 
-  private List<GroupReport.Follower> followers(long group) {
-    List<GroupReport.Follower> followers = new ArrayList<>();
+  private List<RaftGroupReport.Follower> followers(long group) {
+    List<RaftGroupReport.Follower> followers = new ArrayList<>();
     for (int replica : configs.get(group).voters()) {
       boolean lives = alive.contains(ReplicaId.broker(replica));
-      followers.add(new GroupReport.Follower(replica, lives ? 100 : 0, lives));
+      followers.add(new RaftGroupReport.Follower(replica, lives ? 100 : 0, lives));
     }
     return followers;
   }

@@ -4,7 +4,7 @@ package dev.almadia.broker.metadata.core.topics;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.core.Shown;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -321,7 +321,7 @@ public final class TopicCommands {
           "Topic '"
               + name
               + "' has changed since etag "
-              + Shown.of(etag)
+              + SafeText.of(etag)
               + "; its etag is "
               + Topics.etag(topic),
           "topic",

@@ -3,7 +3,7 @@ package dev.almadia.broker.metadata.core.topics;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.core.Shown;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.v1.ErrorReason;
@@ -61,7 +61,7 @@ public final class TopicNames {
 
   /** No topic of this name, with a near name if there is one. */
   public static BrokerError notFound(MetadataImage image, String name) {
-    String shown = Shown.of(name);
+    String shown = SafeText.of(name);
     String near =
         name.length() > CHARS_MAX ? null : NearNames.nearest(name, image.topics().keySet());
     if (near == null) {

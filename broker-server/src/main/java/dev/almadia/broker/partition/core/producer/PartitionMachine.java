@@ -81,7 +81,7 @@ public final class PartitionMachine implements StateMachine {
   @Override
   public void apply(Entry entry) {
     if (entry.kind() == EntryKind.CONTROL) {
-      Opening opening = Opening.decode(entry.payload());
+      ProducerEpochEntry opening = ProducerEpochEntry.decode(entry.payload());
       producers.applyOpening(
           entry.term(), opening.producerId(), opening.epoch(), opening.session());
       producerCount = producers.size();
@@ -113,12 +113,12 @@ public final class PartitionMachine implements StateMachine {
 
   @Override
   public byte[] checkpoint() {
-    return MachineBytes.join(growth, producers.checkpoint(), recordIds.checkpoint());
+    return PartitionCheckpoint.join(growth, producers.checkpoint(), recordIds.checkpoint());
   }
 
   @Override
   public boolean canRestore(byte[] state) {
-    MachineBytes parts = MachineBytes.of(state);
+    PartitionCheckpoint parts = PartitionCheckpoint.of(state);
     return parts != null
         && PartitionProducers.canRestore(parts.producers())
         && PartitionRecordIds.canRestore(state, parts.recordIdsStart());
@@ -126,7 +126,7 @@ public final class PartitionMachine implements StateMachine {
 
   @Override
   public void restore(byte[] state) {
-    MachineBytes parts = MachineBytes.of(state);
+    PartitionCheckpoint parts = PartitionCheckpoint.of(state);
     if (parts == null) {
       throw new IllegalStateException("no state of a partition in " + state.length + " bytes");
     }

@@ -82,7 +82,8 @@ public final class ProducerErrors {
   }
 
   /** Others opened the producer again and again while this call tried to. */
-  public static BrokerError openedByOthers(Opening tried, long currentEpoch, String topic) {
+  public static BrokerError openedByOthers(
+      ProducerEpochEntry tried, long currentEpoch, String topic) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_PRODUCER_FENCED,
         "Producer '"

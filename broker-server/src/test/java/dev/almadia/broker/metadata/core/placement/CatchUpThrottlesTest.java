@@ -3,10 +3,10 @@ package dev.almadia.broker.metadata.core.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.cluster.core.AdminPlan;
 import dev.almadia.broker.cluster.core.AdminPlanner;
 import dev.almadia.broker.cluster.core.ClusterFactsOf;
 import dev.almadia.broker.cluster.core.Operations;
-import dev.almadia.broker.cluster.core.Order;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -44,12 +44,12 @@ class CatchUpThrottlesTest {
     assertThat(image.runningOperations()).isEmpty();
   }
 
-  private Decision<Order> decommission(int broker, long throttle) {
-    Decision<Order> decision =
+  private Decision<AdminPlan> decommission(int broker, long throttle) {
+    Decision<AdminPlan> decision =
         new AdminPlanner(
                 image, ClusterFactsOf.allConnected(image), new AdminPlanner.Caller("", throttle))
             .decommission(broker);
-    if (decision instanceof Decision.Accepted<Order> accepted) {
+    if (decision instanceof Decision.Accepted<AdminPlan> accepted) {
       image = Images.apply(image, accepted.value().command());
     }
     return decision;

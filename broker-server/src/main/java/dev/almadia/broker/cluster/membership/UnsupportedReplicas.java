@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.cluster.membership;
+
+import dev.almadia.broker.cluster.ReplicaProblems;
+import dev.almadia.broker.config.Version;
+import dev.almadia.broker.core.NewerVersions;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
+import dev.almadia.broker.routing.BrokerContext;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replicas here that only a newer version can run. They stand still, and the broker goes on with
+ * all others; without the metadata it serves nobody, as it does not know any more what the cluster
+ * wants of it.
+ */
+public final class UnsupportedReplicas {
+  private static final Logger LOG = LoggerFactory.getLogger(UnsupportedReplicas.class);
+
+  private final BrokerContext context;
+  private final Set<Long> told = new HashSet<>();
+
+  public UnsupportedReplicas(BrokerContext context) {
+    this.context = context;
+  }
+
+  /** Why this broker cannot follow the metadata; null if it can. Any thread. */
+  public @Nullable String metadataProblem() {
+    MetadataImage image = context.image();
+    if (image.featureLevel() > FeatureLevels.NEWEST) {
+      return "the cluster uses what this version does not know, "
+          + NewerVersions.advice(image.featureVersion(), Version.current());
+    }
+    return context.groups().isNewer(MetadataImage.METADATA_GROUP)
+        ? "the metadata have " + ReplicaProblems.of(context, MetadataImage.METADATA_GROUP)
+        : null;
+  }
+
+  /** Says once of each which version it needs. One thread. */
+  public void turn(List<Long> partitions) {
+    String problem = metadataProblem();
+    if (problem != null && told.add(MetadataImage.METADATA_GROUP)) {
+      LOG.error("this broker serves nobody any more: {}", problem);
+    }
+    for (long groupId : partitions) {
+      PartitionOfTopic placed = context.image().partitionOf(groupId);
+      if (placed != null && told.add(groupId)) {
+        LOG.error(
+            "the replica of {} stands still, nothing of it is lost: {}",
+            placed.resource(),
+            ReplicaProblems.of(context, groupId));
+      }
+    }
+  }
+}

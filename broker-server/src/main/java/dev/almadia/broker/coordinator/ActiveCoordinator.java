@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator;
+
+import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.GroupReconciler;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.GroupRecord;
+import dev.almadia.internal.v1.MemberRecord;
+import dev.almadia.internal.v1.MemberReport;
+import dev.almadia.internal.v1.ReadGroupsRequest;
+import dev.almadia.internal.v1.ReadGroupsResponse;
+import dev.almadia.internal.v1.WatchMemberRequest;
+import dev.almadia.internal.v1.WatchMemberResponse;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * What a coordinator has beside its replicated state while it leads: who waits for news of which
+ * group, what members' brokers said last, and the keeper. It ends with the leadership. Shard thread
+ * only.
+ */
+final class ActiveCoordinator {
+  /** A member's broker that waits for news. */
+  private record Watch(
+      String memberId, long memberEpoch, CompletableFuture<WatchMemberResponse> answer) {}
+
+  /**
+   * Reports that are kept of a group, those of members that are gone among them. Who is there says
+   * the same again within seconds.
+   */
+  private static final int REPORTS_MAX = 2_000;
+
+  private final long groupId;
+  private final long term;
+  private final GroupReconciler keeper = new GroupReconciler();
+  private final Map<String, List<Watch>> watches = new HashMap<>();
+
+  /** By group and member. */
+  private final Map<String, Map<String, MemberReport>> reports = new HashMap<>();
+
+  private boolean lookIsDue;
+
+  ActiveCoordinator(long groupId, long term) {
+    this.groupId = groupId;
+    this.term = term;
+  }
+
+  long groupId() {
+    return groupId;
+  }
+
+  long term() {
+    return term;
+  }
+
+  /** Whether the keeper has to look and nobody has been told so yet. */
+  boolean wantsLook() {
+    boolean isFirst = !lookIsDue;
+    lookIsDue = true;
+    return isFirst;
+  }
+
+  /** Tells those who wait for news of the group. */
+  void groupChanged(GroupMachine machine, String group) {
+    keeper.groupChanged(group);
+    List<Watch> waiting = watches.remove(group);
+    if (waiting != null) {
+      for (Watch watch : waiting) {
+        if (!watch.answer().isDone()) {
+          watch.answer().complete(machine.memberView(group, watch.memberId(), watch.memberEpoch()));
+        }
+      }
+    }
+    if (machine.revisionOf(group) == 0) {
+      reports.remove(group);
+    }
+  }
+
+  List<GroupCommand> turn(GroupMachine machine, MetadataImage image, GroupReconciler.Now now) {
+    lookIsDue = false;
+    return keeper.turn(machine, image, now);
+  }
+
+  /** A member's broker speaks: what the member has now. */
+  WatchMemberResponse heard(GroupMachine machine, WatchMemberRequest request, long nowMs) {
+    String group = request.getGroup();
+    String memberId = request.getMemberId();
+    WatchMemberResponse now = machine.memberView(group, memberId, request.getMemberEpoch());
+    if (now.hasFailure()) {
+      return now;
+    }
+    keeper.heard(group, memberId, request.getMemberEpoch(), nowMs);
+    Map<String, MemberReport> said = reports.computeIfAbsent(group, unused -> new HashMap<>());
+    if (said.size() >= REPORTS_MAX) {
+      said.clear();
+    }
+    MemberReport before = said.get(memberId);
+    // Who has nothing new to say of its partitions leaves them out.
+    boolean isNew = request.getReportsCount() > 0;
+    said.put(
+        memberId,
+        MemberReport.newBuilder()
+            .setGroup(group)
+            .setMemberId(memberId)
+            .addAllReports(
+                before == null || isNew ? request.getReportsList() : before.getReportsList())
+            .setStalled(request.getStalled())
+            .build());
+    return now;
+  }
+
+  /** The member's broker hears of the next change. A newer call of it takes the older's place. */
+  void await(WatchMemberRequest request, CompletableFuture<WatchMemberResponse> answer) {
+    List<Watch> waiting = watches.computeIfAbsent(request.getGroup(), unused -> new ArrayList<>());
+    waiting.removeIf(
+        watch -> watch.answer().isDone() || watch.memberId().equals(request.getMemberId()));
+    waiting.add(new Watch(request.getMemberId(), request.getMemberEpoch(), answer));
+  }
+
+  ReadGroupsResponse describe(GroupMachine machine, ReadGroupsRequest request) {
+    ReadGroupsResponse.Builder answer = ReadGroupsResponse.newBuilder();
+    if (request.getGroupsCount() == 0) {
+      return answer.addAllGroups(machine.summaries()).build();
+    }
+    for (String name : request.getGroupsList()) {
+      GroupRecord group = machine.group(name);
+      if (group == null) {
+        continue;
+      }
+      answer.addGroups(group);
+      Map<String, MemberReport> said = reports.getOrDefault(name, Map.of());
+      for (MemberRecord member : group.getMembersList()) {
+        MemberReport report = said.get(member.getJoin().getMemberId());
+        if (report != null) {
+          answer.addReports(report);
+        }
+      }
+    }
+    return answer.build();
+  }
+
+  /** The leadership is over: whoever waits asks the next leader. */
+  void end(Exception why) {
+    watches
+        .values()
+        .forEach(waiting -> waiting.forEach(watch -> watch.answer().completeExceptionally(why)));
+    watches.clear();
+  }
+}

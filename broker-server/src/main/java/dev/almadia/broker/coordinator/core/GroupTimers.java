@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.core;
+
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.internal.v1.AssignPartitions;
+import dev.almadia.internal.v1.ForgetTopics;
+import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.GroupSource;
+import dev.almadia.internal.v1.MemberAway;
+import dev.almadia.internal.v1.MemberRecord;
+import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.internal.v1.PauseDeliveries;
+import dev.almadia.internal.v1.ReleasePartitions;
+import dev.almadia.internal.v1.RemoveGroupMember;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * What the leader remembers of one group, and nobody else: since when something waits. It begins
+ * with the leadership, so that a change of leaders takes nothing from anybody too early.
+ */
+final class GroupTimers {
+  private final Map<String, Presence> presences = new HashMap<>();
+  private final Map<Long, Long> revokingSinceMs = new HashMap<>();
+  private final Map<GroupCommand, Long> proposedAtMs = new HashMap<>();
+  private long dueMs;
+  private long plannedRevision;
+  private long plannedTopics;
+
+  /**
+   * How a member is.
+   *
+   * @param isAway whether it cannot be reached
+   * @param sinceMs since when it is away, or when it was heard last
+   */
+  private record Presence(long memberEpoch, boolean isAway, long sinceMs) {}
+
+  /** When to look again if nothing changes. */
+  long dueMs() {
+    return dueMs;
+  }
+
+  /** A member's broker was heard. Who is away has to join again. */
+  void heard(String memberId, long memberEpoch, long nowMs) {
+    Presence known = presences.get(memberId);
+    if (known != null && known.memberEpoch() == memberEpoch && !known.isAway()) {
+      presences.put(memberId, new Presence(memberEpoch, false, nowMs));
+    }
+  }
+
+  /**
+   * Whether the group has the assignment that it should have.
+   *
+   * @param topics number of the set of topics and partitions that there is
+   */
+  boolean isPlanned(ConsumerGroup group, long topics) {
+    return plannedRevision == group.revision() && plannedTopics == topics;
+  }
+
+  /**
+   * What is to be proposed now.
+   *
+   * @param topics as in {@link #isPlanned}
+   */
+  List<GroupCommand> review(
+      ConsumerGroup group, MetadataImage image, long topics, GroupReconciler.Now now) {
+    dueMs = Long.MAX_VALUE;
+    List<GroupCommand> wanted = new ArrayList<>();
+    checkMembers(group, now.monotonicMs(), wanted);
+    checkRevocations(group, now.monotonicMs(), wanted);
+    checkPause(group, now, wanted);
+    if (!isPlanned(group, topics)) {
+      if (image.revision() < group.assignedMetadataRevision()) {
+        // This broker's metadata are behind: what it does not know of is not gone.
+        dueBy(now.monotonicMs() + GroupReconciler.METADATA_LOOK_MS);
+      } else if (!plan(group, image, wanted)) {
+        plannedRevision = group.revision();
+        plannedTopics = topics;
+      }
+    }
+    return notJustProposed(wanted, now.monotonicMs());
+  }
+
+  /** A command may be on its way, or may have been lost with a connection or a leadership. */
+  private List<GroupCommand> notJustProposed(List<GroupCommand> wanted, long nowMs) {
+    proposedAtMs.values().removeIf(atMs -> nowMs - atMs >= GroupReconciler.REPEAT_MS);
+    List<GroupCommand> fresh = new ArrayList<>();
+    for (GroupCommand command : wanted) {
+      Long atMs = proposedAtMs.putIfAbsent(command, nowMs);
+      if (atMs == null) {
+        fresh.add(command);
+      }
+      dueBy((atMs == null ? nowMs : atMs) + GroupReconciler.REPEAT_MS);
+    }
+    return fresh;
+  }
+
+  /** Whether it is time; if not, the group is looked at then. */
+  private boolean isOver(long deadlineMs, long nowMs) {
+    if (deadlineMs > nowMs) {
+      dueBy(deadlineMs);
+    }
+    return deadlineMs <= nowMs;
+  }
+
+  private void dueBy(long deadlineMs) {
+    dueMs = Math.min(dueMs, deadlineMs);
+  }
+
+  private void checkMembers(ConsumerGroup group, long nowMs, List<GroupCommand> wanted) {
+    presences.keySet().removeIf(memberId -> group.member(memberId) == null);
+    for (MemberRecord member : group.members()) {
+      String memberId = member.getJoin().getMemberId();
+      Presence presence = presences.get(memberId);
+      if (presence == null || presence.memberEpoch() != member.getMemberEpoch()) {
+        presence = new Presence(member.getMemberEpoch(), member.getAway(), nowMs);
+        presences.put(memberId, presence);
+      } else if (presence.isAway() != member.getAway()) {
+        // Who was silent until its broker was given up has been away all that time.
+        boolean wasSilent = nowMs - presence.sinceMs() >= GroupReconciler.MEMBER_LEASE_MS;
+        long sinceMs = wasSilent ? presence.sinceMs() : nowMs;
+        presence = new Presence(member.getMemberEpoch(), member.getAway(), sinceMs);
+        presences.put(memberId, presence);
+      }
+      long patienceMs =
+          member.getAway() ? member.getJoin().getResumeWindowMs() : GroupReconciler.MEMBER_LEASE_MS;
+      if (isOver(presence.sinceMs() + patienceMs, nowMs)) {
+        wanted.add(member.getAway() ? expire(group, member) : away(group, member));
+      }
+    }
+  }
+
+  private static GroupCommand away(ConsumerGroup group, MemberRecord member) {
+    return command(group)
+        .setAway(
+            MemberAway.newBuilder()
+                .setMemberId(member.getJoin().getMemberId())
+                .setMemberEpoch(member.getMemberEpoch()))
+        .build();
+  }
+
+  private static GroupCommand expire(ConsumerGroup group, MemberRecord member) {
+    return command(group)
+        .setRemove(
+            RemoveGroupMember.newBuilder()
+                .setMemberId(member.getJoin().getMemberId())
+                .setMemberEpoch(member.getMemberEpoch())
+                .setCause("expired"))
+        .build();
+  }
+
+  private void checkRevocations(ConsumerGroup group, long nowMs, List<GroupCommand> wanted) {
+    Map<Long, Long> sinceMs = new HashMap<>();
+    Map<String, ReleasePartitions.Builder> late = new TreeMap<>();
+    for (PartitionRecord partition : group.revoking()) {
+      MemberRecord member = group.member(partition.getMemberId());
+      long sessionId = partition.getPartitionSessionId();
+      sinceMs.put(sessionId, revokingSinceMs.getOrDefault(sessionId, nowMs));
+      long patienceMs =
+          GroupReconciler.REVOKE_MARGIN_MS
+              + (member == null ? 0 : member.getJoin().getRevokeTimeoutMs());
+      if (isOver(sinceMs.get(sessionId) + patienceMs, nowMs)) {
+        late.computeIfAbsent(
+                partition.getMemberId(), id -> ReleasePartitions.newBuilder().setMemberId(id))
+            .addPartitionSessionIds(sessionId);
+      }
+    }
+    revokingSinceMs.clear();
+    revokingSinceMs.putAll(sinceMs);
+    late.values().forEach(release -> wanted.add(command(group).setRelease(release).build()));
+  }
+
+  private void checkPause(ConsumerGroup group, GroupReconciler.Now now, List<GroupCommand> wanted) {
+    long untilMs = group.pausedUntilMs();
+    if (untilMs == 0 || untilMs == Long.MAX_VALUE) {
+      return;
+    }
+    if (untilMs <= now.sinceEpochMs()) {
+      wanted.add(command(group).setPause(PauseDeliveries.getDefaultInstance()).build());
+      return;
+    }
+    long leftMs = untilMs - now.sinceEpochMs();
+    dueBy(now.monotonicMs() + Math.min(leftMs, GroupReconciler.PAUSE_LOOK_MS));
+  }
+
+  /** Follows members and topics; whether there was something to do. */
+  private static boolean plan(ConsumerGroup group, MetadataImage image, List<GroupCommand> wanted) {
+    TreeSet<Long> gone = new TreeSet<>();
+    for (PartitionRecord partition : group.partitions()) {
+      if (isGone(partition.getSource(), image)) {
+        gone.add(partition.getSource().getTopicId());
+      }
+    }
+    if (!gone.isEmpty()) {
+      wanted.add(
+          command(group).setForgetTopics(ForgetTopics.newBuilder().addAllTopicIds(gone)).build());
+    }
+    AssignPartitions assignment = AssignmentPlan.of(group, image);
+    if (assignment != null) {
+      wanted.add(command(group).setAssign(assignment).build());
+    }
+    return !gone.isEmpty() || assignment != null;
+  }
+
+  /** A topic's id is the revision that made it: one above the image's is only not seen yet. */
+  private static boolean isGone(GroupSource source, MetadataImage image) {
+    TopicImage topic = image.topic(source.getTopic());
+    return source.getTopicId() <= image.revision()
+        && (topic == null || topic.topicId() != source.getTopicId());
+  }
+
+  private static GroupCommand.Builder command(ConsumerGroup group) {
+    return GroupCommand.newBuilder().setGroup(group.name());
+  }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.session;
+
+import dev.almadia.broker.coordinator.GroupCalls;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.ConsumeHandler;
+import dev.almadia.broker.partition.read.PartitionReads;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.internal.v1.OpaqueConsumeResponse;
+import dev.almadia.v1.ConsumeRequest;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.micrometer.core.instrument.Counter;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Consume: the sessions of all members that are connected to this broker. Any thread may call;
+ * nothing blocks. Closed when the broker stops, after its ports.
+ */
+public final class ConsumeSessions implements ConsumeHandler, AutoCloseable {
+  private static final long TICK_MS = 100;
+
+  private final ConsumeSession.Surroundings around;
+  private final Queue<ConsumeSession> sessions = new ConcurrentLinkedQueue<>();
+  private final Future<?> ticker;
+
+  /** Sessions of this broker. */
+  public ConsumeSessions(BrokerContext broker, PartitionReads reads, GroupCalls calls) {
+    Counter delivered = Metric.GROUP_DELIVERED_RECORDS.counter(broker.meters());
+    around = new ConsumeSession.Surroundings(broker, reads, calls, delivered);
+    ticker =
+        broker.timers().scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+    Metric.GROUP_SESSIONS.read(broker.meters(), sessions, Queue::size);
+    Metric.GROUP_STALLED_MEMBERS.read(broker.meters(), this, ConsumeSessions::stalledCount);
+  }
+
+  @Override
+  public StreamObserver<ConsumeRequest> consume(
+      CallContext call, ServerCallStreamObserver<OpaqueConsumeResponse> out) {
+    ConsumeSession session = new ConsumeSession(around, call, out);
+    session.begin();
+    sessions.add(session);
+    return session;
+  }
+
+  private void tick() {
+    sessions.forEach(ConsumeSession::tick);
+    sessions.removeIf(ConsumeSession::ended);
+  }
+
+  private long stalledCount() {
+    return sessions.stream().filter(ConsumeSession::isStalled).count();
+  }
+
+  @Override
+  public void close() {
+    ticker.cancel(false);
+  }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.producer;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.internal.v1.PartitionControl;
+import dev.almadia.internal.v1.ProducerOpening;
+import dev.almadia.raft.core.NewerVersionException;
+
+/**
+ * An instance of a producer takes an epoch. The content of a control entry.
+ *
+ * @param producerId the producer
+ * @param epoch the epoch, at least 1
+ * @param session drawn by chance, so that two that took the same epoch are told apart
+ */
+public record ProducerEpochEntry(String producerId, long epoch, long session) {
+  /** Checks the bounds. */
+  public ProducerEpochEntry {
+    if (producerId.isEmpty() || epoch < 1) {
+      throw new IllegalArgumentException("producer '" + producerId + "' with epoch " + epoch);
+    }
+  }
+
+  /** As a message between brokers. */
+  public ProducerOpening toMessage() {
+    return ProducerOpening.newBuilder()
+        .setProducerId(producerId)
+        .setEpoch(epoch)
+        .setSession(session)
+        .build();
+  }
+
+  /**
+   * From a message.
+   *
+   * @throws IllegalArgumentException if it is none
+   */
+  public static ProducerEpochEntry of(ProducerOpening message) {
+    return new ProducerEpochEntry(
+        message.getProducerId(), message.getEpoch(), message.getSession());
+  }
+
+  /** As payload of an entry. */
+  public byte[] encode() {
+    return PartitionControl.newBuilder().setProducerOpening(toMessage()).build().toByteArray();
+  }
+
+  /**
+   * From the payload of an entry.
+   *
+   * @throws NewerVersionException if it is the content of a newer version: to skip it could let in
+   *     what it fences
+   * @throws IllegalStateException if it is none: the bytes passed their checksum, so the broker
+   *     that made them had a defect
+   */
+  static ProducerEpochEntry decode(byte[] payload) {
+    try {
+      PartitionControl control = PartitionControl.parseFrom(payload);
+      if (!control.getUnknownFields().asMap().isEmpty()) {
+        throw new NewerVersionException(
+            "a control entry with content " + control.getUnknownFields().asMap().keySet());
+      }
+      if (!control.hasProducerOpening()) {
+        throw new IllegalStateException("a control entry without content");
+      }
+      return of(control.getProducerOpening());
+    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+      throw new IllegalStateException("not a control entry: " + e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.retention;
+
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The beginning of a log that is to go.
+ *
+ * @param index the last entry of it; 0 if nothing is to go
+ * @param startOffset first offset that is kept
+ * @param records records that go
+ * @param bytes their bytes
+ */
+public record TrimPoint(long index, long startOffset, long records, long bytes) {
+  /** Entries that a log without records may have: of elections, openings and earlier cuts. */
+  private static final int RECORDLESS_ENTRIES_MAX = 1000;
+
+  /**
+   * What is outside of the limits: each batch that is wholly so, and no other.
+   *
+   * @param end where the limits count from, at or behind the end of the log
+   * @param hold what is kept although it is outside of the limits
+   */
+  public static TrimPoint beyond(
+      PartitionLog log, RetentionLimits limits, RetentionLimits.LogEnd end, RetentionHold hold) {
+    if (log.isEmpty()) {
+      return hasTooManyWithoutRecords(log.firstIndex(), log.lastIndex())
+          ? new TrimPoint(log.lastIndex(), log.startOffset(), 0, 0)
+          : nothing(log);
+    }
+    return of(
+        log,
+        first -> limits.likelyStart(first, end),
+        batch -> limits.isOutside(batch, end) && !hold.keeps(batch, end));
+  }
+
+  /** Whether a log without records is to be cut all the same, so that it does not grow for ever. */
+  public static boolean hasTooManyWithoutRecords(long firstIndex, long lastIndex) {
+    return lastIndex - firstIndex >= RECORDLESS_ENTRIES_MAX;
+  }
+
+  /** What is before an offset: each batch that is wholly so. */
+  public static TrimPoint before(PartitionLog log, long offset) {
+    return log.isEmpty()
+        ? nothing(log)
+        : of(log, first -> offset, batch -> batch.nextOffset() <= offset);
+  }
+
+  private static TrimPoint nothing(PartitionLog log) {
+    return new TrimPoint(0, log.startOffset(), 0, 0);
+  }
+
+  /**
+   * Searches from a guess, in steps that double, and then between the last two: batches are large,
+   * and to look at one is to read it.
+   *
+   * @param guess given the first batch, an offset near which the first one is that stays
+   * @param goes true of some first batches, and of none behind them
+   */
+  private static TrimPoint of(
+      PartitionLog log, ToLongFunction<LoggedBatch> guess, Predicate<LoggedBatch> goes) {
+    LoggedBatch first = log.batches().at(log.startOffset());
+    if (!goes.test(first)) {
+      return nothing(log);
+    }
+    LoggedBatch last = first;
+    @Nullable LoggedBatch kept = null;
+    long end = log.endOffset();
+    long next = guess.applyAsLong(first);
+    long step = 1;
+    while (last.nextOffset() < end) {
+      LoggedBatch found = log.batches().at(Math.max(last.nextOffset(), Math.min(next, end - 1)));
+      boolean isGone = goes.test(found);
+      if (isGone) {
+        last = found;
+      } else {
+        kept = found;
+        end = found.firstOffset();
+      }
+      if (kept != null && last.index() != first.index()) {
+        // Example: 40..49 goes and 70..79 stays; the one that is in the middle is next.
+        next = last.nextOffset() + (end - last.nextOffset()) / 2;
+      } else {
+        next = isGone ? last.nextOffset() + step - 1 : end - step;
+        step = 2 * Math.max(step, found.nextOffset() - found.firstOffset());
+      }
+    }
+    // Entries without records go with the records before them.
+    long index = kept == null ? log.lastIndex() : kept.index() - 1;
+    return new TrimPoint(
+        index,
+        last.nextOffset(),
+        last.nextOffset() - log.startOffset(),
+        last.endBytes() - first.startBytes());
+  }
+}

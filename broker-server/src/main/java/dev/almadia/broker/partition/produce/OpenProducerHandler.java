@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.produce;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.producer.ProducerClaim;
+import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
+import dev.almadia.broker.partition.core.producer.ProducerErrors;
+import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.LeaderFanOut;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.RetryBudget;
+import dev.almadia.broker.routing.Retryable;
+import dev.almadia.broker.routing.TopicLookup;
+import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.OpenInPartitionsRequest;
+import dev.almadia.internal.v1.OpenInPartitionsResponse;
+import dev.almadia.internal.v1.OpeningServiceGrpc;
+import dev.almadia.internal.v1.PartitionOpening;
+import dev.almadia.v1.FenceProducerRequest;
+import dev.almadia.v1.FenceProducerResponse;
+import dev.almadia.v1.OpenProducerRequest;
+import dev.almadia.v1.OpenProducerResponse;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * OpenProducer: raises the epoch of a producer in all partitions, one forwarded call per broker
+ * that leads some. Any thread may call; nothing blocks.
+ *
+ * <p>An epoch is tried in all partitions under a session that chance gave. A partition takes it if
+ * it is above its own, or is this very opening already, so each step may be repeated. If another
+ * opening is in the way somewhere, all partitions are tried again with an epoch above it:
+ *
+ * <pre>
+ *   A and B try 1: partition 0 takes A's, partition 1 takes B's. Both hear of a 1 that is not
+ *   theirs, and try 2: whoever is later in some partition tries 3, and gets it everywhere.
+ * </pre>
+ *
+ * <p>No epoch belongs to two openings of the same partition, and an opening that succeeds had one
+ * epoch in all partitions.
+ */
+public final class OpenProducerHandler {
+  /** Most epochs that a call tries: others would open the producer all the time. */
+  private static final int EPOCHS_MAX = 10;
+
+  private static final int SESSION_HALF = 1 << 30;
+
+  private final Leaders leaders;
+  private final BrokerContext broker;
+  private final TopicLookup topics;
+  private final ProduceMeters meters;
+
+  public OpenProducerHandler(Leaders leaders, TopicLookup topics) {
+    this.leaders = leaders;
+    this.broker = leaders.broker();
+    this.topics = topics;
+    this.meters = new ProduceMeters(broker.meters());
+  }
+
+  /** A client's call. */
+  public CompletableFuture<OpenProducerResponse> open(
+      OpenProducerRequest request, CallContext call) {
+    BrokerError badId = ProducerClaim.refusalOf(request.getProducerId());
+    return badId != null
+        ? Later.refused(badId)
+        : topics.find(request.getTopic(), call).thenCompose(topic -> open(topic, request, call));
+  }
+
+  /**
+   * Opens a producer.
+   *
+   * @param request with a valid name of a producer
+   */
+  public CompletableFuture<OpenProducerResponse> open(
+      TopicImage topic, OpenProducerRequest request, CallContext call) {
+    List<Integer> partitions = ResolveOffsetsHandler.partitions(topic, request.getPartitionsList());
+    BrokerError refusal = refusalOf(topic, partitions);
+    return refusal != null
+        ? Later.refused(refusal)
+        : new Tries(topic, partitions, firstTry(request), call).run();
+  }
+
+  /** An opening for nobody. */
+  public CompletableFuture<FenceProducerResponse> fence(
+      FenceProducerRequest request, CallContext call) {
+    OpenProducerRequest opening =
+        OpenProducerRequest.newBuilder()
+            .setTopic(request.getTopic())
+            .setProducerId(request.getProducerId())
+            .build();
+    return open(opening, call)
+        .thenApply(
+            opened ->
+                FenceProducerResponse.newBuilder()
+                    .setProducerEpoch(opened.getProducerEpoch())
+                    .addAllPositions(opened.getPositionsList())
+                    .build());
+  }
+
+  private static @Nullable BrokerError refusalOf(TopicImage topic, List<Integer> partitions) {
+    int count = topic.partitions().size();
+    for (int partition : partitions) {
+      if (partition < 0 || partition >= count) {
+        return Errors.partitionNotFound(topic.name(), partition, count);
+      }
+    }
+    return ResolveOffsetsHandler.refusalOf(partitions);
+  }
+
+  private ProducerEpochEntry firstTry(OpenProducerRequest request) {
+    String producerId = request.getProducerId();
+    long session = request.getOpeningId();
+    if (session == 0) {
+      session = (long) broker.random(SESSION_HALF) * SESSION_HALF + broker.random(SESSION_HALF) + 1;
+    }
+    // A partition that has forgotten a transient producer must not take what is still under way
+    // from the epoch before for that of the new one. Calls of one opening begin with the same.
+    boolean isTransient = producerId.startsWith(ProducerClaim.TRANSIENT);
+    return new ProducerEpochEntry(
+        producerId, isTransient ? 1 + Math.floorMod(session, SESSION_HALF) : 1, session);
+  }
+
+  /** A call of a broker, for partitions that are led here. */
+  public CompletableFuture<OpenInPartitionsResponse> openHere(
+      OpenInPartitionsRequest request, CallContext call) {
+    String id = request.getOpening().getProducerId();
+    BrokerError bad = ProducerClaim.refusalOf(id);
+    if (bad == null && (request.getOpening().getEpoch() < 1 || call.hop() != Hop.FORWARDED)) {
+      bad = Errors.invalid("opening", id, "must have an epoch, and come from a broker");
+    }
+    return bad != null
+        ? Later.refused(bad)
+        : topics.find(request.getTopic(), call).thenCompose(topic -> openHere(topic, request));
+  }
+
+  private CompletableFuture<OpenInPartitionsResponse> openHere(
+      TopicImage topic, OpenInPartitionsRequest request) {
+    BrokerError refusal = refusalOf(topic, request.getPartitionsList());
+    if (refusal != null) {
+      return Later.refused(refusal);
+    }
+    ProducerEpochEntry opening = ProducerEpochEntry.of(request.getOpening());
+    return Later.all(
+            request.getPartitionsList().stream()
+                .map(partition -> openIn(topic, partition, opening))
+                .toList())
+        .thenApply(results -> OpenInPartitionsResponse.newBuilder().addAllResults(results).build());
+  }
+
+  /** Tries a partition that should be led here; the answer is empty if it is not. */
+  private CompletableFuture<PartitionOpening> openIn(
+      TopicImage topic, int partition, ProducerEpochEntry opening) {
+    Route route = leaders.router().route(topic.name(), partition, Hop.FORWARDED);
+    BrokerError refusal = broker.writeRefusal();
+    if (!(route instanceof Route.Local local)) {
+      return CompletableFuture.completedFuture(PartitionOpening.getDefaultInstance());
+    }
+    if (refusal != null) {
+      return Later.refused(refusal);
+    }
+    CompletableFuture<PartitionOpening> opened = new CompletableFuture<>();
+    ProducerEpochProposal.Target target =
+        new ProducerEpochProposal.Target(
+            topic.name(), partition, broker.producersPerPartitionMax());
+    broker.groups().propose(local.groupId(), new ProducerEpochProposal(opening, target, opened));
+    return opened;
+  }
+
+  /** One call, with all epochs that it tries. */
+  private final class Tries {
+    private final TopicImage topic;
+    private final List<Integer> partitions;
+    private final CallContext call;
+    private final RetryBudget budget;
+    private ProducerEpochEntry opening;
+    private int epochsTried;
+
+    private Tries(
+        TopicImage topic, List<Integer> partitions, ProducerEpochEntry opening, CallContext call) {
+      this.topic = topic;
+      this.partitions = partitions;
+      this.opening = opening;
+      this.call = call;
+      this.budget = leaders.budget(call.deadline());
+    }
+
+    private CompletableFuture<OpenProducerResponse> run() {
+      epochsTried++;
+      return LeaderFanOut.start(
+              new LeaderFanOut.Asker(broker, Hop.PROXY, call.context(), budget),
+              partitions.size(),
+              new InPartitions(topic, partitions, opening, call))
+          .thenCompose(this::answered);
+    }
+
+    /**
+     * Where others are in the way, all is tried again with an epoch above theirs. The first epoch
+     * is a guess, and so fails at once where the producer was opened before.
+     */
+    private CompletableFuture<OpenProducerResponse> answered(
+        List<Decision<PartitionOpening>> answers) {
+      OpenProducerResponse.Builder response =
+          OpenProducerResponse.newBuilder()
+              .setProducerEpoch(opening.epoch())
+              .setTopicId(topic.topicId());
+      long othersEpoch = 0;
+      BrokerError refusal = null;
+      for (Decision<PartitionOpening> answer : answers) {
+        if (answer instanceof Decision.Accepted<PartitionOpening> opened) {
+          othersEpoch = Math.max(othersEpoch, opened.value().getCurrentEpoch());
+          response.addPositions(opened.value().getPosition());
+        } else {
+          refusal = ((Decision.Refused<PartitionOpening>) answer).error();
+        }
+      }
+      if (refusal != null) {
+        return Later.refused(refusal);
+      }
+      if (othersEpoch > 0) {
+        return tryAbove(othersEpoch);
+      }
+      meters.opened();
+      return CompletableFuture.completedFuture(response.build());
+    }
+
+    private CompletableFuture<OpenProducerResponse> tryAbove(long othersEpoch) {
+      BrokerError inTheWay = ProducerErrors.openedByOthers(opening, othersEpoch, topic.name());
+      long pauseMs = epochsTried == 1 ? 0 : budget.nextPauseMs();
+      if (epochsTried == EPOCHS_MAX
+          || othersEpoch == Long.MAX_VALUE
+          || pauseMs < 0
+          || call.context().isCancelled()) {
+        return Later.refused(inTheWay);
+      }
+      opening = new ProducerEpochEntry(opening.producerId(), othersEpoch + 1, opening.session());
+      return Later.pause(broker, pauseMs).thenCompose(unused -> run());
+    }
+  }
+
+  /** One epoch in all partitions. */
+  private final class InPartitions implements LeaderFanOut.Steps<PartitionOpening> {
+    private final TopicImage topic;
+    private final List<Integer> partitions;
+    private final ProducerEpochEntry opening;
+    private final CallContext call;
+
+    private InPartitions(
+        TopicImage topic, List<Integer> partitions, ProducerEpochEntry opening, CallContext call) {
+      this.topic = topic;
+      this.partitions = partitions;
+      this.opening = opening;
+      this.call = call;
+    }
+
+    @Override
+    public Route route(int place) {
+      return leaders.route(topic, partitions.get(place), Hop.PROXY);
+    }
+
+    @Override
+    public CompletableFuture<List<Decision<PartitionOpening>>> here(List<Integer> places) {
+      return Later.all(
+          places.stream()
+              .map(
+                  place ->
+                      openIn(topic, partitions.get(place), opening)
+                          .handle(
+                              (opened, thrown) ->
+                                  opened == null
+                                      ? Decision.<PartitionOpening>refuse(Later.errorOf(thrown))
+                                      : decisionOf(place, opened)))
+              .toList());
+    }
+
+    @Override
+    public CompletableFuture<List<Decision<PartitionOpening>>> there(
+        int brokerId, List<Integer> places) {
+      return leaders
+          .forwarder()
+          .unary(
+              Leaders.at(brokerId, topic),
+              OpeningServiceGrpc.getOpenInPartitionsMethod(),
+              OpenInPartitionsRequest.newBuilder()
+                  .setTopic(topic.name())
+                  .addAllPartitions(places.stream().map(partitions::get).toList())
+                  .setOpening(opening.toMessage())
+                  .build(),
+              Forwarder.Effect.WRITE,
+              call.deadline())
+          .thenApply(
+              answer ->
+                  IntStream.range(0, Math.min(places.size(), answer.getResultsCount()))
+                      .mapToObj(i -> decisionOf(places.get(i), answer.getResults(i)))
+                      .toList());
+    }
+
+    /** An empty answer says that the lead was lost, or nobody knows. */
+    private Decision<PartitionOpening> decisionOf(int place, PartitionOpening opened) {
+      return opened.hasPosition() || opened.getCurrentEpoch() > 0
+          ? Decision.accept(opened)
+          : Decision.refuse(noAnswer(place));
+    }
+
+    @Override
+    public BrokerError noAnswer(int place) {
+      return Errors.noLeader(topic.name(), partitions.get(place));
+    }
+
+    /** What was perhaps done is done once, however often it is asked for. */
+    @Override
+    public boolean isRetryable(BrokerError error, boolean isOfOther) {
+      return isOfOther ? Retryable.isForRepeatable(error) : Retryable.is(error);
+    }
+  }
+}

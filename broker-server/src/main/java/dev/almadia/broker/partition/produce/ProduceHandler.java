@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.produce;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.producer.ProducerClaim;
+import dev.almadia.broker.partition.core.producer.ProducerWrite;
+import dev.almadia.broker.partition.core.producer.Segment;
+import dev.almadia.broker.partition.core.record.Murmur2;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.RetryBudget;
+import dev.almadia.broker.routing.TopicLookup;
+import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.internal.v1.OpaqueProduceRequest;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.PartitionResult;
+import dev.almadia.v1.ProduceResponse;
+import dev.almadia.v1.WriteOutcome;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Produce: one batch, one answer. Any thread; nothing blocks. */
+public final class ProduceHandler {
+  private final BrokerContext broker;
+  private final TopicLookup topics;
+  private final PartitionAppender writer;
+  private final ByteBudget budget;
+  private final ProduceMeters meters;
+  private final long retryMs;
+
+  public ProduceHandler(
+      BrokerContext broker,
+      TopicLookup topics,
+      PartitionAppender writer,
+      ByteBudget budget,
+      long retryMs) {
+    this.broker = broker;
+    this.topics = topics;
+    this.writer = writer;
+    this.budget = budget;
+    this.retryMs = retryMs;
+    this.meters = new ProduceMeters(broker.meters());
+  }
+
+  /** Appends the batch of the request. */
+  public CompletableFuture<ProduceResponse> produce(
+      OpaqueProduceRequest request, CallContext call) {
+    long bytes = request.getSerializedSize();
+    if (!budget.tryTake(call.caller(), bytes)) {
+      BrokerError full = Errors.throttled("produce buffer", budget.bytesMax());
+      meters.refused(full);
+      return Later.refused(full);
+    }
+    return topics
+        .find(request.getTopic(), call)
+        .thenCompose(topic -> produce(topic, request, call))
+        .whenComplete((answer, thrown) -> budget.giveBack(call.caller(), bytes));
+  }
+
+  private CompletableFuture<ProduceResponse> produce(
+      TopicImage topic, OpaqueProduceRequest request, CallContext call) {
+    ProducerClaim claim =
+        new ProducerClaim(
+            request.getProducerId(), request.getProducerEpoch(), request.getFirstSequence());
+    int partitions = topic.partitions().size();
+    CompletableFuture<ProduceResponse> written = new CompletableFuture<>();
+    new BatchChecker(
+            broker,
+            topic,
+            request.hasPartition() ? request.getPartition() : null,
+            claim.isNamed() ? keyless(claim.producerId(), partitions) : broker.random(partitions),
+            request.getBatch())
+        .run(
+            RetryBudget.of(broker, call.deadline(), retryMs),
+            decision -> write(new Asked(topic, request, claim, call), decision, written));
+    return written;
+  }
+
+  /** A call that came. */
+  private record Asked(
+      TopicImage topic, OpaqueProduceRequest request, ProducerClaim claim, CallContext call) {
+    /** Whether a broker has checked and cut it already, for one partition. */
+    boolean isForwarded() {
+      return call.hop() == Hop.FORWARDED && request.hasForwarded() && request.hasPartition();
+    }
+
+    /**
+     * A refusal as the caller hears it. A broker has checked what it sends on: if the checksum is
+     * wrong here, bits flipped between the two, and it sends the batch again. One that knows no
+     * checksums of messages would tell its client else, who did nothing wrong.
+     */
+    BrokerError told(BrokerError refusal) {
+      return call.hop() == Hop.FORWARDED
+              && refusal.reason() == ErrorReason.ERROR_REASON_CHECKSUM_MISMATCH
+          ? Errors.noLeader(topic.name(), request.getPartition())
+          : refusal;
+    }
+  }
+
+  private void write(
+      Asked asked,
+      Decision<List<BatchParts.Part>> decision,
+      CompletableFuture<ProduceResponse> reply) {
+    if (decision instanceof Decision.Refused<List<BatchParts.Part>> refused) {
+      reply.completeExceptionally(new BrokerException(asked.told(refused.error())));
+      return;
+    }
+    List<BatchParts.Part> parts = ((Decision.Accepted<List<BatchParts.Part>>) decision).value();
+    int count = parts.stream().mapToInt(part -> part.batch().count()).sum();
+    Decision<Function<BatchParts.Part, AppendConditions>> known = terms(asked, count);
+    if (known instanceof Decision.Refused<Function<BatchParts.Part, AppendConditions>> refused) {
+      reply.completeExceptionally(new BrokerException(refused.error()));
+      return;
+    }
+    Function<BatchParts.Part, AppendConditions> terms =
+        ((Decision.Accepted<Function<BatchParts.Part, AppendConditions>>) known).value();
+    if (asked.isForwarded()) {
+      BatchParts.Part only = parts.get(0);
+      writer.write(partWrite(asked, only, terms.apply(only), result -> forwarded(result, reply)));
+      return;
+    }
+    List<AppendConditions> all = parts.stream().map(terms).toList();
+    Gathering gathering = new Gathering(parts, all, reply);
+    for (int i = 0; i < parts.size(); i++) {
+      int place = i;
+      writer.write(
+          partWrite(asked, parts.get(i), all.get(i), result -> gathering.add(place, result)));
+    }
+  }
+
+  private static PartitionAppend partWrite(
+      Asked asked, BatchParts.Part part, AppendConditions terms, Consumer<AppendResult> done) {
+    return new PartitionAppend(
+        asked.topic(), part.partition(), part.batch(), terms, asked.call(), false, done);
+  }
+
+  private static void forwarded(AppendResult result, CompletableFuture<ProduceResponse> reply) {
+    if (result instanceof AppendResult.Applied applied) {
+      reply.complete(ProduceResponse.newBuilder().addAllResults(applied.forwarded()).build());
+    } else if (result instanceof AppendResult.Failed failed) {
+      reply.completeExceptionally(new BrokerException(failed.error()));
+    }
+  }
+
+  /** Not by chance: a resend has to come to the same partition. */
+  static int keyless(String producerId, int partitions) {
+    byte[] id = producerId.getBytes(StandardCharsets.UTF_8);
+    return Murmur2.partition(id, 0, id.length, partitions);
+  }
+
+  /** On which terms each part may be appended, or why none may. */
+  private static Decision<Function<BatchParts.Part, AppendConditions>> terms(
+      Asked asked, int count) {
+    OpaqueProduceRequest request = asked.request();
+    boolean hasExpected = request.hasExpectedNextOffset();
+    long offset = request.getExpectedNextOffset();
+    BrokerError badOffset = AppendConditions.refusalOf(hasExpected, offset, request.hasPartition());
+    if (badOffset != null) {
+      return Decision.refuse(badOffset);
+    }
+    long expected = hasExpected ? offset : AppendConditions.ANY;
+    if (asked.isForwarded()) {
+      Decision<ProducerWrite> decision = SequencesForward.read(request.getForwarded(), count);
+      if (decision instanceof Decision.Refused<ProducerWrite> refused) {
+        return Decision.refuse(refused.error());
+      }
+      ProducerWrite write = ((Decision.Accepted<ProducerWrite>) decision).value();
+      AppendConditions terms = new AppendConditions(write, expected);
+      return Decision.accept(part -> terms);
+    }
+    ProducerClaim claim = asked.claim();
+    BrokerError refusal = claim.refusal(count);
+    if (refusal != null) {
+      return Decision.refuse(refusal);
+    }
+    if (!claim.isNamed()) {
+      AppendConditions terms =
+          expected == AppendConditions.ANY
+              ? AppendConditions.NONE
+              : new AppendConditions(null, expected);
+      return Decision.accept(part -> terms);
+    }
+    return Decision.accept(
+        part ->
+            new AppendConditions(
+                request.hasPartition() ? claim.named(count) : claim.routed(part.recordIndexes()),
+                expected));
+  }
+
+  /** Waits for all parts. Any thread. */
+  private static final class Gathering {
+    private final List<BatchParts.Part> parts;
+    private final List<AppendConditions> terms;
+    private final CompletableFuture<ProduceResponse> reply;
+    private final AtomicReferenceArray<AppendResult> results;
+    private final AtomicInteger missing;
+
+    private Gathering(
+        List<BatchParts.Part> parts,
+        List<AppendConditions> terms,
+        CompletableFuture<ProduceResponse> reply) {
+      this.parts = parts;
+      this.terms = terms;
+      this.reply = reply;
+      this.results = new AtomicReferenceArray<>(parts.size());
+      this.missing = new AtomicInteger(parts.size());
+    }
+
+    private void add(int place, AppendResult result) {
+      results.set(place, result);
+      if (missing.decrementAndGet() == 0) {
+        finish();
+      }
+    }
+
+    /** The call fails if no part was applied; with an unknown outcome if one part's is. */
+    private void finish() {
+      ProduceResponse.Builder response = ProduceResponse.newBuilder();
+      BrokerError worst = null;
+      boolean applied = false;
+      for (int i = 0; i < parts.size(); i++) {
+        BatchParts.Part part = parts.get(i);
+        AppendResult result = results.get(i);
+        if (result instanceof AppendResult.Failed failed) {
+          BrokerError error = failed.error();
+          WriteOutcome outcome = AppendResult.outcomeOf(error);
+          if (worst == null || outcome == WriteOutcome.WRITE_OUTCOME_UNKNOWN) {
+            worst = error;
+          }
+          response.addResults(
+              part.inRequest(
+                  PartitionResult.newBuilder()
+                      .setPartition(part.partition())
+                      .setRecordCount(part.batch().count())
+                      .setOutcome(outcome)
+                      .setFailure(Statuses.toFailure(error))
+                      .build()));
+        } else {
+          applied = true;
+          ProducerWrite producer = terms.get(i).producer();
+          Segment segment = producer == null ? null : producer.parts().get(0).segment();
+          AppliedParts.Batch batch = new AppliedParts.Batch(part.batch().count(), segment);
+          for (PartitionResult one : AppliedParts.of(result, List.of(batch)).get(0)) {
+            response.addResults(part.inRequest(one));
+          }
+        }
+      }
+      if (!applied && worst != null) {
+        reply.completeExceptionally(new BrokerException(worst));
+      } else {
+        reply.complete(response.build());
+      }
+    }
+  }
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.produce;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.core.producer.PartitionProducers;
+import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
+import dev.almadia.broker.partition.core.producer.ProducerErrors;
+import dev.almadia.broker.partition.core.producer.ProducerState;
+import dev.almadia.broker.partition.core.producer.Verdict;
+import dev.almadia.internal.v1.PartitionOpening;
+import dev.almadia.raft.core.EntryDraft;
+import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.shard.Proposal;
+import dev.almadia.raft.shard.ProposalFailure;
+import dev.almadia.raft.shard.StateMachine;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An opening on its way into the log of a partition that is led here. Told of only when it is
+ * committed: whoever hears of it believes that earlier instances can write no more. Shard thread
+ * only.
+ */
+final class ProducerEpochProposal implements Proposal {
+  private static final int COST_BYTES = 256;
+
+  /**
+   * Which partition.
+   *
+   * @param producersMax how many producers it may have
+   */
+  record Target(String topic, int partition, int producersMax) {}
+
+  private final ProducerEpochEntry opening;
+  private final Target target;
+  private final CompletableFuture<PartitionOpening> reply;
+  private @Nullable PartitionProducers producers;
+  private @Nullable BrokerError refusal;
+  private long term;
+
+  /** Where it was appended among what is not applied yet, -1 if it was not. */
+  private int place = -1;
+
+  /**
+   * A proposal.
+   *
+   * @param reply completed at the end; a result without content if it is to be tried again, an
+   *     error if that is of no use
+   */
+  ProducerEpochProposal(
+      ProducerEpochEntry opening, Target target, CompletableFuture<PartitionOpening> reply) {
+    this.opening = opening;
+    this.target = target;
+    this.reply = reply;
+  }
+
+  @Override
+  public int costBytes() {
+    return COST_BYTES;
+  }
+
+  @Override
+  public @Nullable EntryDraft draft(Place at, StateMachine machine) {
+    PartitionProducers known = ((PartitionMachine) machine).producers();
+    producers = known;
+    term = at.term();
+    Verdict verdict =
+        known.judgeOpening(
+            term, opening.producerId(), opening.epoch(), opening.session(), target.producersMax());
+    if (verdict instanceof Verdict.Append) {
+      place = known.opened(opening.producerId(), opening.epoch(), opening.session());
+      return new EntryDraft(
+          EntryKind.CONTROL, at.nextOffset(), at.lastMaxTimestampMs(), opening.encode());
+    }
+    if (verdict instanceof Verdict.Refused refused && refused.refusal() == Verdict.Refusal.LIMIT) {
+      refusal =
+          ProducerErrors.limit(
+              opening.producerId(), target.topic(), target.partition(), target.producersMax());
+    }
+    return null;
+  }
+
+  @Override
+  public void onCommitted(long index, long committedTerm) {
+    tell();
+  }
+
+  /** It is there already, or another is in the way: as the log now says. */
+  @Override
+  public void onSettled() {
+    BrokerError known = refusal;
+    if (known != null) {
+      reply.completeExceptionally(new BrokerException(known));
+    } else {
+      tell();
+    }
+  }
+
+  private void tell() {
+    PartitionProducers known = producers;
+    if (known == null) {
+      throw new IllegalStateException("an opening that was never drafted has an end");
+    }
+    ProducerState state = known.applied(opening.producerId());
+    boolean isOurs = state.session() == opening.session();
+    boolean isOpen = isOurs && state.epoch() == opening.epoch();
+    // An earlier call of the same opening may have got further: then that epoch is ours.
+    long othersEpoch = isOurs ? state.epoch() - 1 : state.epoch();
+    reply.complete(
+        isOpen
+            ? PartitionOpening.newBuilder()
+                .setPosition(ProducerStateQuery.position(target.partition(), state))
+                .build()
+            : PartitionOpening.newBuilder().setCurrentEpoch(othersEpoch).build());
+  }
+
+  @Override
+  public void onFailed(ProposalFailure failure) {
+    boolean isRefused =
+        switch (failure) {
+          case NOT_LEADER, NOT_READY, OVERLOADED, FULL -> true;
+          case OUTCOME_UNKNOWN, NO_SUCH_GROUP, STOPPING -> false;
+        };
+    PartitionProducers known = producers;
+    if (isRefused && known != null && place >= 0) {
+      known.takeBack(term, place);
+    }
+    // The same opening may be there twice, so it does not matter whether it is there now.
+    reply.complete(PartitionOpening.getDefaultInstance());
+  }
+}

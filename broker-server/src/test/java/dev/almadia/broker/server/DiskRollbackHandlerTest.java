@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.server;
+
+import static dev.almadia.broker.server.BrokerClusterTest.awaitEqual;
+import static dev.almadia.broker.server.BrokerClusterTest.awaitHealthy;
+import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
+import static dev.almadia.broker.server.BrokerClusterTest.fetch;
+import static dev.almadia.broker.server.BrokerClusterTest.produce;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.almadia.v1.ClusterServiceGrpc;
+import dev.almadia.v1.Finding;
+import dev.almadia.v1.GetClusterHealthRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Data directories that are put back to a copy. */
+@Order(1)
+class DiskRollbackHandlerTest {
+  @TempDir Path folder;
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file)));
+      }
+    }
+  }
+
+  private Path data(int broker) {
+    return folder.resolve("broker-" + broker);
+  }
+
+  @Test
+  void oneThatTheOthersRememberIsSetAsideAndItsBrokerIsFilled() throws Exception {
+    try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
+      createTopic(cluster.channel(1), "orders", 1);
+      assertThat(produce(cluster.channel(1), "orders", 0, "before")).isZero();
+      cluster.stop(3);
+      copy(data(3), folder.resolve("copy"));
+      cluster.start(3);
+      cluster.awaitReady();
+      assertThat(produce(cluster.channel(1), "orders", 0, "after")).isEqualTo(1);
+
+      cluster.kill(3);
+      cluster.wipe(3);
+      copy(folder.resolve("copy"), data(3));
+      cluster.kill(2);
+      cluster.start(3);
+      await("health names the broker")
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> findings(cluster).contains("DATA_PUT_BACK"));
+      assertThat(cluster.broker(3).isReady()).isFalse();
+
+      cluster.start(2);
+      await("the others fill it")
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> cluster.broker(3).beginsAnew());
+      cluster.broker(3).awaitStop();
+      cluster.start(3);
+      cluster.awaitReady();
+
+      awaitHealthy(cluster.channel(3));
+      awaitEqual(cluster.channel(3), "orders", 0, 2);
+      try (Stream<Path> kept = Files.list(data(3))) {
+        assertThat(kept.map(path -> path.getFileName().toString()))
+            .anyMatch(name -> name.startsWith("set-aside-"));
+      }
+    }
+  }
+
+  private static List<String> findings(TestCluster cluster) {
+    return ClusterServiceGrpc.newBlockingStub(cluster.channel(1))
+        .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
+        .getFindingsList()
+        .stream()
+        .map(Finding::getCode)
+        .toList();
+  }
+
+  @Test
+  void aWholeClusterGoesBackTogether() throws Exception {
+    try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
+      createTopic(cluster.channel(1), "orders", 1);
+      assertThat(produce(cluster.channel(1), "orders", 0, "before")).isZero();
+      for (int broker = 1; broker <= 3; broker++) {
+        cluster.stop(broker);
+      }
+      for (int broker = 1; broker <= 3; broker++) {
+        copy(data(broker), folder.resolve("copy-" + broker));
+      }
+      cluster.startAll();
+      assertThat(produce(cluster.channel(1), "orders", 0, "after")).isEqualTo(1);
+      for (int broker = 1; broker <= 3; broker++) {
+        cluster.kill(broker);
+      }
+      for (int broker = 1; broker <= 3; broker++) {
+        cluster.wipe(broker);
+        copy(folder.resolve("copy-" + broker), data(broker));
+      }
+
+      cluster.startAll();
+
+      assertThat(fetch(cluster.channel(2), "orders", 0)).containsExactly("before");
+      assertThat(produce(cluster.channel(3), "orders", 0, "again")).isEqualTo(1);
+      awaitHealthy(cluster.channel(1));
+    }
+  }
+}
