@@ -151,9 +151,15 @@ public final class RepairingLogStore implements LogStore {
 
   @Override
   public void write(WriteRound round) {
+    write(round, () -> {});
+  }
+
+  @Override
+  public void write(WriteRound round, Runnable onWritten) {
     RocksLogStore present = store;
+    long roundBefore = present.lastRound();
     try {
-      present.write(round);
+      present.write(round, onWritten);
     } catch (StoreException e) {
       DamagedTable found = present.isRefused() ? tableNamedBy(e) : null;
       if (found == null) {
@@ -165,6 +171,11 @@ public final class RepairingLogStore implements LogStore {
       more.add(found);
       replace(more, null);
       identify();
+      // If RocksDB refused the round itself, reopening has written it. If RocksDB refused only
+      // during housekeeping, the round has been reported already.
+      if (present.lastRound() == roundBefore) {
+        onWritten.run();
+      }
     }
     for (DamagedTable table : damaged) {
       if (RocksFiles.isLog(table.family()) && !isUsed(table)) {

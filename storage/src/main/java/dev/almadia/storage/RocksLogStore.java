@@ -16,33 +16,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * The logs of all groups of a broker in one RocksDB.
+ * Stores the logs of all Raft groups of a broker in one RocksDB. Only the log writer thread may write; any thread may read.
  *
- * <p>A round is one record in the {@link Journal}, so it is there as a whole or not at all, and one
- * sync makes it durable for every group in it. Then RocksDB gets it, as one write batch over some
- * families: {@code log0} to {@code log63} have whole entries, {@code headers} the same entries
- * without payload, {@code meta} what a group must never forget, {@code state} what its state
- * machine made of the entries up to one of them. Beside the journal stands the {@link SyncedMark};
- * {@link Recovery} gives RocksDB what only the journal has when a store is opened.
+ * <p>A round is one record in the {@link Journal}. It is therefore atomic, and one sync makes it durable for all its groups. RocksDB then gets the round as one write batch over these column families: {@code log0} to {@code log63} hold whole entries, {@code headers} the same entries without payload, {@code meta} each group's hard state and bounds, and {@code state} its checkpoint.
  *
- * <p>Readers take the bounds of a group from memory and the rows from RocksDB, which are not one
- * snapshot: while a round that removes rows is being written, a reader may find fewer rows than its
- * bounds say. So a reader that found damage looks again while no such round is written, and only
- * then believes it. Readers never wait for rounds that only append.
- *
- * <p>{@link #write} is for the log writer thread; everything else for any thread.
+ * <p>This class opens and closes the store. {@link Recovery} replays the journal at startup, {@link RoundWriter} writes rounds, {@link Housekeeping} runs after each round, and {@link StoreReader} serves reads.
  */
 public final class RocksLogStore implements LogStore {
-  /** A mark at least this often, so that big rounds do not leave much behind it either. */
-  private static final long MARK_BYTES = 16L << 20;
-
   private static final long DIGEST_STEP_BYTES = 4 << 20;
 
   private final DataDirectory directory;
@@ -51,34 +38,17 @@ public final class RocksLogStore implements LogStore {
   private final RocksFiles files;
   private final Journal journal;
   private final SyncedMark mark;
-  private final EntryReader reader;
+  private final StoreReader reader;
+  private final RoundWriter writer;
   private final StoreCounters counters;
-  private final Map<Long, GroupState> states = new ConcurrentHashMap<>();
-  private final Map<Long, Fault> faults = new ConcurrentHashMap<>();
-  private final WriteOptions withoutLog = new WriteOptions().setDisableWAL(true);
-  private final WriteBatch rows = new WriteBatch();
-  private final RoundBatch batch;
-  private final FileWork fileWork = new FileWork();
-  private final FreedRows freed;
-  private final SmallFiles smallFiles;
+  private final GroupTable groups = new GroupTable();
   private final StoreRoom room;
 
   /** Held for reading by everyone inside, for writing by close. */
   private final ReentrantReadWriteLock lifecycle = new ReentrantReadWriteLock();
 
-  /** Held for writing while a round that removes rows is written and its bounds are published. */
-  private final ReentrantReadWriteLock cuts = new ReentrantReadWriteLock();
-
   private final long openedRound;
-  private long lastRound;
-  // Written by the writer thread, read by any.
-  private volatile long syncedRound;
-  private long unmarkedBytes;
   private boolean closed;
-  private @Nullable Throwable failure;
-
-  /** RocksDB takes nothing more, since something failed that it does by itself. Writer thread. */
-  private boolean isRefused;
 
   private RocksLogStore(
       DataDirectory directory,
@@ -95,12 +65,8 @@ public final class RocksLogStore implements LogStore {
     this.journal = opened.journal();
     this.room = opened.room();
     this.openedRound = journal.lastRound();
-    this.lastRound = openedRound;
-    this.syncedRound = journal.syncedRound();
-    this.reader = new EntryReader(files);
-    this.batch = new RoundBatch(files, states, faults);
-    this.freed = new FreedRows(files, fileWork);
-    this.smallFiles = new SmallFiles(files, options, fileWork);
+    this.reader = new StoreReader(files, groups, counters);
+    this.writer = new RoundWriter(directory, opened, options, groups, counters);
   }
 
   /**
@@ -157,9 +123,9 @@ public final class RocksLogStore implements LogStore {
       } else {
         store.takeGroups(former);
       }
-      // So that the journal's newest file is never without a round that the mark knows of.
+      // The newest journal file must hold a round that the mark covers, so that its loss is noticed.
       store.write(new WriteRound(0, List.of(), true));
-      store.advanceMark();
+      store.writer.advanceMark();
       if (!directory.isReady()) {
         directory.setReady();
       }
@@ -176,270 +142,74 @@ public final class RocksLogStore implements LogStore {
   private void loadGroups() {
     Restorer restorer = new Restorer(files, Map.of(), Map.of());
     restorer.load();
-    states.putAll(restorer.states());
-    faults.putAll(restorer.faults());
+    groups.states().putAll(restorer.states());
+    groups.faults().putAll(restorer.faults());
   }
 
   private void takeGroups(RocksLogStore former) {
-    // An attempt to open it that failed may have added an empty one.
+    // A failed attempt to open the store may have added an empty round.
     if (openedRound < former.journal.lastRound()) {
       throw new StoreException(
           Reason.CORRUPT,
           "the journal ends at round " + openedRound + ", not " + former.journal.lastRound());
     }
-    states.putAll(former.states);
-    faults.putAll(former.faults);
-    if (former.isRefused) {
-      // The journal had it, so RocksDB has it by now.
-      states.putAll(former.batch.changed());
-      faults.keySet().removeAll(former.batch.changed().keySet());
+    groups.states().putAll(former.groups.states());
+    groups.faults().putAll(former.groups.faults());
+    if (former.isRefused()) {
+      // The refused round was in the journal, so recovery has given it to RocksDB.
+      groups.update(former.writer.lastChanges());
     }
   }
 
   @Override
   public void write(WriteRound round) {
-    guarded(
-        () -> {
-          long startNanos = System.nanoTime();
-          batch.fill(round, nextStamp());
-          if (batch.revives()) {
-            freed.finish();
-          }
-          writeBatch(round.sync(), startNanos);
-        });
+    write(round, () -> {});
   }
 
-  /**
-   * Hides rows that no log holds any more, before a table file goes that may have hidden them. Log
-   * writer thread.
-   */
+  @Override
+  public void write(WriteRound round, Runnable onWritten) {
+    runWhileOpen(() -> writer.write(round, onWritten));
+  }
+
+  /** Deletes again the rows that no log holds any more, because a table file that may hold their deletes is about to be removed. Log writer thread only. */
   void hideFormerRows(int family, long fromGroup, long toGroup) {
-    guarded(
-        () -> {
-          batch.hideFormerRows(nextStamp(), family, fromGroup, toGroup);
-          writeBatch(true, System.nanoTime());
-        });
-  }
-
-  private RoundStamp nextStamp() {
-    return new RoundStamp(Recovery.incarnationOf(directory), lastRound + 1, syncedRound);
-  }
-
-  /** A write. */
-  @FunctionalInterface
-  private interface Writing {
-    void run() throws RocksDBException, IOException;
-  }
-
-  private void guarded(Writing writing) {
-    lifecycle.readLock().lock();
-    try {
-      checkOpen();
-      if (failure != null) {
-        throw new StoreException(
-            Reason.IO, "an earlier write failed (" + failure.getMessage() + ")", failure);
-      }
-      writing.run();
-    } catch (RocksDBException e) {
-      failure = e;
-      throw StoreErrors.of(e, "round " + (lastRound + 1) + " failed, its fate is unknown");
-    } catch (IOException e) {
-      failure = e;
-      throw new StoreException(
-          Reason.IO, "round " + (lastRound + 1) + " failed, its fate is unknown: " + e, e);
-    } catch (RuntimeException | Error e) {
-      failure = failure == null ? e : failure;
-      throw e;
-    } finally {
-      lifecycle.readLock().unlock();
-    }
+    runWhileOpen(() -> writer.hideFormerRows(family, fromGroup, toGroup));
   }
 
   @Override
   public boolean wantsSync() {
-    return freed.isWaiting() || (room.isScarce() && canReleaseJournal());
-  }
-
-  private boolean canReleaseJournal() {
-    try {
-      return journal.canRelease(flushedRound());
-    } catch (RocksDBException e) {
-      throw StoreErrors.of(e, "the newest round in files is not known");
-    }
-  }
-
-  private long flushedRound() throws RocksDBException {
-    RoundStamp flushed = files.flushedRound();
-    return flushed == null ? 0 : flushed.round();
-  }
-
-  private void writeBatch(boolean sync, long startNanos) throws RocksDBException, IOException {
-    ByteBuffer record = batch.seal();
-    long bytes = record.remaining();
-    long syncNanos = keep(record, sync);
-    publish(record);
-    lastRound++;
-    freed.add(batch.freed());
-    unmarkedBytes += bytes;
-    counters.onRound(batch.entries(), bytes, System.nanoTime() - startNanos);
-    syncedRound = journal.syncedRound();
-    if (sync) {
-      counters.onSync(syncNanos);
-      freed.removeFiles(states);
-      if (isMarkDue()) {
-        advanceMark();
-      }
-    }
-    if (journal.firstRound() == lastRound) {
-      onJournalFile();
-    } else if (room.isScarce()) {
-      journal.release(flushedRound(), true);
-    }
-  }
-
-  /** With each new file of the journal. */
-  private void onJournalFile() throws RocksDBException, IOException {
-    if (files.db().getLongProperty("rocksdb.background-errors") > 0) {
-      // Says which, if nothing can be written any more. What is there already does no harm.
-      giveRows();
-      // After some of them, a full disk for one, it would take rounds into memory for a while and
-      // then wait for ever.
-      throw new StoreException(
-          Reason.IO, "memory tables could not be written to files; see its log");
-    }
-    journal.release(flushedRound(), room.isScarce());
-    smallFiles.onJournalFile();
-    room.onJournalFile(states);
-  }
-
-  /** Writes a round to the journal. Returns the time that the sync took. */
-  private long keep(ByteBuffer record, boolean sync) throws IOException {
-    CrashPoints points = directory.points();
-    DurableStep step = batch.cuts() ? DurableStep.ROUND_CUT : DurableStep.ROUND_WRITE;
-    points.before(step);
-    journal.append(record.duplicate());
-    points.after(step);
-    if (!sync) {
-      return 0;
-    }
-    long startNanos = System.nanoTime();
-    points.before(DurableStep.ROUND_SYNC);
-    journal.sync();
-    points.after(DurableStep.ROUND_SYNC);
-    return System.nanoTime() - startNanos;
-  }
-
-  /** Gives a round to RocksDB and to readers. */
-  private void publish(ByteBuffer record) throws RocksDBException {
-    rows.clear();
-    RoundRecord.apply(record, files, rows);
-    if (batch.cuts()) {
-      cuts.writeLock().lock();
-    }
-    try {
-      giveRows();
-      states.putAll(batch.changed());
-      faults.keySet().removeAll(batch.changed().keySet());
-    } finally {
-      if (batch.cuts()) {
-        cuts.writeLock().unlock();
-      }
-    }
-  }
-
-  private void giveRows() throws RocksDBException {
-    try {
-      files.db().write(withoutLog, rows);
-    } catch (RocksDBException e) {
-      isRefused = true;
-      throw e;
-    }
-  }
-
-  /**
-   * After the first synced round of a new file of the journal a mark is due at once: a loss of that
-   * whole file is then seen.
-   */
-  private boolean isMarkDue() {
-    return mark.round() < journal.firstRound()
-        || unmarkedBytes >= MARK_BYTES
-        || syncedRound - mark.round() >= options.markRounds();
-  }
-
-  private void advanceMark() throws IOException {
-    unmarkedBytes = 0;
-    mark.advance(syncedRound);
-    counters.onMark();
+    return writer.wantsSync();
   }
 
   @Override
   public List<RestoredGroup> restore() {
-    return inside(
+    return whileOpen(
         () -> {
-          Restorer restorer = new Restorer(files, states, faults);
-          List<RestoredGroup> groups = restorer.restore();
-          faults.putAll(restorer.faults());
-          return groups;
+          Restorer restorer = new Restorer(files, groups.states(), groups.faults());
+          List<RestoredGroup> restored = restorer.restore();
+          groups.faults().putAll(restorer.faults());
+          return restored;
         });
   }
 
   @Override
   public List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes) {
-    return reading(
-        groupId,
-        state -> {
-          checkHolds(groupId, state, fromIndex);
-          long last = Math.min(toIndex, state.lastIndex());
-          if (last < fromIndex) {
-            throw new IllegalArgumentException("read from " + fromIndex + " to " + toIndex);
-          }
-          List<Entry> entries = reader.read(groupId, fromIndex, last, maxBytes);
-          long bytes = 0;
-          for (Entry entry : entries) {
-            bytes += entry.header().payloadBytes();
-          }
-          counters.onRead(entries.size(), bytes);
-          return entries;
-        });
+    return whileOpen(() -> reader.read(groupId, fromIndex, toIndex, maxBytes));
   }
 
   @Override
   public EntryHeader header(long groupId, long index) {
-    return reading(
-        groupId,
-        state -> {
-          checkHolds(groupId, state, index);
-          return HeaderTable.one(files, groupId, index);
-        });
+    return whileOpen(() -> reader.header(groupId, index));
   }
 
   @Override
   public long indexOfOffset(long groupId, long offset) {
-    return reading(
-        groupId,
-        state -> {
-          if (state.lastNextOffset() <= offset) {
-            return 0L;
-          }
-          try (HeaderTable headers = new HeaderTable(files, groupId)) {
-            return headers.firstIndex(
-                state.firstIndex(), state.lastIndex(), header -> header.nextOffset() > offset);
-          }
-        });
+    return whileOpen(() -> reader.indexOfOffset(groupId, offset));
   }
 
   @Override
   public long indexOfTimestamp(long groupId, long timestampMs) {
-    return reading(
-        groupId,
-        state -> {
-          try (HeaderTable headers = new HeaderTable(files, groupId)) {
-            return headers.firstIndex(
-                state.firstIndex(),
-                state.lastIndex(),
-                header -> header.maxTimestampMs() >= timestampMs);
-          }
-        });
+    return whileOpen(() -> reader.indexOfTimestamp(groupId, timestampMs));
   }
 
   @Override
@@ -455,54 +225,11 @@ public final class RocksLogStore implements LogStore {
     return digest.value();
   }
 
-  private static void checkHolds(long groupId, GroupState state, long index) {
-    if (!state.holds(index)) {
-      throw new StoreException(
-          Reason.NOT_FOUND,
-          ("group " + groupId + " holds " + state.firstIndex() + " to " + state.lastIndex())
-              + (", not " + index));
-    }
+  private void runWhileOpen(Runnable body) {
+    whileOpen(() -> { body.run(); return 0; });
   }
 
-  private <T> T reading(long groupId, Function<GroupState, T> body) {
-    return inside(
-        () -> {
-          try {
-            return body.apply(stateOf(groupId));
-          } catch (StoreException e) {
-            if (e.reason() != Reason.CORRUPT) {
-              throw e;
-            }
-          }
-          cuts.readLock().lock();
-          try {
-            return body.apply(stateOf(groupId));
-          } catch (StoreException e) {
-            if (e.reason() == Reason.CORRUPT) {
-              counters.onCorruptRead();
-            }
-            throw e;
-          } finally {
-            cuts.readLock().unlock();
-          }
-        });
-  }
-
-  private GroupState stateOf(long groupId) {
-    Fault fault = faults.get(groupId);
-    if (fault != null) {
-      throw fault.isNewer()
-          ? new StoreException(Reason.NEWER_VERSION, fault.what())
-          : new StoreException(Reason.CORRUPT, "group " + groupId + " is damaged: " + fault.what());
-    }
-    GroupState state = states.get(groupId);
-    if (state == null || state.meta().destroyed()) {
-      throw new StoreException(Reason.NOT_FOUND, "group " + groupId + " is not here");
-    }
-    return state;
-  }
-
-  private <T> T inside(java.util.function.Supplier<T> body) {
+  private <T> T whileOpen(Supplier<T> body) {
     lifecycle.readLock().lock();
     try {
       checkOpen();
@@ -525,11 +252,7 @@ public final class RocksLogStore implements LogStore {
 
   @Override
   public void makeRoom() {
-    inside(
-        () -> {
-          room.look(states);
-          return 0;
-        });
+    runWhileOpen(() -> room.look(groups.states()));
   }
 
   @Override
@@ -548,7 +271,7 @@ public final class RocksLogStore implements LogStore {
 
   @Override
   public long logBytes(long groupId) {
-    return inside(() -> LogSpace.ofGroup(files, groupId));
+    return whileOpen(() -> LogSpace.ofGroup(files, groupId));
   }
 
   /** What it has done, for metrics. */
@@ -566,18 +289,18 @@ public final class RocksLogStore implements LogStore {
    * writer thread.
    */
   boolean isRefused() {
-    return isRefused;
+    return writer.isRefused();
   }
 
   /** Whether a replica's log is here, sound or not; any thread. */
   boolean isHere(long groupId, int replicaId) {
-    GroupState state = states.get(groupId);
+    GroupState state = groups.states().get(groupId);
     return state != null && !state.meta().destroyed() && state.meta().selfId() == replicaId;
   }
 
   /** Groups as of the last round; any thread. */
   Map<Long, GroupState> states() {
-    return states;
+    return groups.states();
   }
 
   /** For tests that harm it. */
@@ -592,12 +315,12 @@ public final class RocksLogStore implements LogStore {
 
   @Override
   public long syncedRound() {
-    return syncedRound;
+    return writer.syncedRound();
   }
 
   /** Number of the last round, counted over the whole life of the directory. Writer thread. */
   long lastRound() {
-    return lastRound;
+    return writer.lastRound();
   }
 
   /**
@@ -612,13 +335,7 @@ public final class RocksLogStore implements LogStore {
         return;
       }
       closed = true;
-      if (failure == null) {
-        directory.points().before(DurableStep.CLOSE_SYNC);
-        journal.sync();
-        directory.points().after(DurableStep.CLOSE_SYNC);
-        syncedRound = lastRound;
-        advanceMark();
-      }
+      writer.syncBeforeClose();
     } catch (IOException e) {
       throw new StoreException(Reason.IO, "cannot sync at the end: " + e, e);
     } finally {
@@ -628,9 +345,7 @@ public final class RocksLogStore implements LogStore {
   }
 
   private void closeAll() {
-    rows.close();
-    withoutLog.close();
-    fileWork.close();
+    writer.close();
     files.close();
     mark.close();
     journal.close();

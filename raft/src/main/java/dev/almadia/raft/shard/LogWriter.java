@@ -110,20 +110,24 @@ public final class LogWriter implements RaftAgent {
     if (rounds.isEmpty() && !isDue) {
       return 0;
     }
-    synced |= isDue;
+    WriteRound combined = new WriteRound(++lastNumber, writes, synced || isDue);
     long startNanos = environment.nanoTime();
     try {
-      store.write(new WriteRound(++lastNumber, writes, synced));
+      store.write(combined, () -> report(combined, rounds, startNanos));
     } catch (RuntimeException | Error e) {
-      // Mostly a StoreException; anything else is no less final: what is on the disk is unknown.
+      // Any failure is final, also one in housekeeping: the state of the disk is unknown.
       fail(e);
       return 0;
     }
-    count(writes.size(), synced, TickClock.elapsedNanos(startNanos, environment.nanoTime()));
+    return writes.size();
+  }
+
+  private void report(WriteRound written, List<ShardRound> rounds, long startNanos) {
+    long nanos = TickClock.elapsedNanos(startNanos, environment.nanoTime());
+    count(written.groups().size(), written.sync(), nanos);
     for (ShardRound round : rounds) {
       round.completed().run();
     }
-    return writes.size();
   }
 
   private boolean isSyncDue() {

@@ -28,6 +28,17 @@ public interface LogStore extends AutoCloseable {
   void write(WriteRound round);
 
   /**
+   * Writes a round and reports it before the store does its housekeeping.
+   *
+   * @param onWritten runs once, on the calling thread, as soon as the round is readable and as durable as it asked to be; it must not block, write to the store or close it
+   * @throws StoreException if the write or the housekeeping failed; the process must stop. A round that was reported remains written
+   */
+  default void write(WriteRound round, Runnable onWritten) {
+    write(round);
+    onWritten.run();
+  }
+
+  /**
    * Whether room would be free if all rounds so far were synced: what was cut off a log may go only
    * then. So somebody has to write a round with sync, if nobody else does. For the thread that
    * writes.

@@ -87,6 +87,20 @@ class LogWriterTest {
     assertThat(heard).doesNotContain("one", "two");
   }
 
+  @Test
+  void failedHousekeepingStopsTheProcessAfterTheRoundIsReported() {
+    store.failHousekeeping();
+    writer.submit(round(1, true, "one"));
+
+    assertThat(writer.doWork()).isZero();
+
+    assertThat(heard).containsExactly("wake", "one", "log-writer: housekeeping failed");
+    writer.submit(round(2, true, "two"));
+    assertThat(writer.doWork()).isZero();
+    assertThat(store.writes()).isEqualTo(1);
+    assertThat(heard).doesNotContain("two");
+  }
+
   private LogWriter.ShardRound round(long groupId, boolean synced, String name) {
     NewReplica replica = new NewReplica(1, GroupConfig.ofVoters(List.of(1)));
     GroupWrite write = new GroupWrite(groupId, replica, false, null, 0, List.of(), 0);

@@ -114,6 +114,7 @@ public final class MemoryLogStore implements LogStore {
   private long reads;
   private boolean failNext;
   private boolean syncWanted;
+  private boolean housekeepingFails;
   private boolean failed;
 
   @Override
@@ -258,6 +259,19 @@ public final class MemoryLogStore implements LogStore {
   /** All writes from the next on fail. */
   public void failWrites() {
     failNext = true;
+  }
+
+  /** From now on, housekeeping fails after each round has been reported. */
+  public void failHousekeeping() {
+    housekeepingFails = true;
+  }
+
+  @Override
+  public void write(WriteRound round, Runnable onWritten) {
+    LogStore.super.write(round, onWritten);
+    if (housekeepingFails) {
+      throw new StoreException(StoreException.Reason.IO, "housekeeping failed");
+    }
   }
 
   /** It has something that goes with the next sync. */

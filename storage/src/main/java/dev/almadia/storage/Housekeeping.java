@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryHeader;
+import dev.almadia.raft.store.LogStore;
+import dev.almadia.raft.store.RestoredGroup;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.raft.store.StoreException.Reason;
+import dev.almadia.raft.store.StoreSpace;
+import dev.almadia.raft.store.WriteRound;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+/** Maintains the store between rounds: advances the {@link SyncedMark}, recycles journal files, and starts to remove and join table files. Log writer thread only. */
+final class Housekeeping implements AutoCloseable {
+  /** The mark also advances after this many bytes, so that large rounds leave little unmarked. */
+  private static final long MARK_BYTES = 16L << 20;
+
+  private final RocksFiles files;
+  private final Journal journal;
+  private final SyncedMark mark;
+  private final StoreRoom room;
+  private final int markRounds;
+  private final Map<Long, GroupState> states;
+  private final StoreCounters counters;
+  private final FileWork fileWork = new FileWork();
+  private final FreedRows freed;
+  private final SmallFiles smallFiles;
+
+  /** Bytes written to the journal since the mark last advanced. */
+  private long unmarkedBytes;
+
+  Housekeeping(Recovery.Opened opened, StoreOptions options, Map<Long, GroupState> states, StoreCounters counters) {
+    this.files = opened.files();
+    this.journal = opened.journal();
+    this.mark = opened.mark();
+    this.room = opened.room();
+    this.markRounds = options.markRounds();
+    this.states = states;
+    this.counters = counters;
+    this.freed = new FreedRows(files, fileWork);
+    this.smallFiles = new SmallFiles(files, options, fileWork);
+  }
+
+  /** Records a written round: its size and, by group, the index below which it freed rows. */
+  void add(long bytes, Map<Long, Long> freedBelow) {
+    unmarkedBytes += bytes;
+    freed.add(freedBelow);
+  }
+
+  /** Does the work that is due after a round. No acknowledgement depends on it. */
+  void run(boolean synced, boolean startsJournalFile) throws RocksDBException, IOException {
+    if (synced) {
+      freed.removeFiles(states);
+      if (unmarkedBytes >= MARK_BYTES || journal.syncedRound() - mark.round() >= markRounds) {
+        advanceMark();
+      }
+    }
+    if (startsJournalFile) {
+      journal.release(flushedRound(), room.isScarce());
+      smallFiles.onJournalFile();
+      room.onJournalFile(states);
+    } else if (room.isScarce()) {
+      journal.release(flushedRound(), true);
+    }
+  }
+
+  /** Advances the mark if it covers no round of the current journal file. Call after a sync. */
+  void markNewJournalFile() throws IOException {
+    if (mark.round() < journal.firstRound()) {
+      advanceMark();
+    }
+  }
+
+  void advanceMark() throws IOException {
+    unmarkedBytes = 0;
+    mark.advance(journal.syncedRound());
+    counters.onMark();
+  }
+
+  void awaitFileRemovals() { freed.finish(); }
+
+  /** Whether a synced round would free disk space. */
+  boolean wantsSync() {
+    return freed.isWaiting() || (room.isScarce() && canReleaseJournal());
+  }
+
+  private boolean canReleaseJournal() {
+    try {
+      return journal.canRelease(flushedRound());
+    } catch (RocksDBException e) {
+      throw StoreErrors.of(e, "the newest round in files is not known");
+    }
+  }
+
+  private long flushedRound() throws RocksDBException {
+    RoundStamp flushed = files.flushedRound();
+    return flushed == null ? 0 : flushed.round();
+  }
+
+
+  @Override
+  public void close() { fileWork.close(); }
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryHeader;
+import dev.almadia.raft.store.LogStore;
+import dev.almadia.raft.store.RestoredGroup;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.raft.store.StoreException.Reason;
+import dev.almadia.raft.store.StoreSpace;
+import dev.almadia.raft.store.WriteRound;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+/**
+ * Writes the rounds of a {@link RocksLogStore}. Log writer thread only, except {@link #syncedRound}.
+ *
+ * <p>A round goes to the journal, is synced if it asks for that, and is published to RocksDB and to readers. It is then reported as written. {@link Housekeeping} comes last, so that the round's acknowledgements do not wait for it. After a failure in any step, every later write fails.
+ */
+final class RoundWriter implements AutoCloseable {
+  private final DataDirectory directory;
+  private final RocksFiles files;
+  private final Journal journal;
+  private final GroupTable groups;
+  private final StoreCounters counters;
+  private final Housekeeping housekeeping;
+  private final RoundBatch batch;
+  private final WriteOptions withoutLog = new WriteOptions().setDisableWAL(true);
+  private final WriteBatch rows = new WriteBatch();
+
+  /** Number of the last round that both the journal and RocksDB have. */
+  private long lastRound;
+
+  /** Number of the last round on stable storage; never falls. Read by any thread. */
+  private volatile long syncedRound;
+
+  /** The first failure, null if none; never cleared. */
+  private @Nullable Throwable failure;
+
+  /** Whether RocksDB refuses writes because a flush or a compaction has failed. */
+  private boolean isRefused;
+
+  RoundWriter(DataDirectory directory, Recovery.Opened opened, StoreOptions options, GroupTable groups, StoreCounters counters) {
+    this.directory = directory;
+    this.files = opened.files();
+    this.journal = opened.journal();
+    this.groups = groups;
+    this.counters = counters;
+    this.housekeeping = new Housekeeping(opened, options, groups.states(), counters);
+    this.batch = new RoundBatch(files, groups.states(), groups.faults());
+    this.lastRound = journal.lastRound();
+    this.syncedRound = journal.syncedRound();
+  }
+
+  void write(WriteRound round, Runnable onWritten) {
+    guarded(() -> {
+          long startNanos = System.nanoTime();
+          batch.fill(round, nextStamp());
+          if (batch.revives()) {
+            housekeeping.awaitFileRemovals();
+          }
+          writeBatch(round.sync(), startNanos, onWritten);
+        });
+  }
+
+  void hideFormerRows(int family, long fromGroup, long toGroup) {
+    guarded(() -> {
+          batch.hideFormerRows(nextStamp(), family, fromGroup, toGroup);
+          writeBatch(true, System.nanoTime(), () -> {});
+        });
+  }
+
+  private RoundStamp nextStamp() {
+    return new RoundStamp(Recovery.incarnationOf(directory), lastRound + 1, syncedRound);
+  }
+
+  @FunctionalInterface
+  private interface Write {
+    void run() throws RocksDBException, IOException;
+  }
+
+  private void guarded(Write write) {
+    if (failure != null) {
+      throw new StoreException(Reason.IO, "an earlier write failed (" + failure.getMessage() + ")", failure);
+    }
+    long round = lastRound + 1;
+    try {
+      write.run();
+    } catch (RocksDBException e) {
+      failure = e;
+      throw StoreErrors.of(e, describeFailure(round));
+    } catch (IOException e) {
+      failure = e;
+      throw new StoreException(Reason.IO, describeFailure(round) + ": " + e, e);
+    } catch (RuntimeException | Error e) {
+      failure = e;
+      throw e;
+    }
+  }
+
+  private String describeFailure(long round) {
+    return round == lastRound ? "housekeeping after round " + round + " failed" : "round " + round + " failed, its fate is unknown";
+  }
+
+  private void writeBatch(boolean sync, long startNanos, Runnable onWritten) throws RocksDBException, IOException {
+    ByteBuffer record = batch.seal();
+    long bytes = record.remaining();
+    long syncNanos = appendToJournal(record, sync);
+    publish(record);
+    lastRound++;
+    housekeeping.add(bytes, batch.freed());
+    counters.onRound(batch.entries(), bytes, System.nanoTime() - startNanos);
+    syncedRound = journal.syncedRound();
+    if (sync) {
+      counters.onSync(syncNanos);
+      // This mark cannot wait: without it, recovery would not notice the loss of a whole journal
+      // file that holds an acknowledged round.
+      housekeeping.markNewJournalFile();
+    }
+    onWritten.run();
+    boolean startsFile = journal.firstRound() == lastRound;
+    if (startsFile) {
+      checkBackgroundErrors();
+    }
+    housekeeping.run(sync, startsFile);
+  }
+
+  private void checkBackgroundErrors() throws RocksDBException {
+    if (files.db().getLongProperty("rocksdb.background-errors") > 0) {
+      // If RocksDB refuses writes, this throws its error. Writing the same rows again is harmless.
+      writeRows();
+      // After other errors, such as a full disk, RocksDB would fill its memory and then block.
+      throw new StoreException(Reason.IO, "memory tables could not be written to files; see RocksDB's log");
+    }
+  }
+
+  /** Writes a round to the journal. Returns the time that the sync took. */
+  private long appendToJournal(ByteBuffer record, boolean sync) throws IOException {
+    CrashPoints points = directory.points();
+    DurableStep step = batch.cuts() ? DurableStep.ROUND_CUT : DurableStep.ROUND_WRITE;
+    points.before(step);
+    journal.append(record.duplicate());
+    points.after(step);
+    if (!sync) {
+      return 0;
+    }
+    long startNanos = System.nanoTime();
+    points.before(DurableStep.ROUND_SYNC);
+    journal.sync();
+    points.after(DurableStep.ROUND_SYNC);
+    return System.nanoTime() - startNanos;
+  }
+
+  /** Gives a round to RocksDB and to readers. */
+  private void publish(ByteBuffer record) throws RocksDBException {
+    rows.clear();
+    RoundRecord.apply(record, files, rows);
+    if (batch.cuts()) {
+      groups.removalLock().writeLock().lock();
+    }
+    try {
+      writeRows();
+      groups.update(batch.changed());
+    } finally {
+      if (batch.cuts()) {
+        groups.removalLock().writeLock().unlock();
+      }
+    }
+  }
+
+  private void writeRows() throws RocksDBException {
+    try {
+      files.db().write(withoutLog, rows);
+    } catch (RocksDBException e) {
+      isRefused = true;
+      throw e;
+    }
+  }
+
+
+  boolean wantsSync() { return housekeeping.wantsSync(); }
+
+  void advanceMark() throws IOException { housekeeping.advanceMark(); }
+
+  boolean isRefused() { return isRefused; }
+
+  /** The group states of the last round, even if RocksDB refused that round. */
+  Map<Long, GroupState> lastChanges() { return batch.changed(); }
+
+  long lastRound() { return lastRound; }
+
+  long syncedRound() { return syncedRound; }
+
+  /** Syncs and marks all rounds. Does nothing after a failure. */
+  void syncBeforeClose() throws IOException {
+    if (failure == null) {
+      directory.points().before(DurableStep.CLOSE_SYNC);
+      journal.sync();
+      directory.points().after(DurableStep.CLOSE_SYNC);
+      syncedRound = lastRound;
+      advanceMark();
+    }
+  }
+
+  @Override
+  public void close() {
+    rows.close();
+    withoutLog.close();
+    housekeeping.close();
+  }
+}
