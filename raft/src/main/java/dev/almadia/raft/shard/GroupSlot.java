@@ -39,8 +39,6 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   private static final int MESSAGES_PER_TURN_MAX = 64;
 
   private static final long MESSAGE_BYTES_PER_TURN_MAX = 1024 * 1024;
-  private static final int REQUESTS_PER_TURN_MAX = 1024;
-  private static final long REQUEST_BYTES_PER_TURN_MAX = 4 * 1024 * 1024;
 
   /** Steps to itself may have effects again; each round of them is one election step further. */
   private static final int DRAINS_PER_TURN_MAX = 8;
@@ -54,13 +52,11 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   private final SlotLoads loads;
   private final Applier applier;
   private final SlotView view;
+  private final SlotLeadership leadership;
+  private final SlotRequests requests;
 
   private final ArrayDeque<RaftInput> inputs = new ArrayDeque<>();
   private final ArrayDeque<Message> messages = new ArrayDeque<>();
-  private final ArrayDeque<ShardMailbox.Request> requests = new ArrayDeque<>();
-  private final AckQueue acks = new AckQueue();
-  private final SlotProposals proposals;
-  private final ReadWaiters reads = new ReadWaiters();
   private final PendingForce force = new PendingForce();
 
   private boolean synced;
@@ -75,15 +71,6 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
 
   /** The tick at which the shard looks at this group again, 0 for none. */
   private long wakeTick;
-
-  /** The term that it led when it last looked, 0 if none. */
-  private long ledTerm;
-
-  /** Committed up to here, seen while leading. */
-  private long provenIndex;
-
-  /** Commit index at which the present leadership was confirmed, 0 if it is not. */
-  private long confirmIndex;
 
   /** Beats of a newer round of reads than this carry reads that wait, so they leave at once. */
   private long sentReadRound;
@@ -103,8 +90,10 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     this.tail = parts.cache().open(groupId);
     restored.tail().forEach(tail::append);
     this.loads = new SlotLoads(this, context, tail);
-    this.proposals = new SlotProposals(context, core, spec.machine(), acks);
     this.applier = new Applier(this, spec.machine(), tail, restored);
+    AckQueue acks = new AckQueue();
+    this.leadership = new SlotLeadership(context, groupId, core, applier, acks);
+    this.requests = new SlotRequests(context, core, spec.machine(), leadership, acks);
     applier.advance(core.commitIndex());
     core.applied(applier.appliedIndex());
     this.view =
@@ -242,7 +231,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   }
 
   void request(ShardMailbox.Request request) {
-    requests.addLast(request);
+    requests.add(request);
     context.ready(this);
   }
 
@@ -333,7 +322,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   }
 
   Leadership leadership() {
-    return new Leadership(groupId, core.term(), context.selfBroker());
+    return leadership.announcement();
   }
 
   List<PeerStatus> peers() {
@@ -348,7 +337,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     isReady = false;
     passTicks();
     core.setFull(context.parts.room().isFull() && !applier.keepsLog());
-    int work = stepInputs() + stepMessages() + tick() + serveRequests();
+    int work = stepInputs() + stepMessages() + tick() + requests.serve(this);
     settle();
     wakeLater();
     if (!messages.isEmpty() || !inputs.isEmpty()) {
@@ -385,113 +374,14 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     passedTick = context.ticks.now();
     for (int i = 0; i < ticks; i++) {
       core.tick();
-      noteLeadership();
+      leadership.update();
     }
     return ticks;
   }
 
   private void step(RaftInput input) {
     core.step(input);
-    noteLeadership();
-  }
-
-  private void noteLeadership() {
-    boolean leads = leads();
-    if (ledTerm != 0 && !(leads && core.term() == ledTerm)) {
-      acks.loseAfter(provenIndex);
-      context.outboxes.announce(new Leadership(groupId, ledTerm, 0));
-      context.ledGroups--;
-      ledTerm = 0;
-      confirmIndex = 0;
-    }
-    if (leads && ledTerm == 0) {
-      ledTerm = core.term();
-      context.outboxes.announce(leadership());
-      context.ledGroups++;
-    }
-    if (leads) {
-      provenIndex = core.commitIndex();
-      if (confirmIndex == 0 && core.isConfirmedLeader()) {
-        confirmIndex = provenIndex;
-      }
-    }
-  }
-
-  private boolean isConfirmed() {
-    return core.isConfirmedLeader()
-        && applier.appliedIndex() >= confirmIndex
-        && !core.isLogStartPending(confirmIndex);
-  }
-
-  private @Nullable ProposalFailure refusal() {
-    if (!leads()) {
-      return ProposalFailure.NOT_LEADER;
-    }
-    return isConfirmed() && !core.isTransferring() ? null : ProposalFailure.NOT_READY;
-  }
-
-  private int serveRequests() {
-    if (requests.isEmpty()) {
-      return 0;
-    }
-    int served = 0;
-    List<ShardMailbox.Request> accepted = new ArrayList<>();
-    long acceptedBytes = 0;
-    @Nullable ProposalFailure refusal = refusal();
-    while (!requests.isEmpty() && served < REQUESTS_PER_TURN_MAX) {
-      if (context.rounds.isFull() || acceptedBytes >= REQUEST_BYTES_PER_TURN_MAX) {
-        break;
-      }
-      ShardMailbox.Request request = requests.removeFirst();
-      served++;
-      ProposalFailure failure = refusal;
-      if (failure == null && request.proposal() != null) {
-        failure = proposals.roomFor(request.costBytes(), acceptedBytes);
-      }
-      if (failure != null) {
-        context.mailbox.release(request);
-        request.fail(failure);
-      } else if (request.proposal() != null) {
-        accepted.add(request);
-        acceptedBytes += request.costBytes();
-      } else {
-        context.mailbox.release(request);
-        read(request);
-      }
-    }
-    if (!accepted.isEmpty()) {
-      proposals.append(accepted);
-      noteLeadership();
-    }
-    requeueRequests();
-    return served;
-  }
-
-  private void requeueRequests() {
-    if (requests.isEmpty()) {
-      return;
-    }
-    if (context.rounds.isFull()) {
-      context.waitForRoom(this);
-    } else {
-      context.ready(this);
-    }
-  }
-
-  private void read(ShardMailbox.Request request) {
-    ReadCallback callback = request.read();
-    if (callback == null) {
-      return;
-    }
-    if (reads.isFull()) {
-      callback.onFailed(ProposalFailure.OVERLOADED);
-      return;
-    }
-    long requestId = reads.add(callback);
-    if (!core.requestRead(requestId)) {
-      reads.failed(requestId, ProposalFailure.NOT_LEADER);
-    }
-    noteLeadership();
+    leadership.update();
   }
 
   /** Carries out what the core wants; then applies, publishes and answers. */
@@ -505,15 +395,9 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
     apply();
     // After a reset the machine may know what its log is still to get.
-    view.publish(isConfirmed(), Math.min(applier.appliedIndex(), core.commitIndex()));
-    force.settle(core, isConfirmed());
-    acks.complete(
-        Math.min(provenIndex, applier.appliedIndex()),
-        appendedNanos ->
-            context.counters.commit(TickClock.elapsedNanos(appendedNanos, context.turnNanos)));
-    if (reads.hasConfirmed() && !(leads() && core.isLogStartPending(confirmIndex))) {
-      reads.complete(view.get());
-    }
+    view.publish(leadership.isConfirmed(), Math.min(applier.appliedIndex(), core.commitIndex()));
+    force.settle(core, leadership.isConfirmed());
+    requests.complete(applier.appliedIndex(), view.get());
   }
 
   private void apply() {
@@ -564,8 +448,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     if (logStart != null && applier.savedIndex() < logStart.index()) {
       context.rounds.save(this, applier.takeCheckpoint());
     }
-    effects.readsReady().forEach(ready -> reads.confirmed(ready.requestId(), ready.index()));
-    effects.readsFailed().forEach(id -> reads.failed(id, ProposalFailure.NOT_LEADER));
+    requests.onReadResults(effects);
     effects.loads().forEach(loads::start);
     effects.sendNow().forEach(this::send);
     sentReadRound = newReadRound;
@@ -614,19 +497,10 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     closed = true;
     messages.forEach(context.mailbox::release);
     messages.clear();
-    for (ShardMailbox.Request request : requests) {
-      context.mailbox.release(request);
-      request.fail(notAppended);
-    }
-    requests.clear();
-    acks.loseAfter(0);
-    reads.failAll(notAppended);
+    requests.failAll(notAppended);
     force.end(ForceResult.NO_SUCH_GROUP);
     context.outboxes.forget(groupId);
-    if (ledTerm != 0) {
-      context.outboxes.announce(new Leadership(groupId, ledTerm, 0));
-      context.ledGroups--;
-    }
+    leadership.close();
     context.parts.cache().close(groupId);
     context.parts.views().close(groupId);
   }
