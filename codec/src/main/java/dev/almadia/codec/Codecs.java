@@ -17,22 +17,22 @@ import net.jpountz.lz4.LZ4FrameOutputStream.BLOCKSIZE;
 import net.jpountz.lz4.LZ4FrameOutputStream.FLG;
 import net.jpountz.xxhash.XXHashFactory;
 
-/** Compresses, and opens what is compressed. Stateless. */
+/** Compresses and decompresses record sets. Stateless. */
 public final class Codecs {
   private static final int ZSTD_LEVEL = 3;
   private static final int LZ4_SMALL_BLOCK_BYTES = 64 << 10;
 
   private Codecs() {}
 
-  /** Whether this is a codec of this version. */
+  /** Whether this version supports the codec. */
   public static boolean isKnown(Codec codec) {
     return codec == Codec.CODEC_GZIP || codec == Codec.CODEC_LZ4 || codec == Codec.CODEC_ZSTD;
   }
 
   /**
-   * Opens compressed bytes, which must not change meanwhile.
+   * Opens compressed bytes for reading. They must not change while in use.
    *
-   * @throws CodecException if they do not even begin as they should
+   * @throws CodecException if the header is invalid
    * @throws IllegalArgumentException if the codec is not known
    */
   public static Unpacker open(Codec codec, byte[] data, int offset, int length)
@@ -47,10 +47,11 @@ public final class Codecs {
   }
 
   /**
-   * Inflates all of it.
+   * Decompresses the whole input.
    *
-   * @param expectedBytes its size, at least 0; so many bytes are allocated, and no more inflated
-   * @throws CodecException if it is garbage, or has another size
+   * @param expectedBytes decompressed size, at least 0; exactly this much is allocated, and no more
+   *     is decompressed
+   * @throws CodecException if the data is invalid or has another size
    */
   public static byte[] inflate(Codec codec, byte[] data, int offset, int length, int expectedBytes)
       throws CodecException {

@@ -5,7 +5,7 @@ import java.util.zip.CRC32;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
 
-/** One gzip member (RFC 1952), and nothing behind it. */
+/** Decompresses exactly one gzip member (RFC 1952); refuses trailing bytes. */
 final class GzipUnpacker implements Unpacker {
   private static final int HEADER_BYTES = 10;
   private static final int TRAILER_BYTES = 8;
@@ -40,7 +40,7 @@ final class GzipUnpacker implements Unpacker {
   private int bodyStart(int start) throws CodecException {
     need(start, HEADER_BYTES);
     if (LittleEndian.int16(data, start) != MAGIC || data[start + 2] != DEFLATE) {
-      throw new CodecException("gzip: does not begin as a member");
+      throw new CodecException("gzip: no valid member header");
     }
     int flags = data[start + FLAGS_AT];
     if ((flags & RESERVED) != 0) {
@@ -63,7 +63,7 @@ final class GzipUnpacker implements Unpacker {
       need(at, 2);
       crc.update(data, start, at - start);
       if ((crc.getValue() & 0xFFFF) != LittleEndian.int16(data, at)) {
-        throw new CodecException("gzip: the checksum of the header does not fit");
+        throw new CodecException("gzip: the checksum of the header does not match");
       }
       crc.reset();
       at += 2;
@@ -116,13 +116,13 @@ final class GzipUnpacker implements Unpacker {
   private void checkTrailer(int at) throws CodecException {
     need(at, TRAILER_BYTES);
     if (LittleEndian.int32(data, at) != (int) crc.getValue()) {
-      throw new CodecException("gzip: the checksum does not fit");
+      throw new CodecException("gzip: the checksum does not match");
     }
     if (LittleEndian.int32(data, at + Integer.BYTES) != (int) inflatedBytes) {
-      throw new CodecException("gzip: the size does not fit");
+      throw new CodecException("gzip: the size does not match");
     }
     if (at + TRAILER_BYTES != end) {
-      throw new CodecException("gzip: something stands behind the member");
+      throw new CodecException("gzip: extra bytes follow the member");
     }
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.codec;
 
-/** Numbers with the lowest byte first, as all three formats have them. */
+/** Reads little-endian numbers, which all three formats use. */
 final class LittleEndian {
   private static final int BYTE = 0xFF;
 

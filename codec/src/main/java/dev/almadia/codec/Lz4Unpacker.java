@@ -7,12 +7,12 @@ import net.jpountz.xxhash.XXHashFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One LZ4 frame, and nothing behind it. Written here because the library's stream refuses blocks
- * that refer to earlier ones, which is what many other languages' libraries make by default, and
- * because it holds whole blocks of up to 4 MiB; this one holds the last 64 KiB.
+ * Decompresses exactly one LZ4 frame; refuses trailing bytes. The library's stream is not used, for
+ * two reasons. It refuses linked blocks, the default in many other languages. It also buffers whole
+ * blocks of up to 4 MiB, whereas this class keeps the last 64 KiB.
  *
- * <p>A block is a row of sequences: a run of literals, then a match, that is, a copy of what stands
- * up to 64 KiB before. The state between two calls is where in a sequence the window became full.
+ * <p>A block is a series of sequences. Each has a run of literals and then a match: a copy of bytes
+ * up to 64 KiB back. Between calls, this class remembers where in a sequence the window filled up.
  */
 final class Lz4Unpacker implements Unpacker {
   private static final int MAGIC = 0x184D2204;
@@ -82,7 +82,7 @@ final class Lz4Unpacker implements Unpacker {
   private void readHeader() throws CodecException {
     need(end, Integer.BYTES + 3);
     if (LittleEndian.int32(data, in) != MAGIC) {
-      throw bad("does not begin as a frame");
+      throw bad("no valid frame header");
     }
     int descriptor = in + Integer.BYTES;
     int flags = data[descriptor];
@@ -109,7 +109,7 @@ final class Lz4Unpacker implements Unpacker {
     }
     int hash = XXHASH.hash(data, descriptor, in - descriptor, 0);
     if ((byte) (hash >> 8) != data[in]) {
-      throw bad("the checksum of the header does not fit");
+      throw bad("the checksum of the header does not match");
     }
     in++;
   }
@@ -284,7 +284,7 @@ final class Lz4Unpacker implements Unpacker {
     }
     if (blockChecksum) {
       if (XXHASH.hash(data, blockStart, blockEnd - blockStart, 0) != LittleEndian.int32(data, in)) {
-        throw bad("the checksum of a block does not fit");
+        throw bad("the checksum of a block does not match");
       }
       in += Integer.BYTES;
     }
@@ -295,15 +295,15 @@ final class Lz4Unpacker implements Unpacker {
     if (contentHash != null) {
       need(end, Integer.BYTES);
       if (contentHash.getValue() != LittleEndian.int32(data, in)) {
-        throw bad("the checksum does not fit");
+        throw bad("the checksum does not match");
       }
       in += Integer.BYTES;
     }
     if (hasContentBytes && contentBytes != inflatedBytes) {
-      throw bad("the size does not fit");
+      throw bad("the size does not match");
     }
     if (in != end) {
-      throw bad("something stands behind the frame");
+      throw bad("extra bytes follow the frame");
     }
   }
 

@@ -8,12 +8,12 @@ package dev.almadia.codec;
  */
 public interface Unpacker extends AutoCloseable {
   /**
-   * Inflates on.
+   * Decompresses the next bytes.
    *
    * @param length room for bytes, at least 1
-   * @return how many bytes were written, at least 1; -1 if everything was inflated before, all
-   *     checksums fit, and nothing stands behind the end
-   * @throws CodecException if the bytes are garbage, cut off, or followed by more
+   * @return the number of bytes written, at least 1; -1 at the end, if all checksums match and no
+   *     bytes follow
+   * @throws CodecException if the data is invalid, truncated or has trailing bytes
    */
   int read(byte[] out, int offset, int length) throws CodecException;
 

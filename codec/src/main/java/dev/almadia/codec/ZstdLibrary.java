@@ -5,9 +5,9 @@ import com.github.luben.zstd.util.Native;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads zstd's native code, which is unpacked into Java's directory for temporary files. Where that
- * takes no programs, the library itself throws an Error that nobody expects, at its first use: a
- * producer waited for ever.
+ * Loads zstd's native library, which is unpacked into Java's temporary directory. If that directory
+ * forbids execution, the library throws an unexpected Error on first use, which would leave a
+ * producer waiting forever.
  */
 final class ZstdLibrary {
   private static final @Nullable String PROBLEM = load();

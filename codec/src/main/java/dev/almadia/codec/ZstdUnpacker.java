@@ -5,7 +5,7 @@ import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
 import java.nio.ByteBuffer;
 
-/** One Zstandard frame (RFC 8878), and nothing behind it. */
+/** Decompresses exactly one Zstandard frame (RFC 8878); refuses trailing bytes. */
 final class ZstdUnpacker implements Unpacker {
   /**
    * Largest window, as a power of two: 8 MiB, what the RFC asks every decoder for. The window is
@@ -22,7 +22,7 @@ final class ZstdUnpacker implements Unpacker {
   ZstdUnpacker(byte[] data, int offset, int length) throws CodecException {
     // Not left to the library, which takes skippable frames and those of old versions, too.
     if (length < Integer.BYTES || LittleEndian.int32(data, offset) != MAGIC) {
-      throw new CodecException("zstd: does not begin as a frame");
+      throw new CodecException("zstd: no valid frame header");
     }
     in = ByteBuffer.wrap(data, offset, length);
     ZstdLibrary.demand();
@@ -44,7 +44,7 @@ final class ZstdUnpacker implements Unpacker {
         throw new CodecException("zstd: " + e.getMessage());
       }
       if (ended && in.hasRemaining()) {
-        throw new CodecException("zstd: something stands behind the frame");
+        throw new CodecException("zstd: extra bytes follow the frame");
       }
     } while (!ended && to.position() == offset && in.remaining() < before);
     if (to.position() > offset) {

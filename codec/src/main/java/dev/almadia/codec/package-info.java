@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Compresses record sets, and inflates them piece by piece. Strict: what is taken here is taken by
- * every usual library, because a broker stores it for all readers to come. Any thread; an {@link
- * Unpacker} is used by one at a time.
+ * Compresses record sets and decompresses them incrementally. It accepts only data that every
+ * common library accepts, because a broker stores that data for all future readers. Any thread may
+ * call it; an {@link Unpacker} serves one thread at a time.
  */
 @NullMarked
 package dev.almadia.codec;

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * What the state family keeps of a group: one row, replaced as a whole.
+ * Encodes a Raft group's checkpoint as one row of the state family, replaced as a whole.
  *
  * <pre>
  * version 1 | term 8 | index 8 | state | crc32c of group id and all of it 4

@@ -2,11 +2,11 @@
 package dev.almadia.storage;
 
 /**
- * Is told of each durable step. In production there is nothing behind it and no way to put
- * something there; tests end the process at each step in turn and look at what is left.
+ * A test hook around each durable step. Tests kill the process at each step in turn and check what
+ * remains. Production has no way to install one.
  *
- * <p>Called by the thread that does the step; for {@link DurableStep#FLUSH} that is one of
- * RocksDB's.
+ * <p>The thread that performs the step calls it; for {@link DurableStep#FLUSH} that is a RocksDB
+ * thread.
  */
 @FunctionalInterface
 interface CrashPoints {

@@ -6,14 +6,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A table file with a damaged block, and who has rows in it.
+ * A table file with a damaged block, and the replicas that have rows in it.
  *
  * @param number of the file
  * @param family number of its family, see {@link RocksFiles}
  * @param replicas replica ids by group, as they were when the damage was found
  */
 record DamagedTable(long number, int family, Map<Long, Integer> replicas) {
-  /** Instead of a family: it is not known yet, so nothing may be merged. */
+  /** Instead of a family: it is not known yet, so nothing may be compacted. */
   static final int UNKNOWN = -1;
 
   /** Copies the replicas. */

@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The table files that merges found damaged, as a data directory remembers them: a line of text for
- * each, and a checksum. Without it each start would merge them again, and end at the same block. If
- * it is damaged itself it counts as none, and merges find them again.
+ * Persists the list of table files that compactions found damaged: one text line per file, and a
+ * checksum. Without the list, every start would compact them again and fail at the same block. A
+ * damaged list counts as empty, and compactions find the files again.
  */
 final class DamagedTables {
   private static final Logger LOG = LoggerFactory.getLogger(DamagedTables.class);

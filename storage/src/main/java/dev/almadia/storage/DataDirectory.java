@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broker's data directory: whose it is, and that one process at a time uses it.
+ * A broker's data directory. It records its owner and admits one process at a time.
  *
  * <pre>
  * DIR/almadia-broker.properties   format, broker id, incarnation, cluster id; a copy beside it
@@ -74,7 +74,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Opens a directory whoever's it is, for tools and tests; a new one becomes that of broker 1.
+   * Opens any broker's directory, for tools and tests. A new directory belongs to broker 1.
    *
    * @throws StoreException as {@link #open}
    */
@@ -148,7 +148,7 @@ public final class DataDirectory implements AutoCloseable {
         + path
         + " is in use by another process"
         + (pid.isEmpty() ? "" : " (pid " + pid + ")")
-        + "; end that one, or set another data directory";
+        + "; stop that process, or set another data directory";
   }
 
   private static void release(Path path, @Nullable FileChannel channel) {
@@ -233,7 +233,7 @@ public final class DataDirectory implements AutoCloseable {
     return made;
   }
 
-  /** Where it is, without symbolic links. */
+  /** The directory's path, with symbolic links resolved. */
   public Path path() {
     return path;
   }
@@ -243,7 +243,7 @@ public final class DataDirectory implements AutoCloseable {
     return identity.brokerId();
   }
 
-  /** Made at random with the directory; a broker with a new disk has another. */
+  /** The random id given to the directory at its creation; a new disk has a new one. */
   public synchronized UUID incarnation() {
     return identity.incarnation();
   }
@@ -285,9 +285,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * What the broker has kept under this name; null if nothing.
+   * The note stored under this name; null if none.
    *
-   * @param name small letters
+   * @param name lower-case letters
    */
   public byte @Nullable [] note(String name) {
     Path file = path.resolve("almadia-" + name + ".note");
@@ -298,7 +298,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Keeps something small instead; on stable storage when it returns. One thread at a time. */
+  /** Replaces a small note durably. One thread at a time. */
   public void keepNote(String name, byte[] content) {
     Path file = path.resolve("almadia-" + name + ".note");
     try {
@@ -309,11 +309,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Moves all that the directory holds into a folder of it, so that the next start begins with an
-   * empty one under another incarnation. The store must be closed; nothing but {@link #close} may
-   * follow.
+   * Moves the directory's content into a subfolder, so that the next start is empty and has a new
+   * incarnation. The store must be closed, and only {@link #close} may follow.
    *
-   * @param name tells it from earlier ones
+   * @param name distinguishes the folder from earlier ones
    * @return the folder
    */
   public Path setAside(String name) {

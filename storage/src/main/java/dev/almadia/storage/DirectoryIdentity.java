@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
- * Whose directory it is. A file of {@code key=value} lines for people to read, its last line a
- * checksum of the others, so that a changed digit is seen.
+ * Identifies the owner of a data directory. It is stored as readable {@code key=value} lines; the
+ * last line is a checksum of the others.
  *
  * @param format number of the layout of everything in the directory
  * @param brokerId the broker

@@ -27,7 +27,7 @@ enum DurableStep {
   JOURNAL_FILE,
   /** A round is appended to the journal. */
   ROUND_WRITE,
-  /** A round that removes rows is: a cut of a log's end, or a group that goes. */
+  /** A round that removes rows is appended: it truncates a log or destroys a group. */
   ROUND_CUT,
   /** The journal is synced. */
   ROUND_SYNC,
@@ -35,7 +35,7 @@ enum DurableStep {
   MARK_WRITE,
   /** The synced mark is synced. */
   MARK_SYNC,
-  /** RocksDB writes memory tables to files, in the background. */
+  /** RocksDB writes memtables to files, in the background. */
   FLUSH,
   /** The journal is synced at the end. */
   CLOSE_SYNC

@@ -14,10 +14,9 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * Reads whole entries: one iterator with an upper bound over the family that has the group's
- * entries, each row checked against the key that must come next and against its own checksum.
- * Blocks are not kept in the cache: the page cache has them, and a catching-up reader would push
- * out everything else.
+ * Reads whole entries with one bounded iterator over the group's column family. It checks each
+ * row's key and checksum. Blocks bypass the block cache: the page cache has them, and a reader that
+ * catches up would evict everything else.
  */
 final class EntryReader {
   private final RocksFiles files;

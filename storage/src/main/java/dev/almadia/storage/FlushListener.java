@@ -5,7 +5,7 @@ import org.rocksdb.AbstractEventListener;
 import org.rocksdb.FlushJobInfo;
 import org.rocksdb.RocksDB;
 
-/** Tells tests when RocksDB writes memory tables to files. */
+/** Tells tests when RocksDB writes memtables to files. */
 final class FlushListener extends AbstractEventListener {
   private final CrashPoints points;
 

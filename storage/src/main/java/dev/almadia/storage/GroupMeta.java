@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * What the meta family keeps of a group; rewritten as a whole when any of it changes.
+ * A Raft group's row in the meta family, rewritten as a whole on every change.
  *
  * <pre>
  * version 1 | destroyed 1 | selfId 4 | term 8 | votedFor 4 | prev term 8 | prev index 8 |
@@ -23,8 +23,8 @@ import java.util.zip.CRC32C;
  * configurations: count 4, for each index 8, length 4, bytes of GroupConfigCodec | crc32c 4
  * </pre>
  *
- * @param destroyed the group was here and is gone; as this replica it never comes back on this
- *     directory, or it could vote twice in one term
+ * @param destroyed the row is a tombstone. This replica must never return to this directory, or it
+ *     could vote twice in one term
  * @param selfId replica id that it was created with
  * @param hardState term and vote
  * @param prev the entry before the first one kept
@@ -96,7 +96,7 @@ record GroupMeta(
     return withConfigs(changed);
   }
 
-  /** The log was cut from this index on, which is above commitIndex. */
+  /** The log was truncated from this index on, which is above commitIndex. */
   GroupMeta withoutConfigsFrom(long index) {
     return configs.get(configs.size() - 1).index() < index
         ? this

@@ -14,11 +14,11 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * Headers of one group, and searches over them. Term, next offset and highest timestamp never fall
- * from one entry to the next, so every question is a binary search with about log2(entries) seeks,
- * none of which touches a payload.
+ * Reads and searches one Raft group's entry headers. Term, next offset and highest timestamp never
+ * fall along a log. Every lookup is therefore a binary search with about log2(entries) seeks, and
+ * reads no payload.
  *
- * <p>One thread; closes its iterator.
+ * <p>One thread only; it must be closed.
  */
 final class HeaderTable implements AutoCloseable {
   private final long groupId;

@@ -1,28 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
-import dev.almadia.raft.core.Entry;
-import dev.almadia.raft.core.EntryHeader;
-import dev.almadia.raft.store.LogStore;
-import dev.almadia.raft.store.RestoredGroup;
-import dev.almadia.raft.store.StoreException;
-import dev.almadia.raft.store.StoreException.Reason;
-import dev.almadia.raft.store.StoreSpace;
-import dev.almadia.raft.store.WriteRound;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
-import org.rocksdb.WriteOptions;
 
-/** Maintains the store between rounds: advances the {@link SyncedMark}, recycles journal files, and starts to remove and join table files. Log writer thread only. */
+/**
+ * Maintains the store between rounds: advances the {@link SyncedMark}, recycles journal files, and
+ * starts to remove and join table files. Log writer thread only.
+ */
 final class Housekeeping implements AutoCloseable {
   /** The mark also advances after this many bytes, so that large rounds leave little unmarked. */
   private static final long MARK_BYTES = 16L << 20;
@@ -30,18 +16,22 @@ final class Housekeeping implements AutoCloseable {
   private final RocksFiles files;
   private final Journal journal;
   private final SyncedMark mark;
-  private final StoreRoom room;
+  private final DiskSpaceManager room;
   private final int markRounds;
   private final Map<Long, GroupState> states;
   private final StoreCounters counters;
-  private final FileWork fileWork = new FileWork();
-  private final FreedRows freed;
-  private final SmallFiles smallFiles;
+  private final TableFileTasks fileWork = new TableFileTasks();
+  private final TrimmedFileRemover freed;
+  private final SmallFileJoiner smallFiles;
 
   /** Bytes written to the journal since the mark last advanced. */
   private long unmarkedBytes;
 
-  Housekeeping(Recovery.Opened opened, StoreOptions options, Map<Long, GroupState> states, StoreCounters counters) {
+  Housekeeping(
+      Recovery.Opened opened,
+      StoreOptions options,
+      Map<Long, GroupState> states,
+      StoreCounters counters) {
     this.files = opened.files();
     this.journal = opened.journal();
     this.mark = opened.mark();
@@ -49,8 +39,8 @@ final class Housekeeping implements AutoCloseable {
     this.markRounds = options.markRounds();
     this.states = states;
     this.counters = counters;
-    this.freed = new FreedRows(files, fileWork);
-    this.smallFiles = new SmallFiles(files, options, fileWork);
+    this.freed = new TrimmedFileRemover(files, fileWork);
+    this.smallFiles = new SmallFileJoiner(files, options, fileWork);
   }
 
   /** Records a written round: its size and, by group, the index below which it freed rows. */
@@ -89,7 +79,9 @@ final class Housekeeping implements AutoCloseable {
     counters.onMark();
   }
 
-  void awaitFileRemovals() { freed.finish(); }
+  void awaitFileRemovals() {
+    freed.finish();
+  }
 
   /** Whether a synced round would free disk space. */
   boolean wantsSync() {
@@ -109,7 +101,8 @@ final class Housekeeping implements AutoCloseable {
     return flushed == null ? 0 : flushed.round();
   }
 
-
   @Override
-  public void close() { fileWork.close(); }
+  public void close() {
+    fileWork.close();
+  }
 }

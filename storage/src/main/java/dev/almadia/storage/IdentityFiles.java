@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a directory's identity twice, because a store that is whole does not open without it. The
- * copy counts only where the first file is damaged or missing. Version 0.1 neither reads nor writes
- * it, so it may be older; then it is written anew.
+ * Stores a directory's identity in two files, because even an intact store cannot open without it.
+ * The copy is used only if the first file is damaged or missing. Version 0.1 ignores the copy, so
+ * it may be stale; it is then rewritten.
  */
 final class IdentityFiles {
   static final String NAME = "almadia-broker.properties";

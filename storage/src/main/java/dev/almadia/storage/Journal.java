@@ -15,22 +15,21 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The write-ahead log: each round is here before RocksDB has it, which keeps rounds in memory for
- * long. RocksDB's own is not used: its checksums alone take more processor time than all of this
- * (the published library computes them without the processor's help), its files grow with each
- * write, so that a sync has to write their size too, and none of its recovery modes is right: one
- * drops synced rounds behind a flipped bit without a word, another refuses what an honest power cut
- * leaves of a large round.
+ * The write-ahead log. Each round is written here before it goes to RocksDB's memtables. Log writer
+ * thread only.
  *
- * <p>A file is written to its size, then the next one. Files whose rounds are all in RocksDB's
- * files are overwritten, under the next number: nothing is allocated, and a sync writes data only.
- * What such a file held before lies behind its newest round, and has lower numbers.
+ * <p>RocksDB's own log is not used, for three reasons. The published library computes checksums in
+ * software, which costs more CPU than this whole class. Its files grow with each write, so each
+ * sync also writes the file size. And no recovery mode fits: one silently drops synced rounds after
+ * a flipped bit, and another refuses a large round torn by a power cut.
  *
- * <p>What a sync costs is what the device is asked for, so nothing else may come between: a page of
- * which a write has only the beginning is read first, and a file that grows has its size written
- * too. Hence zeros up to the end of the page with each write, and new files that grow in steps.
+ * <p>Files are filled one after another. A file whose rounds are all in table files is recycled
+ * under the next number, so nothing is allocated and a sync writes only data. Its old content
+ * remains after the newest round and has lower round numbers.
  *
- * <p>Log writer thread only.
+ * <p>A sync should cause no extra I/O. A partly written page would be read first, so each write is
+ * padded with zeros to the end of its page. A growing file needs its size written, so new files
+ * grow in steps.
  */
 final class Journal implements AutoCloseable {
   /** A file that is written, and the last round in it. */
@@ -72,9 +71,9 @@ final class Journal implements AutoCloseable {
   }
 
   /**
-   * Goes on behind what is there, in a new file.
+   * Continues the journal in a new file.
    *
-   * @param lastRound of those that are there, on stable storage
+   * @param lastRound the last existing round, which is on stable storage
    * @param fileBytes size at which the next file begins
    */
   static Journal open(Path folder, long lastRound, long fileBytes, CrashPoints points)
@@ -167,9 +166,9 @@ final class Journal implements AutoCloseable {
   }
 
   /**
-   * Rounds up to this one are in RocksDB's files: what holds no others may be overwritten.
+   * Recycles or deletes the files whose rounds are all flushed to table files.
    *
-   * @param isScarce there is little room, so no more is kept than the next file
+   * @param isScarce disk space is low, so only one free file is kept
    */
   void release(long flushedRound, boolean isScarce) throws IOException {
     // As many will be needed again; what only a slow moment needed goes.

@@ -15,8 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A file of the journal: rounds one after the other, and behind the newest one what the file held
- * when it was written the time before.
+ * One journal file. It holds consecutive rounds; a recycled file has old content after them.
  *
  * @param folder where it is
  * @param number the journal goes on from one to the next higher
@@ -46,8 +45,8 @@ record JournalFile(Path folder, long number) {
 
   /**
    * Reads the whole file into the buffer, or into a larger one, which is returned then. Version 0.1
-   * wrote files of half a memory table, however large that was: where the JVM has no room for one,
-   * it is mapped.
+   * wrote files of half a memtable, however large that was: where the JVM has no room for one, it
+   * is mapped.
    */
   ByteBuffer read(ByteBuffer buffer) throws IOException {
     try (FileChannel channel = FileChannel.open(path(), StandardOpenOption.READ)) {

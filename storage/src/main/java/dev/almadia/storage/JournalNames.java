@@ -36,7 +36,7 @@ final class JournalNames {
     if (!files.isEmpty()) {
       if (!Files.exists(renaming)) {
         if (!JournalFile.all(folder).isEmpty()) {
-          LOG.warn("{}: passed over {} files of an older journal", folder, files.size());
+          LOG.warn("{}: ignored {} files of an older journal", folder, files.size());
           return;
         }
         Files.createFile(renaming);
@@ -46,7 +46,7 @@ final class JournalNames {
         Files.move(file, new JournalFile(folder, number(file)).path());
       }
       SafeFiles.syncDirectory(folder);
-      LOG.info("{}: renamed {} files that had digits of a language", folder, files.size());
+      LOG.info("{}: renamed {} files whose names had non-ASCII digits", folder, files.size());
     }
     if (Files.deleteIfExists(renaming)) {
       SafeFiles.syncDirectory(folder);

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the journal when a store is opened: looks for damage, writes anew what may be in the
- * system's memory only, cuts a torn end, gives the rest to RocksDB.
+ * Reads the journal when a store opens. It checks for damage, rewrites rounds that may be only in
+ * the page cache, truncates a torn end, and replays the rest into RocksDB.
  */
 final class JournalScan {
   private static final Logger LOG = LoggerFactory.getLogger(JournalScan.class);
@@ -27,7 +27,7 @@ final class JournalScan {
   private final List<JournalFile> files;
   private final long incarnation;
   private final long flushedRound;
-  private final RoundTrail trail;
+  private final JournalValidator trail;
 
   /** A whole file at a time. */
   private ByteBuffer content = ByteBuffer.allocateDirect(0);
@@ -49,7 +49,7 @@ final class JournalScan {
     this.files = JournalFile.all(folder);
     this.incarnation = incarnation;
     this.flushedRound = flushedRound;
-    this.trail = new RoundTrail(flushedRound, markedRound);
+    this.trail = new JournalValidator(flushedRound, markedRound);
     for (JournalFile file : files) {
       content = file.read(content);
       trail.follow(file.path(), content, incarnation);
@@ -81,7 +81,7 @@ final class JournalScan {
       writeAnew(journal);
       journal.sync();
       points.after(DurableStep.JOURNAL_SYNC);
-      RoundTrail.End end = trail.end();
+      JournalValidator.End end = trail.end();
       if (end != null) {
         cutBehind(end, points);
       }
@@ -93,7 +93,7 @@ final class JournalScan {
   }
 
   private void writeAnew(Journal journal) throws IOException {
-    RoundTrail.End start = trail.end();
+    JournalValidator.End start = trail.end();
     long nextRound = trail.syncedRound() + 1;
     boolean isReached = false;
     for (JournalFile file : files) {
@@ -111,7 +111,8 @@ final class JournalScan {
       }
     }
     if (nextRound <= lastRound()) {
-      throw new IOException("round " + nextRound + " was there and is not any more; start again");
+      throw new IOException(
+          "round " + nextRound + " disappeared during recovery; start the broker again");
     }
   }
 
@@ -127,7 +128,7 @@ final class JournalScan {
    * From the last file backwards, so that a crash on the way leaves something that the next scan
    * judges in the same way.
    */
-  private void cutBehind(RoundTrail.End end, CrashPoints points) throws IOException {
+  private void cutBehind(JournalValidator.End end, CrashPoints points) throws IOException {
     List<JournalFile> newestFirst = new ArrayList<>(files);
     Collections.reverse(newestFirst);
     for (JournalFile file : newestFirst) {
@@ -136,7 +137,7 @@ final class JournalScan {
       long bytes = Files.size(file.path());
       if (bytes > soundBytes) {
         LOG.info(
-            "{}: cut {} bytes behind round {}: older ones, never acknowledged, or written anew",
+            "{}: truncated {} bytes after round {}; they were stale, unacknowledged or rewritten",
             file.path(),
             bytes - soundBytes,
             trail.syncedRound());

@@ -8,7 +8,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 
-/** Asks RocksDB how much logs take, by its tables of contents. Any thread. */
+/** Estimates the size of logs from RocksDB's file indexes. Any thread. */
 final class LogSpace {
   private LogSpace() {}
 

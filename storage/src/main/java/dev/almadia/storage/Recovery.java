@@ -13,10 +13,15 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
 /**
- * Opens a store so that nothing that was synced is silently missing: (1) RocksDB's files say which
- * round they reach, and opening has written the list of them anew; (2) the journal must go on from
- * there, and have all that was synced; what else it has is written anew; (3) its rounds are given
- * to RocksDB. From then on all that is shown survives a loss of power.
+ * Opens a store and verifies that no synced round is missing. Afterwards all visible data survives
+ * power loss.
+ *
+ * <ol>
+ *   <li>RocksDB opens and rewrites its manifest. Its table files give the last flushed round.
+ *   <li>The journal must continue from there and hold all synced rounds. Its other rounds are
+ *       rewritten.
+ *   <li>The journal's rounds are replayed into RocksDB.
+ * </ol>
  */
 final class Recovery {
   private static final String STORE_FOLDER = "store";
@@ -26,7 +31,7 @@ final class Recovery {
   private Recovery() {}
 
   /** What an opened store stands on. */
-  record Opened(RocksFiles files, Journal journal, SyncedMark mark, StoreRoom room) {
+  record Opened(RocksFiles files, Journal journal, SyncedMark mark, DiskSpaceManager room) {
     void close() {
       files.close();
       mark.close();
@@ -59,7 +64,7 @@ final class Recovery {
       points.before(DurableStep.DATABASE_OPEN);
       files = RocksFiles.open(directory, store, options, holdsFlushes);
       points.after(DurableStep.DATABASE_OPEN);
-      StoreRoom room = new StoreRoom(directory.path(), files, options);
+      DiskSpaceManager room = new DiskSpaceManager(directory.path(), files, options);
       Journal journal = replay(directory, files, room, mark.round(), options.journalFileBytes());
       return new Opened(files, journal, mark, room);
     } catch (RocksDBException e) {
@@ -107,9 +112,7 @@ final class Recovery {
     if (said.contains("No space left")) {
       return new StoreException(
           Reason.IO,
-          "the disk of "
-              + store
-              + " is full: free some room there and start again, nothing is lost",
+          "the disk of " + store + " is full: free some space and start again; no data is lost",
           e);
     }
     boolean isMissing = said.contains("No such file") || said.contains("does not exist");
@@ -122,7 +125,7 @@ final class Recovery {
   private static Journal replay(
       DataDirectory directory,
       RocksFiles files,
-      StoreRoom room,
+      DiskSpaceManager room,
       long markedRound,
       long journalFileBytes)
       throws IOException, RocksDBException {

@@ -25,19 +25,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link RocksLogStore} that goes on when a merge meets a damaged block. RocksDB takes nothing
- * more then, until it is opened again; and it would merge the same files again. So:
+ * Keeps a {@link RocksLogStore} running when a compaction finds a damaged block. RocksDB then
+ * refuses writes until it is reopened, and would compact the same files again. The repair has four
+ * steps:
  *
  * <ol>
- *   <li>the directory remembers the table file ({@link DamagedTables});
- *   <li>the files are opened again, with merges of that file's family off. The journal has what was
- *       refused. Who reads or writes waits for it, a second or so;
- *   <li>{@link #harmedReplicas} says whose entries are in the file. They are served as far as they
- *       can be read, until others have given them up;
- *   <li>when none of them is here any more the file is taken off RocksDB's list, and merges go on.
+ *   <li>The directory records the table file ({@link DamagedTables}).
+ *   <li>The store reopens with compaction off for that column family. The journal has the refused
+ *       round. Reads and writes wait for about a second.
+ *   <li>{@link #harmedReplicas} lists the replicas with entries in the file. They serve what is
+ *       readable until they are replaced.
+ *   <li>When none of them is left, the file is removed from RocksDB's manifest and compaction
+ *       resumes.
  * </ol>
  *
- * <p>Threads as in {@link RocksLogStore}.
+ * <p>The threading rules are those of {@link RocksLogStore}.
  */
 public final class RepairingLogStore implements LogStore {
   private static final Logger LOG = LoggerFactory.getLogger(RepairingLogStore.class);
@@ -76,8 +78,8 @@ public final class RepairingLogStore implements LogStore {
   }
 
   /**
-   * A merge may meet a damaged block while a store is being opened, which then fails. All that is
-   * known of the file is its number: so the store is opened without any merges, to look.
+   * A compaction may meet a damaged block while a store is being opened, which then fails. All that
+   * is known of the file is its number: so the store is opened without any compactions, to look.
    */
   private static RocksLogStore openWith(DataDirectory directory, Supplier<RocksLogStore> opener) {
     List<DamagedTable> known = DamagedTables.read(directory);
@@ -88,7 +90,7 @@ public final class RepairingLogStore implements LogStore {
       if (number == 0 || isIn(known, number)) {
         throw e;
       }
-      LOG.error("a merge has met a damaged block at the start: {}", causeOf(e));
+      LOG.error("a compaction found a damaged block at startup: {}", causeOf(e));
       List<DamagedTable> more = new ArrayList<>(known);
       more.add(DamagedTable.unknown(number));
       DamagedTables.keep(directory, more);
@@ -96,7 +98,7 @@ public final class RepairingLogStore implements LogStore {
     try {
       return opener.get();
     } catch (StoreException e) {
-      // Merges have nothing to do with it.
+      // Compactions have nothing to do with it.
       DamagedTables.keep(directory, known);
       throw e;
     }
@@ -118,7 +120,7 @@ public final class RepairingLogStore implements LogStore {
     return tables.stream().anyMatch(table -> table.number() == number);
   }
 
-  /** Looks at files of which only the number is known, so that all others are merged again. */
+  /** Looks at files of which only the number is known, so that all others are compacted again. */
   private void identify() {
     while (damaged.stream().anyMatch(DamagedTable::isUnknown)) {
       List<DamagedTable> identified = new ArrayList<>();
@@ -136,14 +138,14 @@ public final class RepairingLogStore implements LogStore {
     String name = DamagedTable.nameOf(table.number());
     if (RocksFiles.isLog(table.family())) {
       LOG.error(
-          "table file {} is damaged; it has entries of groups {}, which are filled anew where other"
-              + " brokers have them. Until then files like it are not merged",
+          "table file {} is damaged; it holds entries of Raft groups {}, which are rebuilt if other"
+              + " brokers have them. Until then its column family is not compacted",
           name,
           table.replicas().keySet());
     } else {
       LOG.error(
-          "table file {} is damaged, which has something of all groups. This broker goes on for"
-              + " now, but slows down with time. Soon: {}",
+          "table file {} is damaged and holds data of all Raft groups. This broker keeps"
+              + " running but will slow down. Repair it soon: {}",
           name,
           DataDirectory.RESEED);
     }
@@ -165,7 +167,7 @@ public final class RepairingLogStore implements LogStore {
       if (found == null) {
         throw e;
       }
-      LOG.error("a merge has met a damaged block: {}", causeOf(e));
+      LOG.error("a compaction found a damaged block: {}", causeOf(e));
       tell(found);
       List<DamagedTable> more = new ArrayList<>(damaged);
       more.add(found);
@@ -184,7 +186,7 @@ public final class RepairingLogStore implements LogStore {
     }
   }
 
-  /** Null if it names none, or one that is not merged any more: that has another reason. */
+  /** Null if it names none, or one that is not compacted any more: that has another reason. */
   private @Nullable DamagedTable tableNamedBy(StoreException failure) {
     long number = numberIn(failure);
     return number == 0 || isIn(damaged, number) ? null : lookAt(number);
@@ -233,16 +235,16 @@ public final class RepairingLogStore implements LogStore {
     replacing.writeLock().lock();
     try {
       RocksLogStore former = store;
-      TableList.Place place = removed == null ? null : former.files().placeOf(removed);
+      ManifestEditor.Place place = removed == null ? null : former.files().placeOf(removed);
       former.close();
       if (place != null) {
-        TableList.remove(Recovery.storeOf(directory), place);
+        ManifestEditor.remove(Recovery.storeOf(directory), place);
       }
       DamagedTables.keep(directory, known);
       store = openWith(directory, () -> RocksLogStore.reopen(former));
       damaged = List.copyOf(DamagedTables.read(directory));
     } catch (IOException e) {
-      throw new StoreException(Reason.IO, "cannot take a damaged table file away: " + e, e);
+      throw new StoreException(Reason.IO, "cannot remove a damaged table file: " + e, e);
     } finally {
       replacing.writeLock().unlock();
     }
@@ -333,7 +335,7 @@ public final class RepairingLogStore implements LogStore {
     return with(used -> used.logBytes(groupId));
   }
 
-  /** What it has done, for metrics. */
+  /** The store's counters, for metrics. */
   public StoreCounters counters() {
     return store.counters();
   }

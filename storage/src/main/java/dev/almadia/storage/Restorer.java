@@ -21,17 +21,17 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * Finds all groups of an opened store. A few seeks per group, whatever the length of its log. What
- * is wrong with one group is kept with it and hinders no other (A18).
+ * Finds all Raft groups of an opened store, with a few seeks per group however long its log is. A
+ * fault is recorded for its group and does not affect the others (A18).
  */
 final class Restorer {
   private final RocksFiles files;
   private final EntryReader reader;
   private final Map<Long, GroupState> states;
-  private final Map<Long, Fault> faults;
+  private final Map<Long, GroupFault> faults;
 
   /** With what is known of the groups already: nothing in a store that was just opened. */
-  Restorer(RocksFiles files, Map<Long, GroupState> states, Map<Long, Fault> faults) {
+  Restorer(RocksFiles files, Map<Long, GroupState> states, Map<Long, GroupFault> faults) {
     this.files = files;
     this.reader = new EntryReader(files);
     this.states = new TreeMap<>(states);
@@ -50,16 +50,16 @@ final class Restorer {
       try {
         meta = GroupMeta.decode(row.getValue(), groupId);
       } catch (NewerVersionException e) {
-        faults.put(groupId, new Fault(e.found(), true));
+        faults.put(groupId, new GroupFault(e.found(), true));
         continue;
       } catch (IllegalArgumentException e) {
-        faults.put(groupId, Fault.damage("meta record: " + e.getMessage()));
+        faults.put(groupId, GroupFault.damage("meta record: " + e.getMessage()));
         continue;
       }
       try {
         states.put(groupId, stateOf(groupId, meta));
       } catch (StoreException e) {
-        faults.put(groupId, Fault.of(e));
+        faults.put(groupId, GroupFault.of(e));
         // Which life it was is known, and must not be forgotten.
         states.put(groupId, GroupState.empty(meta));
       }
@@ -140,8 +140,8 @@ final class Restorer {
   }
 
   /**
-   * The group's checkpoint. One that cannot be read is taken for none where all entries are there:
-   * these say the same. Where some were cut nothing else says it.
+   * The group's checkpoint. An unreadable one is ignored if the log was never trimmed, because the
+   * entries give the same state.
    */
   private @Nullable Checkpoint checkpointOf(long groupId, GroupMeta meta) {
     long startIndex = meta.prev().index();
@@ -191,7 +191,7 @@ final class Restorer {
         long groupId = Keys.groupOfEntry(rows.key());
         faults.putIfAbsent(
             groupId,
-            Fault.damage(
+            GroupFault.damage(
                 "it has rows in " + name + " but no meta record: its term and vote are lost"));
         rows.seek(Keys.entry(groupId, Long.MAX_VALUE));
       }
@@ -211,7 +211,7 @@ final class Restorer {
   }
 
   /** Why the others cannot be used. */
-  Map<Long, Fault> faults() {
+  Map<Long, GroupFault> faults() {
     return faults;
   }
 
@@ -226,7 +226,7 @@ final class Restorer {
       try {
         groups.add(new RestoredGroup(groupId, logOf(groupId, group.getValue())));
       } catch (StoreException e) {
-        faults.put(groupId, Fault.of(e));
+        faults.put(groupId, GroupFault.of(e));
       }
     }
     faults.forEach(

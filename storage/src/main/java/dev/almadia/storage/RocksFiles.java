@@ -47,7 +47,7 @@ final class RocksFiles implements AutoCloseable {
   private final SstFileManager manager;
   private final boolean holdsFlushes;
 
-  /** Numbers of families that are not merged. */
+  /** Numbers of families that are not compacted. */
   private final Set<Integer> resting;
 
   private RocksFiles(
@@ -96,7 +96,7 @@ final class RocksFiles implements AutoCloseable {
           descriptors(family, log, create ? sizes.logs() : logsOf(store));
       Set<Integer> resting = restingOf(DamagedTables.read(directory), families.size());
       for (int number : resting) {
-        families.set(number, withoutMerges(families.get(number), resources));
+        families.set(number, withoutCompactions(families.get(number), resources));
       }
       RocksDB db = RocksDB.open(options, store.toString(), families, handles);
       RocksFiles files = new RocksFiles(db, handles, manager, holdsFlushes, resting);
@@ -145,14 +145,14 @@ final class RocksFiles implements AutoCloseable {
     return new ColumnFamilyDescriptor(name.getBytes(StandardCharsets.US_ASCII), options);
   }
 
-  /** Families that are not merged, as they have a damaged file. */
+  /** Families that are not compacted, as they have a damaged file. */
   private static Set<Integer> restingOf(List<DamagedTable> damaged, int count) {
     return damaged.stream().anyMatch(DamagedTable::isUnknown)
         ? IntStream.range(0, count).boxed().collect(Collectors.toUnmodifiableSet())
         : damaged.stream().map(DamagedTable::family).collect(Collectors.toUnmodifiableSet());
   }
 
-  private static ColumnFamilyDescriptor withoutMerges(
+  private static ColumnFamilyDescriptor withoutCompactions(
       ColumnFamilyDescriptor family, Deque<AutoCloseable> resources) {
     ColumnFamilyOptions options = keep(resources, new ColumnFamilyOptions(family.getOptions()));
     return new ColumnFamilyDescriptor(family.getName(), options.setDisableAutoCompactions(true));
@@ -194,8 +194,8 @@ final class RocksFiles implements AutoCloseable {
     return families.subList(FIRST_LOG, families.size());
   }
 
-  /** Families with entries that are merged: none of their files is known to be damaged. */
-  List<ColumnFamilyHandle> mergedLogs() {
+  /** Families with entries that are compacted: none of their files is known to be damaged. */
+  List<ColumnFamilyHandle> compactedLogs() {
     List<ColumnFamilyHandle> merged = new ArrayList<>();
     for (int number = FIRST_LOG; number < families.size(); number++) {
       if (!resting.contains(number)) {
@@ -238,11 +238,11 @@ final class RocksFiles implements AutoCloseable {
   }
 
   /** Where a table file is; null if it is none of RocksDB's files any more. */
-  TableList.@Nullable Place placeOf(DamagedTable table) {
+  ManifestEditor.@Nullable Place placeOf(DamagedTable table) {
     LiveFileMetaData file = table(table.number());
     return file == null
         ? null
-        : new TableList.Place(family(table.family()).getID(), file.level(), table.number());
+        : new ManifestEditor.Place(family(table.family()).getID(), file.level(), table.number());
   }
 
   /** All families, for a flush. */
@@ -278,12 +278,12 @@ final class RocksFiles implements AutoCloseable {
   }
 
   /**
-   * Merges that would write more than this are not begun.
+   * Compactions that would write more than this are not begun.
    *
    * @param freeBytes that table files may take more than now; RocksDB stops if they do
-   * @param keptBytes of these, those that a merge has to leave
+   * @param keptBytes of these, those that a compaction has to leave
    */
-  void limitMerges(long freeBytes, long keptBytes) {
+  void limitCompactions(long freeBytes, long keptBytes) {
     manager.setCompactionBufferSize(keptBytes);
     manager.setMaxAllowedSpaceUsage(manager.getTotalSize() + freeBytes);
   }

@@ -12,9 +12,8 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
 /**
- * Loads RocksDB's native code, which is unpacked into a file for that. Left to itself RocksDB
- * removes the file when the process ends, so never after a kill: 17 MB that stay each time. The
- * system needs it only while it loads, so it goes at once.
+ * Loads RocksDB's native library from a temporary file and deletes the file at once. RocksDB itself
+ * deletes it only at a normal exit, so each kill would leave 17 MB behind.
  */
 final class RocksLibrary {
   /** Names a directory for the file. What is there is overwritten, so it stays at one. */

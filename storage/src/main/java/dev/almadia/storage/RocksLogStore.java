@@ -10,24 +10,27 @@ import dev.almadia.raft.store.StoreException.Reason;
 import dev.almadia.raft.store.StoreSpace;
 import dev.almadia.raft.store.WriteRound;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
-import org.rocksdb.WriteOptions;
 
 /**
- * Stores the logs of all Raft groups of a broker in one RocksDB. Only the log writer thread may write; any thread may read.
+ * Stores the logs of all Raft groups of a broker in one RocksDB. Only the log writer thread may
+ * write; any thread may read.
  *
- * <p>A round is one record in the {@link Journal}. It is therefore atomic, and one sync makes it durable for all its groups. RocksDB then gets the round as one write batch over these column families: {@code log0} to {@code log63} hold whole entries, {@code headers} the same entries without payload, {@code meta} each group's hard state and bounds, and {@code state} its checkpoint.
+ * <p>A round is one record in the {@link Journal}. It is therefore atomic, and one sync makes it
+ * durable for all its groups. RocksDB then gets the round as one write batch over these column
+ * families: {@code log0} to {@code log63} hold whole entries, {@code headers} the same entries
+ * without payload, {@code meta} each group's hard state and bounds, and {@code state} its
+ * checkpoint.
  *
- * <p>This class opens and closes the store. {@link Recovery} replays the journal at startup, {@link RoundWriter} writes rounds, {@link Housekeeping} runs after each round, and {@link StoreReader} serves reads.
+ * <p>This class opens and closes the store. {@link Recovery} replays the journal at startup, {@link
+ * RoundWriter} writes rounds, {@link Housekeeping} runs after each round, and {@link StoreReader}
+ * serves reads.
  */
 public final class RocksLogStore implements LogStore {
   private static final long DIGEST_STEP_BYTES = 4 << 20;
@@ -42,9 +45,9 @@ public final class RocksLogStore implements LogStore {
   private final RoundWriter writer;
   private final StoreCounters counters;
   private final GroupTable groups = new GroupTable();
-  private final StoreRoom room;
+  private final DiskSpaceManager room;
 
-  /** Held for reading by everyone inside, for writing by close. */
+  /** Read-locked during each call, write-locked by close. */
   private final ReentrantReadWriteLock lifecycle = new ReentrantReadWriteLock();
 
   private final long openedRound;
@@ -80,7 +83,7 @@ public final class RocksLogStore implements LogStore {
   }
 
   /**
-   * Opens the store of a directory whoever's it is, and lock both, for tools and tests.
+   * Opens and locks any broker's directory and its store, for tools and tests.
    *
    * @throws StoreException LOCKED, CORRUPT, WRONG_DIRECTORY or IO
    */
@@ -100,9 +103,8 @@ public final class RocksLogStore implements LogStore {
   }
 
   /**
-   * Opens the files of a store again that was closed, for one who goes on with it: groups are as
-   * they were, and so is what was counted. A round that RocksDB refused is written. Log writer
-   * thread.
+   * Reopens a closed store and keeps its group states and counters. Recovery writes a round that
+   * RocksDB had refused. Log writer thread only.
    */
   static RocksLogStore reopen(RocksLogStore former) {
     return open(former.directory, former.ownsDirectory, former.options, former);
@@ -123,7 +125,8 @@ public final class RocksLogStore implements LogStore {
       } else {
         store.takeGroups(former);
       }
-      // The newest journal file must hold a round that the mark covers, so that its loss is noticed.
+      // The newest journal file must hold a round that the mark covers, so that its loss is
+      // noticed.
       store.write(new WriteRound(0, List.of(), true));
       store.writer.advanceMark();
       if (!directory.isReady()) {
@@ -171,7 +174,10 @@ public final class RocksLogStore implements LogStore {
     runWhileOpen(() -> writer.write(round, onWritten));
   }
 
-  /** Deletes again the rows that no log holds any more, because a table file that may hold their deletes is about to be removed. Log writer thread only. */
+  /**
+   * Deletes again the rows that no log holds any more, because a table file that may hold their
+   * deletes is about to be removed. Log writer thread only.
+   */
   void hideFormerRows(int family, long fromGroup, long toGroup) {
     runWhileOpen(() -> writer.hideFormerRows(family, fromGroup, toGroup));
   }
@@ -226,7 +232,11 @@ public final class RocksLogStore implements LogStore {
   }
 
   private void runWhileOpen(Runnable body) {
-    whileOpen(() -> { body.run(); return 0; });
+    whileOpen(
+        () -> {
+          body.run();
+          return 0;
+        });
   }
 
   private <T> T whileOpen(Supplier<T> body) {
@@ -274,7 +284,7 @@ public final class RocksLogStore implements LogStore {
     return whileOpen(() -> LogSpace.ofGroup(files, groupId));
   }
 
-  /** What it has done, for metrics. */
+  /** The store's counters, for metrics. */
   public StoreCounters counters() {
     return counters;
   }
@@ -285,8 +295,8 @@ public final class RocksLogStore implements LogStore {
   }
 
   /**
-   * Whether RocksDB has refused a round that the journal has: a merge or a flush has failed. Log
-   * writer thread.
+   * Whether RocksDB has refused a round that the journal has: a compaction or a flush has failed.
+   * Log writer thread.
    */
   boolean isRefused() {
     return writer.isRefused();
@@ -324,8 +334,7 @@ public final class RocksLogStore implements LogStore {
   }
 
   /**
-   * Waits for the calls inside, syncs what was not, and closes. After a failed write nothing more
-   * is written.
+   * Waits for running calls, syncs all rounds and closes. After a failed write it writes nothing.
    */
   @Override
   public void close() {

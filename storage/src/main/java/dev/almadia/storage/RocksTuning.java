@@ -13,15 +13,20 @@ import org.rocksdb.InfoLogLevel;
 import org.rocksdb.SstPartitionerFixedPrefixFactory;
 
 /**
- * The options of RocksDB, and why (measured; ratios are to the defaults): plain files, no blob
- * files (reads four times dearer, and one form lost a file after a kill); no compression, because
- * producers compress; large memory tables and late merges, because a payload that is merged is
- * written again; no statistics (5 to 8 %); no write-ahead log, see {@link Journal}; files written
- * past the system's memory, which costs a third of a broker's processor time and is in vain, as
- * what is read soon is still in ours; first keys in the index, or a seek reads an entry of each
- * newer file before the one that is looked for; all families flushed together, so that the newest
- * round in the files of meta is the newest in the files of every family, and the journal is needed
- * from there on.
+ * Sets RocksDB's options. The figures were measured against the defaults.
+ *
+ * <ul>
+ *   <li>No blob files: reads cost four times as much, and one variant lost a file after a kill.
+ *   <li>No compression: producers compress.
+ *   <li>Large memtables and late compactions: each compaction rewrites payloads.
+ *   <li>No statistics: they cost 5 to 8 %.
+ *   <li>No write-ahead log: see {@link Journal}.
+ *   <li>Direct writes: the page cache costs a third of a broker's CPU time, and recent entries are
+ *       in the broker's own memory anyway.
+ *   <li>First keys in the index: otherwise a seek reads one entry from each newer file.
+ *   <li>Atomic flush: the newest flushed round in meta is then the newest in every family, and the
+ *       journal is needed only from there on.
+ * </ul>
  */
 final class RocksTuning {
   private static final int INFO_LOG_BYTES = 4 << 20;
@@ -37,8 +42,8 @@ final class RocksTuning {
   private static final long FILE_STEP_BYTES = 512 << 10;
 
   /**
-   * Memory tables grow in steps of it, and a step counts as used. Steps of a mebibyte for each of
-   * many logs had all of them written to files half full.
+   * Memtables grow in steps of it, and a step counts as used. Steps of a mebibyte for each of many
+   * logs had all of them written to files half full.
    */
   private static final long LOG_STEP_BYTES = 128 << 10;
 
@@ -66,7 +71,7 @@ final class RocksTuning {
     options.setCompressionType(CompressionType.NO_COMPRESSION);
     options.setBottommostCompressionType(CompressionType.NO_COMPRESSION);
     options.setLevelCompactionDynamicLevelBytes(false);
-    mergeLevel0At(options, sizes.level0Files());
+    compactLevel0At(options, sizes.level0Files());
     options.setMaxBytesForLevelBase(sizes.levelBaseBytes());
     options.setTargetFileSizeBase(sizes.fileBytes());
     return options;
@@ -74,9 +79,9 @@ final class RocksTuning {
 
   /**
    * Of the families with payloads. Below level 0 each file has the entries of one group: it goes as
-   * a whole when its log is cut, and moves down as it is. Where several groups share a family, a
-   * merge of level 0 writes level 1 anew, so that one is kept as small as the other: each payload
-   * is then merged about twice, however long the logs are.
+   * a whole when its log is trimmed, and moves down as it is. Where several groups share a family,
+   * a compaction of level 0 writes level 1 anew, so that one is kept as small as the other: each
+   * payload is then compacted about twice, however long the logs are.
    */
   static ColumnFamilyOptions log(
       StoreOptions sizes, Cache cache, SstPartitionerFixedPrefixFactory byGroup) {
@@ -85,7 +90,7 @@ final class RocksTuning {
     options.setSstPartitionerFactory(byGroup);
     options.setCompactionPriority(CompactionPriority.ByCompensatedSize);
     int level0Files = 2 * sizes.level0Files();
-    mergeLevel0At(options, level0Files);
+    compactLevel0At(options, level0Files);
     options.setMaxBytesForLevelBase(level0Files * sizes.logFileBytes());
     return options;
   }
@@ -95,7 +100,7 @@ final class RocksTuning {
     return new SstPartitionerFixedPrefixFactory(Keys.GROUP_BYTES);
   }
 
-  private static void mergeLevel0At(ColumnFamilyOptions options, int files) {
+  private static void compactLevel0At(ColumnFamilyOptions options, int files) {
     options.setLevel0FileNumCompactionTrigger(files);
     options.setLevel0SlowdownWritesTrigger(6 * files);
     options.setLevel0StopWritesTrigger(10 * files);

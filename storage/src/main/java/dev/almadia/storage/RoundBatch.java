@@ -21,9 +21,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns a round into one record, and into the group states that hold once it is written. Checks the
- * contract on the way: a gap, a falling term or a cut below the commit index would be found only
- * after it was acknowledged.
+ * Turns a round into one journal record and the resulting group states. It also checks the
+ * contract; otherwise a gap, a falling term or a truncation of committed entries would be found
+ * only after the acknowledgement.
  *
  * <p>Log writer thread only.
  */
@@ -33,12 +33,12 @@ final class RoundBatch {
 
   private final RocksFiles files;
   private final Map<Long, GroupState> states;
-  private final Map<Long, Fault> faults;
+  private final Map<Long, GroupFault> faults;
   private final Map<Long, GroupState> changed = new HashMap<>();
   private final Map<Long, Long> freed = new HashMap<>();
   private final RoundRecord record = new RoundRecord();
   private int entries;
-  private boolean cuts;
+  private boolean removesRows;
   private boolean revives;
 
   /**
@@ -47,7 +47,7 @@ final class RoundBatch {
    * @param states the groups as they are on disk
    * @param faults why some of them cannot be used, and others whose state is not known
    */
-  RoundBatch(RocksFiles files, Map<Long, GroupState> states, Map<Long, Fault> faults) {
+  RoundBatch(RocksFiles files, Map<Long, GroupState> states, Map<Long, GroupFault> faults) {
     this.files = files;
     this.states = states;
     this.faults = faults;
@@ -88,7 +88,7 @@ final class RoundBatch {
     changed.clear();
     freed.clear();
     entries = 0;
-    cuts = false;
+    removesRows = false;
     revives = false;
   }
 
@@ -140,8 +140,8 @@ final class RoundBatch {
   }
 
   /**
-   * Of a damaged group nothing can be kept. It goes as a whole, or begins anew as a later life;
-   * where not even the life can be read any more, whoever writes has to know it.
+   * A damaged replica is destroyed, or replaced by a later life. If even its life is unreadable,
+   * the write must name it.
    */
   private @Nullable GroupState replaceDamaged(GroupWrite write, @Nullable GroupState former) {
     long groupId = write.groupId();
@@ -177,7 +177,7 @@ final class RoundBatch {
   /** One range delete, however many rows. */
   private void deleteRows(int family, long groupId, long fromIndex, long endIndex) {
     record.deleteRange(family, Keys.entry(groupId, fromIndex), Keys.entry(groupId, endIndex));
-    cuts = true;
+    removesRows = true;
   }
 
   private GroupState reset(GroupWrite write, GroupState state) {
@@ -192,7 +192,7 @@ final class RoundBatch {
         "reset to " + reset.start() + ", but " + state.meta().commitIndex() + " is committed");
     StoreErrors.check(
         reset.configIndex() <= reset.start().index(), groupId, "configuration behind " + reset);
-    StoreErrors.check(write.truncateFrom() == 0, groupId, "reset and cut in one write");
+    StoreErrors.check(write.truncateFrom() == 0, groupId, "reset and truncation in one write");
     deleteAllRows(groupId);
     freed.put(groupId, reset.start().index() + 1);
     return GroupState.empty(state.meta().withReset(reset));
@@ -218,7 +218,7 @@ final class RoundBatch {
         "start at " + start + ", which is not stored");
     checkPlace(groupId, start);
     if (isWorthDelete(groupId, start.index() + 1)) {
-      // From the first index ever, so that nothing of earlier cuts is needed any more.
+      // From the first index ever, so that nothing of earlier trims is needed any more.
       deleteRows(RocksFiles.HEADERS, groupId, 0, start.index() + 1);
     }
     freed.put(groupId, start.index() + 1);
@@ -227,9 +227,9 @@ final class RoundBatch {
 
   /**
    * Nobody looks below a log's start. Entries go with whole files, and need no delete: it would
-   * make each new file overlap all of the group's older ones, so that merges write the whole log
-   * anew. Headers share their files with those of other groups, and are deleted when those of what
-   * is gone are many beside the others.
+   * make each new file overlap all of the group's older ones, so that compactions write the whole
+   * log anew. Headers share their files with those of other groups, and are deleted when those of
+   * what is gone are many beside the others.
    */
   private boolean isWorthDelete(long groupId, long firstIndex) {
     long goneBytes = LogSpace.ofEntries(files, groupId, 0, firstIndex);
@@ -278,11 +278,11 @@ final class RoundBatch {
     StoreErrors.check(
         fromIndex > state.meta().commitIndex(),
         groupId,
-        "cut from " + fromIndex + ", but " + state.meta().commitIndex() + " is committed");
+        "truncation from " + fromIndex + ", but " + state.meta().commitIndex() + " is committed");
     if (fromIndex > lastIndex) {
       return state;
     }
-    cuts = true;
+    removesRows = true;
     GroupState kept =
         GroupState.empty(state.meta().withoutConfigsFrom(fromIndex))
             .withCheckpoint(state.checkpointIndex());
@@ -391,8 +391,8 @@ final class RoundBatch {
   }
 
   /** Whether the round removes rows, so that a reader may see less than its bounds say. */
-  boolean cuts() {
-    return cuts;
+  boolean removesRows() {
+    return removesRows;
   }
 
   /** Whether a group that was destroyed begins anew. */

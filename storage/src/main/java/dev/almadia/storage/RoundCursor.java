@@ -3,7 +3,7 @@ package dev.almadia.storage;
 
 import java.nio.ByteBuffer;
 
-/** Finds the whole rounds in a journal file's content, one after the other, also behind damage. */
+/** Iterates over the intact rounds in a journal file, including those after damage. */
 final class RoundCursor {
   private final ByteBuffer content;
   private final long incarnation;

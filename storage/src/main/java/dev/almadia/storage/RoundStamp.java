@@ -4,14 +4,14 @@ package dev.almadia.storage;
 import java.nio.ByteBuffer;
 
 /**
- * How every round begins in the journal; key 0x01 of family meta has the newest one, so that an
- * opened store knows how far it got.
+ * The header of each round in the journal. Key 0x01 of the meta family holds the newest one, so
+ * that an opened store knows its last round.
  *
  * <pre>
  * magic 8 | incarnation 8 | round 8 | last synced round 8
  * </pre>
  *
- * The incarnation is random, so that nobody can produce events that look like a round.
+ * The incarnation is random, so that a producer cannot craft records that look like a round.
  *
  * @param incarnation first half of the directory's incarnation
  * @param round number of the round; without gaps over the whole life of the directory

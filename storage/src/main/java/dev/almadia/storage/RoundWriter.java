@@ -1,31 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
-import dev.almadia.raft.core.Entry;
-import dev.almadia.raft.core.EntryHeader;
-import dev.almadia.raft.store.LogStore;
-import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
-import dev.almadia.raft.store.StoreSpace;
 import dev.almadia.raft.store.WriteRound;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * Writes the rounds of a {@link RocksLogStore}. Log writer thread only, except {@link #syncedRound}.
+ * Writes the rounds of a {@link RocksLogStore}. Log writer thread only, except {@link
+ * #syncedRound}.
  *
- * <p>A round goes to the journal, is synced if it asks for that, and is published to RocksDB and to readers. It is then reported as written. {@link Housekeeping} comes last, so that the round's acknowledgements do not wait for it. After a failure in any step, every later write fails.
+ * <p>A round goes to the journal, is synced if it asks for that, and is published to RocksDB and to
+ * readers. It is then reported as written. {@link Housekeeping} comes last, so that the round's
+ * acknowledgements do not wait for it. After a failure in any step, every later write fails.
  */
 final class RoundWriter implements AutoCloseable {
   private final DataDirectory directory;
@@ -50,7 +43,12 @@ final class RoundWriter implements AutoCloseable {
   /** Whether RocksDB refuses writes because a flush or a compaction has failed. */
   private boolean isRefused;
 
-  RoundWriter(DataDirectory directory, Recovery.Opened opened, StoreOptions options, GroupTable groups, StoreCounters counters) {
+  RoundWriter(
+      DataDirectory directory,
+      Recovery.Opened opened,
+      StoreOptions options,
+      GroupTable groups,
+      StoreCounters counters) {
     this.directory = directory;
     this.files = opened.files();
     this.journal = opened.journal();
@@ -63,7 +61,8 @@ final class RoundWriter implements AutoCloseable {
   }
 
   void write(WriteRound round, Runnable onWritten) {
-    guarded(() -> {
+    guarded(
+        () -> {
           long startNanos = System.nanoTime();
           batch.fill(round, nextStamp());
           if (batch.revives()) {
@@ -74,7 +73,8 @@ final class RoundWriter implements AutoCloseable {
   }
 
   void hideFormerRows(int family, long fromGroup, long toGroup) {
-    guarded(() -> {
+    guarded(
+        () -> {
           batch.hideFormerRows(nextStamp(), family, fromGroup, toGroup);
           writeBatch(true, System.nanoTime(), () -> {});
         });
@@ -91,7 +91,8 @@ final class RoundWriter implements AutoCloseable {
 
   private void guarded(Write write) {
     if (failure != null) {
-      throw new StoreException(Reason.IO, "an earlier write failed (" + failure.getMessage() + ")", failure);
+      throw new StoreException(
+          Reason.IO, "an earlier write failed (" + failure.getMessage() + ")", failure);
     }
     long round = lastRound + 1;
     try {
@@ -109,10 +110,13 @@ final class RoundWriter implements AutoCloseable {
   }
 
   private String describeFailure(long round) {
-    return round == lastRound ? "housekeeping after round " + round + " failed" : "round " + round + " failed, its fate is unknown";
+    return round == lastRound
+        ? "housekeeping after round " + round + " failed"
+        : "round " + round + " failed, its outcome is unknown";
   }
 
-  private void writeBatch(boolean sync, long startNanos, Runnable onWritten) throws RocksDBException, IOException {
+  private void writeBatch(boolean sync, long startNanos, Runnable onWritten)
+      throws RocksDBException, IOException {
     ByteBuffer record = batch.seal();
     long bytes = record.remaining();
     long syncNanos = appendToJournal(record, sync);
@@ -140,14 +144,15 @@ final class RoundWriter implements AutoCloseable {
       // If RocksDB refuses writes, this throws its error. Writing the same rows again is harmless.
       writeRows();
       // After other errors, such as a full disk, RocksDB would fill its memory and then block.
-      throw new StoreException(Reason.IO, "memory tables could not be written to files; see RocksDB's log");
+      throw new StoreException(
+          Reason.IO, "memory tables could not be written to files; see RocksDB's log");
     }
   }
 
-  /** Writes a round to the journal. Returns the time that the sync took. */
+  /** Writes a round to the journal. Returns the duration of the sync in nanoseconds, 0 if none. */
   private long appendToJournal(ByteBuffer record, boolean sync) throws IOException {
     CrashPoints points = directory.points();
-    DurableStep step = batch.cuts() ? DurableStep.ROUND_CUT : DurableStep.ROUND_WRITE;
+    DurableStep step = batch.removesRows() ? DurableStep.ROUND_CUT : DurableStep.ROUND_WRITE;
     points.before(step);
     journal.append(record.duplicate());
     points.after(step);
@@ -165,14 +170,14 @@ final class RoundWriter implements AutoCloseable {
   private void publish(ByteBuffer record) throws RocksDBException {
     rows.clear();
     RoundRecord.apply(record, files, rows);
-    if (batch.cuts()) {
+    if (batch.removesRows()) {
       groups.removalLock().writeLock().lock();
     }
     try {
       writeRows();
       groups.update(batch.changed());
     } finally {
-      if (batch.cuts()) {
+      if (batch.removesRows()) {
         groups.removalLock().writeLock().unlock();
       }
     }
@@ -187,19 +192,30 @@ final class RoundWriter implements AutoCloseable {
     }
   }
 
+  boolean wantsSync() {
+    return housekeeping.wantsSync();
+  }
 
-  boolean wantsSync() { return housekeeping.wantsSync(); }
+  void advanceMark() throws IOException {
+    housekeeping.advanceMark();
+  }
 
-  void advanceMark() throws IOException { housekeeping.advanceMark(); }
-
-  boolean isRefused() { return isRefused; }
+  boolean isRefused() {
+    return isRefused;
+  }
 
   /** The group states of the last round, even if RocksDB refused that round. */
-  Map<Long, GroupState> lastChanges() { return batch.changed(); }
+  Map<Long, GroupState> lastChanges() {
+    return batch.changed();
+  }
 
-  long lastRound() { return lastRound; }
+  long lastRound() {
+    return lastRound;
+  }
 
-  long syncedRound() { return syncedRound; }
+  long syncedRound() {
+    return syncedRound;
+  }
 
   /** Syncs and marks all rounds. Does nothing after a failure. */
   void syncBeforeClose() throws IOException {

@@ -6,8 +6,8 @@ import java.util.concurrent.ArrayBlockingQueue;
 import org.rocksdb.RocksIterator;
 
 /**
- * Direct buffers that rows are read into, a few kept between reads. They measured a fifth less CPU
- * per byte than arrays, and making one for every read would cost more than that. Any thread.
+ * A small pool of direct buffers for reading rows. They use a fifth less CPU per byte than arrays,
+ * but allocating one per read would cost more than that. Any thread.
  */
 final class RowBuffers {
   /** As many as the read pool has threads on a small machine; more readers make their own. */

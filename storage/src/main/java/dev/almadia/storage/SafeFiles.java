@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writing small files so that a crash leaves the old one or the new one, never an empty one. */
+/** Writes small files so that a crash leaves the old or the new content, never an empty file. */
 final class SafeFiles {
   private static final Logger LOG = LoggerFactory.getLogger(SafeFiles.class);
   private static final int BLOCK_BYTES = 4096;
@@ -93,7 +93,7 @@ final class SafeFiles {
       return true;
     } catch (IOException | UnsupportedOperationException e) {
       LOG.info(
-          "{} takes no direct writes ({}): writing costs more processor time",
+          "{} does not support direct writes ({}): writing costs more processor time",
           directory,
           e.getMessage());
       return false;

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Keeps what a directory holds in a folder of it, for a broker that has to begin anew and may not
- * delete anything. Each thing is renamed, so it takes no room and no time. A crash may come between
- * two of them: so first a file says where they go, and whoever opens the directory next goes on.
+ * Moves a data directory's content into a subfolder, for a broker that must start empty but may not
+ * delete anything. It only renames, so it is fast and needs no space. A marker file names the
+ * destination first, so that the next start can finish the move after a crash.
  */
 final class SetAside {
   private static final String FOLDER_PREFIX = "set-aside-";

@@ -11,9 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file of no use but its size. It goes when the disk is full, whoever filled it: to open a store
- * takes some room, and so does the news that a topic is deleted, without which nothing would ever
- * make room.
+ * A file that reserves disk space and is deleted when the disk is full. Opening a store needs some
+ * space, and so does recording the deletion of a topic, which frees more.
  */
 final class SpareFile {
   private static final Logger LOG = LoggerFactory.getLogger(SpareFile.class);
@@ -41,7 +40,7 @@ final class SpareFile {
     Path file = directory.resolve(NAME);
     if (Files.exists(file) && directory.toFile().getUsableSpace() < Files.size(file)) {
       Files.delete(file);
-      LOG.warn("the disk of {} is full: gave up {}", directory, file);
+      LOG.warn("the disk of {} is full: deleted the reserve file {}", directory, file);
     }
   }
 

@@ -3,7 +3,7 @@ package dev.almadia.storage;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What a store has done since it was opened, for metrics. Any thread may read. */
+/** A store's counters since it was opened, for metrics. Any thread may read them. */
 public final class StoreCounters {
   private final LongAdder rounds = new LongAdder();
   private final LongAdder syncedRounds = new LongAdder();

@@ -7,7 +7,7 @@ import dev.almadia.raft.store.StoreException.Reason;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Turns what RocksDB says into reasons, and keeps damage apart from everything else (A17). */
+/** Maps RocksDB's errors to store exceptions, and tells damage from other failures (A17). */
 final class StoreErrors {
   private StoreErrors() {}
 

@@ -5,26 +5,25 @@ package dev.almadia.storage;
  * Sizes of a store. The defaults suit three brokers on one machine of 24 GiB: each uses at most
  * about 0.7 GiB outside the heap.
  *
- * @param logs families that the groups of a new directory are spread over, 1 to 123 (the journal
- *     has a byte for a family's number), so that each file has the entries of few. Where a family
- *     has one busy group, its payloads are written once and never merged; with 16 of them 64 busy
- *     groups had half of the throughput
- * @param memtableBytes size at which a family's memory table is written to a file. Large, so that a
+ * @param logs number of log column families in a new directory, 1 to 123 (the journal has one byte
+ *     for the family). If a family has one busy group, its payloads are never compacted; with 16
+ *     families, 64 busy groups had half the throughput
+ * @param memtableBytes size at which a family's memtable is written to a file. Large, so that a
  *     payload is rarely written more than twice: journal and one file
- * @param memtableTotalBytes size at which all of them are. While they are being written, writes go
- *     on until there is three times as much in memory; then they wait
+ * @param memtableTotalBytes total size at which all memtables are flushed. Writes continue during
+ *     the flush, and stall at three times this size
  * @param blockCacheBytes one cache for data, index and filter blocks of all families
- * @param journalFileBytes size of the journal's files; small beside a memory table, because a file
- *     is kept as long as one round in it is needed
+ * @param journalFileBytes size of the journal's files; small beside a memtable, because a file is
+ *     kept as long as one round in it is needed
  * @param blockBytes least size of a data block of the log family
- * @param level0Files files of level 0 at which they are merged; of those with payloads twice as
- *     many. Fewer make reads faster, and writes dearer
+ * @param level0Files number of level 0 files that starts a compaction; log families allow twice as
+ *     many. Fewer files make reads faster and writes more expensive
  * @param levelBaseBytes size of level 1; for payloads see {@link RocksTuning#log}
  * @param fileBytes size of the files of level 1 and below
  * @param openFilesMax files kept open: at least the newest ones of all logs, which are up to twice
  *     {@code level0Files} for each
- * @param markRounds synced rounds after which the synced mark is written anew, see {@link
- *     SyncedMark}: what can be cut from the end of the journal without being noticed
+ * @param markRounds synced rounds between updates of the {@link SyncedMark}; this many can be lost
+ *     from the journal's end unnoticed
  */
 public record StoreOptions(
     int logs,
@@ -44,7 +43,7 @@ public record StoreOptions(
   /** A start reads a file as a whole into memory, of which the JVM gives as much as of heap. */
   private static final long JOURNAL_FILE_BYTES_MAX = 128 * MIB;
 
-  /** Checks what would end a broker later. */
+  /** Rejects values that would stop a broker later. */
   public StoreOptions {
     if (logs < 1 || logs > LOGS_MAX) {
       throw new IllegalArgumentException("logs " + logs + ", not 1 to " + LOGS_MAX);
@@ -78,11 +77,11 @@ public record StoreOptions(
 
   /** Size of the file that each log family gets with a flush, if all were written alike. */
   long logFileBytes() {
-    // Memory tables are written from half of their limit on.
+    // Memtables are written from half of their limit on.
     return memtableTotalBytes / 2 / logs;
   }
 
-  /** The same with another size of the memory tables and what follows from it. */
+  /** The same with another size of the memtables and what follows from it. */
   public StoreOptions withMemtableBytes(long bytes) {
     return new StoreOptions(
         logs,

@@ -3,29 +3,18 @@ package dev.almadia.storage;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
-import dev.almadia.raft.store.LogStore;
-import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
-import dev.almadia.raft.store.StoreSpace;
-import dev.almadia.raft.store.WriteRound;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
-import org.rocksdb.WriteOptions;
 
 /**
  * Serves the reads of a {@link RocksLogStore}. Any thread may call it while the store is open.
  *
- * <p>A read takes a group's bounds from memory and its rows from RocksDB. The two are not one snapshot: while a round removes rows, a read may find fewer rows than the bounds promise. A read that finds damage therefore tries again under the removal lock, and only the second result counts. Reads never wait for rounds that only append.
+ * <p>A read takes a group's bounds from memory and its rows from RocksDB. The two are not one
+ * snapshot: while a round removes rows, a read may find fewer rows than the bounds promise. A read
+ * that finds damage therefore tries again under the removal lock, and only the second result
+ * counts. Reads never wait for rounds that only append.
  */
 final class StoreReader {
   private final RocksFiles files;
@@ -40,7 +29,7 @@ final class StoreReader {
     this.reader = new EntryReader(files);
   }
 
- List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes) {
+  List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes) {
     return reading(
         groupId,
         state -> {
@@ -59,7 +48,7 @@ final class StoreReader {
         });
   }
 
- EntryHeader header(long groupId, long index) {
+  EntryHeader header(long groupId, long index) {
     return reading(
         groupId,
         state -> {
@@ -68,7 +57,7 @@ final class StoreReader {
         });
   }
 
- long indexOfOffset(long groupId, long offset) {
+  long indexOfOffset(long groupId, long offset) {
     return reading(
         groupId,
         state -> {
@@ -82,7 +71,7 @@ final class StoreReader {
         });
   }
 
- long indexOfTimestamp(long groupId, long timestampMs) {
+  long indexOfTimestamp(long groupId, long timestampMs) {
     return reading(
         groupId,
         state -> {
@@ -105,28 +94,28 @@ final class StoreReader {
   }
 
   private <T> T reading(long groupId, Function<GroupState, T> body) {
-          try {
-            return body.apply(stateOf(groupId));
-          } catch (StoreException e) {
-            if (e.reason() != Reason.CORRUPT) {
-              throw e;
-            }
-          }
-          groups.removalLock().readLock().lock();
-          try {
-            return body.apply(stateOf(groupId));
-          } catch (StoreException e) {
-            if (e.reason() == Reason.CORRUPT) {
-              counters.onCorruptRead();
-            }
-            throw e;
-          } finally {
-            groups.removalLock().readLock().unlock();
-}
+    try {
+      return body.apply(stateOf(groupId));
+    } catch (StoreException e) {
+      if (e.reason() != Reason.CORRUPT) {
+        throw e;
+      }
+    }
+    groups.removalLock().readLock().lock();
+    try {
+      return body.apply(stateOf(groupId));
+    } catch (StoreException e) {
+      if (e.reason() == Reason.CORRUPT) {
+        counters.onCorruptRead();
+      }
+      throw e;
+    } finally {
+      groups.removalLock().readLock().unlock();
+    }
   }
 
   private GroupState stateOf(long groupId) {
-    Fault fault = groups.faults().get(groupId);
+    GroupFault fault = groups.faults().get(groupId);
     if (fault != null) {
       throw fault.isNewer()
           ? new StoreException(Reason.NEWER_VERSION, fault.what())
@@ -138,5 +127,4 @@ final class StoreReader {
     }
     return state;
   }
-
 }

@@ -12,8 +12,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 
 /**
- * A number outside the journal: at least this round was on stable storage. A scan that ends before
- * it has found that the end of the log is gone, which the log itself cannot tell (A16).
+ * Stores the number of a synced round outside the journal. If the journal ends before that round,
+ * its end was lost; the journal alone cannot show this (A16).
  *
  * <pre>
  * slot 0 at 0, slot 1 at 4096, written in turn, so that a torn one leaves the other:

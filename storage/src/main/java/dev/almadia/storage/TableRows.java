@@ -12,13 +12,11 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
-/** Looks into one table file, by its index. */
+/** Finds the replicas that have rows in a table file, using the file's index. */
 final class TableRows {
   private TableRows() {}
 
-  /**
-   * Replicas with entries in a table file, by group; what was cut off their logs does not count.
-   */
+  /** Replicas with entries in a table file, by group; trimmed entries do not count. */
   static Map<Long, Integer> replicas(RocksLogStore store, LiveFileMetaData table, int family) {
     Map<Long, Integer> found = new TreeMap<>();
     try (Options options = new Options();
@@ -39,7 +37,7 @@ final class TableRows {
       }
       return found;
     } catch (RocksDBException e) {
-      throw new StoreException(Reason.CORRUPT, table.fileName() + " cannot be looked into", e);
+      throw new StoreException(Reason.CORRUPT, table.fileName() + " cannot be read", e);
     }
   }
 

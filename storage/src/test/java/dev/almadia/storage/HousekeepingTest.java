@@ -43,7 +43,8 @@ class HousekeepingTest {
   void reportsAfterTheSyncAndBeforeThePeriodicMark() {
     write(1, 100);
 
-    assertThat(steps).containsExactly("ROUND_WRITE", "ROUND_SYNC", "reported", "MARK_WRITE", "MARK_SYNC");
+    assertThat(steps)
+        .containsExactly("ROUND_WRITE", "ROUND_SYNC", "reported", "MARK_WRITE", "MARK_SYNC");
   }
 
   @Test
@@ -51,10 +52,12 @@ class HousekeepingTest {
     long before = store.syncedRound();
     List<Long> seen = new ArrayList<>();
 
-    store.write(round(1, 100), () -> {
-      seen.add(store.read(1, 1, 1, 1000).get(0).index());
-      seen.add(store.syncedRound());
-    });
+    store.write(
+        round(1, 100),
+        () -> {
+          seen.add(store.read(1, 1, 1, 1000).get(0).index());
+          seen.add(store.syncedRound());
+        });
 
     assertThat(seen).containsExactly(1L, before + 1);
   }
@@ -63,7 +66,9 @@ class HousekeepingTest {
   void marksANewJournalFileBeforeItReports() {
     write(1, (int) OPTIONS.journalFileBytes());
 
-    assertThat(steps).containsExactly("JOURNAL_FILE", "ROUND_WRITE", "ROUND_SYNC", "MARK_WRITE", "MARK_SYNC", "reported");
+    assertThat(steps)
+        .containsExactly(
+            "JOURNAL_FILE", "ROUND_WRITE", "ROUND_SYNC", "MARK_WRITE", "MARK_SYNC", "reported");
   }
 
   @Test

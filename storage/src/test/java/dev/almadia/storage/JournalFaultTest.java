@@ -128,7 +128,7 @@ class JournalFaultTest {
     Files.write(journal, whole);
     Image harmed = copy(image);
     Image.flip(harmed.journal(), ends.get(10) + 100);
-    assertRefused(harmed, harmed.journal() + " has at byte " + ends.get(10));
+    assertRefused(harmed, harmed.journal() + " at byte " + ends.get(10));
   }
 
   @Test
@@ -142,7 +142,7 @@ class JournalFaultTest {
   void refusesADamagedLastRoundThatIsMarked() {
     Image image = write(10, 500, 10, StoreOptions.small().withMarkRounds(1));
     Image.flip(image.journal(), ends.get(9) + 200);
-    assertRefused(image, "has at byte " + ends.get(9));
+    assertRefused(image, "at byte " + ends.get(9));
   }
 
   @Test
@@ -258,13 +258,13 @@ class JournalFaultTest {
 
     Image flipped = copy(image);
     Image.flip(flipped.journals().get(0), 50_000);
-    assertRefused(flipped, older + " has at byte");
+    assertRefused(flipped, older + " at byte");
     Image cutAtRound = copy(image);
     Image.cut(cutAtRound.journals().get(0), 0);
     assertRefused(cutAtRound, "round 1 is not there");
     Image deleted = copy(image);
     Files.delete(deleted.journals().get(0));
-    assertRefused(deleted, logs.get(1).getFileName() + " has at byte 0 round");
+    assertRefused(deleted, logs.get(1).getFileName() + " at byte 0: unexpected round");
     assertThat(entriesIn(image)).isEqualTo(30);
   }
 

@@ -57,9 +57,12 @@ class RepairingLogStoreTest {
 
   private void appendTo(long groupId, int payloadBytes) {
     long last = lastIndexes.merge(groupId, (long) ENTRIES, Long::sum);
+    AtomicInteger reports = new AtomicInteger();
     store.write(
         unsynced(
-            append(groupId, entries(groupId, 1, last - ENTRIES + 1, last, payloadBytes), last)));
+            append(groupId, entries(groupId, 1, last - ENTRIES + 1, last, payloadBytes), last)),
+        reports::incrementAndGet);
+    assertThat(reports).as("reports of one round, even during a repair").hasValue(1);
   }
 
   /** One file more in each family. */

@@ -6,7 +6,7 @@ import dev.almadia.raft.core.Message.VoteResponse;
 import dev.almadia.raft.core.config.GroupConfig;
 import java.util.function.IntUnaryOperator;
 
-/** What a replica does that campaigns, in both phases. */
+/** Handles the inputs of a replica that campaigns, in the pre-vote and in the vote. */
 final class CandidateStep {
   private final RaftState state;
   private final Roles roles;
@@ -21,9 +21,9 @@ final class CandidateStep {
   }
 
   /**
-   * Begins with the pre-vote; a single voter needs nobody's answer. After a lost leader connection
-   * it is soon repeated if nothing comes of it: the others may notice the same a moment later, the
-   * dead leader never answers, and a pre-vote disturbs nobody.
+   * Starts the pre-vote; a single voter needs no answers. After a lost leader connection, a failed
+   * pre-vote is retried soon: the others may notice the loss a moment later, the dead leader never
+   * answers, and a pre-vote disrupts nothing.
    */
   void startPreVote() {
     roles.becomePreCandidate();

@@ -4,14 +4,14 @@ package dev.almadia.raft.core;
 import java.util.function.IntToLongFunction;
 
 /**
- * The only code that raises the commit index on a leader: an entry is committed when it is durable
- * on a quorum (on both quorums while joint) and of the leader's own term; everything before it is
- * with it.
+ * Raises a leader's commit index; no other code does. An entry is committed when it is of the
+ * leader's own term and durable on a quorum (on both quorums while joint). This also commits all
+ * earlier entries.
  *
- * <p>The leader counts like the others, by what is durable on its own disk: alone it waits for its
- * own sync (bug class 40), among three it may commit what the other two have before its own disk
- * does. The guard on the term is Raft 5.4.2: an entry of an earlier term may be on a quorum and
- * still be replaced by a candidate with a later last term (figure 8, bug class 5).
+ * <p>The leader counts like any voter, by its durable index. A single voter waits for its own sync
+ * (bug class 40). A leader of three may commit an entry that only its two followers have on disk.
+ * The term check is Raft 5.4.2: an entry of an earlier term may be on a quorum and still be
+ * replaced by a candidate with a later last term (figure 8, bug class 5).
  */
 final class CommitRule {
   private final RaftState state;

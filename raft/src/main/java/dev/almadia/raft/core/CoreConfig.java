@@ -31,9 +31,9 @@ public record CoreConfig(
     long tailBytesMax,
     long promoteLagBytes) {
   /**
-   * Pause between heartbeats of a leader whose followers have everything and know it: these only
-   * say that it is there. Thousands of idle groups cost half of what they would. The first pause
-   * may be longer by a heartbeat interval, since calm groups beat together.
+   * Ticks between heartbeats of a calm group, whose followers have all entries and know that they
+   * are committed. The longer interval halves the cost of idle groups. The first pause may be one
+   * heartbeat interval longer, because calm groups send their heartbeats together.
    */
   int calmHeartbeatTicks() {
     return Math.max(heartbeatTicks, Math.min(2 * heartbeatTicks, electionTimeoutTicks / 3));

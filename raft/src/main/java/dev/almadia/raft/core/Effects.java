@@ -9,21 +9,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link RaftCore} wants done. One buffer is reused for all groups of a shard; its owner
- * clears it between groups. Order of work for the owner:
+ * The work that a {@link RaftCore} asks its owner to do. All groups of a shard reuse one buffer,
+ * which the owner clears between groups. The owner works in this order:
  *
  * <ol>
- *   <li>send {@link #sendNow};
- *   <li>put hard state, truncation, entries into the open persist round, one atomic write;
- *   <li>when the round is durable: {@link RaftInput.LogPersisted} with {@link #appendMark()}, then
- *       send {@link #sendAfterPersist} (messages to itself come back as inputs). A round without
- *       anything to write but with such messages still waits for all rounds before it;
- *   <li>apply committed entries, complete reads, run loads.
+ *   <li>Send {@link #sendNow}.
+ *   <li>Add hard state, truncation and entries to the open persist round, as one atomic write.
+ *   <li>When the round is durable, step {@link RaftInput.LogPersisted} with {@link #appendMark()},
+ *       then send {@link #sendAfterPersist}. Messages to the replica itself come back as inputs. A
+ *       round that has only such messages still waits for all earlier rounds.
+ *   <li>Apply committed entries, complete reads and run loads.
  * </ol>
  */
 public final class Effects {
   /**
-   * Entries wanted that are no longer in memory, for a peer that is behind.
+   * Asks for entries that a lagging follower needs and that are no longer in memory.
    *
    * @param term the leader's term, to be returned
    * @param peer replica that needs them, to be returned
@@ -72,22 +72,22 @@ public final class Effects {
   }
 
   /**
-   * Everything stored of the log must go before the new entries are written, in the same synced
-   * write; null for no reset. The owner's state machine starts anew with the checkpoint.
+   * The reset to carry out, null for none. The whole stored log is removed before the new entries
+   * are written, in the same synced write. The owner's state machine restarts from the checkpoint.
    */
   public @Nullable Reset reset() {
     return reset;
   }
 
   /**
-   * Stored entries up to this place may go now, once nobody here reads them; null for none. All of
-   * them were {@link RaftCore#applied}.
+   * The position up to which the stored log may be trimmed once no local reader needs it; null for
+   * none. All these entries were {@link RaftCore#applied}.
    */
   public @Nullable LogStart logStart() {
     return logStart;
   }
 
-  /** Stored entries from this index on must go before the new ones are written; 0 for none. */
+  /** Index from which the stored log is truncated before new entries are written; 0 for none. */
   public long truncateFrom() {
     return truncateFrom;
   }
@@ -107,7 +107,7 @@ public final class Effects {
     return sendNow;
   }
 
-  /** Messages that do, and messages to itself that stand for its own durable vote. */
+  /** Messages that must wait for the write, including the replica's vote for itself. */
   public List<Message> sendAfterPersist() {
     return sendAfterPersist;
   }
@@ -137,7 +137,7 @@ public final class Effects {
     return leadershipChanged;
   }
 
-  /** The configuration in force is another, or is of another entry. */
+  /** Whether the active configuration or the index of its entry changed. */
   public boolean configChanged() {
     return configChanged;
   }

@@ -77,7 +77,7 @@ public final class Entry {
     return (int) crc.getValue();
   }
 
-  /** Whether the bytes are what the leader of the entry's term made for this group and place. */
+  /** Whether the checksum matches this entry in this group. */
   public boolean isIntact(long groupId) {
     return header.crc32c()
         == checksum(groupId, id(), kind(), header.nextOffset(), header.maxTimestampMs(), payload);
@@ -118,12 +118,12 @@ public final class Entry {
     return header.nextOffset();
   }
 
-  /** What it counts for in windows, caches and limits: payload and a fixed share for the rest. */
+  /** Bytes counted in windows, caches and limits: the payload plus a fixed overhead. */
   public int costBytes() {
     return costBytes(payload.length);
   }
 
-  /** What an entry with a payload of this size will count for. */
+  /** The {@link #costBytes()} of an entry with a payload of this size. */
   public static int costBytes(int payloadBytes) {
     return payloadBytes + FIXED_COST_BYTES;
   }

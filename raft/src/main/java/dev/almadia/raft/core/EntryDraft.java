@@ -2,7 +2,7 @@
 package dev.almadia.raft.core;
 
 /**
- * An entry that has no place yet.
+ * A log entry that has no term and index yet.
  *
  * @param kind what it is for
  * @param nextOffset record offset after it, at least the log's present one

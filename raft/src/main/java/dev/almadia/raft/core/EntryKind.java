@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.core;
 
-/** What an entry is for. The number is stored and sent; never reuse one. */
+/** The type of a log entry. Its number is stored and sent; never reuse one. */
 public enum EntryKind {
   /** First entry of a leader's term: has no content and consumes no record offset. */
   NOOP(1),
@@ -9,11 +9,11 @@ public enum EntryKind {
   DATA(2),
   /** A membership configuration, effective when appended. */
   CONFIG(3),
-  /** The log starts at another entry: what is before may be removed. */
+  /** Moves the log start: earlier entries may be trimmed. */
   LOG_START(4),
   /**
-   * Content of the state machine beside the records, such as who writes to a partition; consumes no
-   * record offset.
+   * State machine data other than records, such as a partition's producers; consumes no record
+   * offset.
    */
   CONTROL(5);
 

@@ -14,9 +14,9 @@ import dev.almadia.raft.core.log.LogStart;
 import java.util.List;
 
 /**
- * What a replica does that follows: takes the leader's entries, and answers with what it has
- * compared with that leader and made durable, never more. Its log behind that point may look the
- * same and be another leader's.
+ * Handles the inputs of a follower. The follower appends the leader's entries. It acknowledges only
+ * entries that it has verified against this leader and made durable. Later entries in its log may
+ * look the same but come from another leader.
  */
 final class FollowerStep {
   /** Quick repetitions of a campaign after the leader's connection closed. */
@@ -75,7 +75,7 @@ final class FollowerStep {
             state.isFull));
   }
 
-  /** The same request as if the leader had sent no more than there is room for. */
+  /** Shortens the request to the entries before the first new records, for a full disk. */
   private AppendRequest upToNewRecords(AppendRequest request) {
     List<Entry> entries = request.entries();
     int taken = 0;
@@ -110,11 +110,10 @@ final class FollowerStep {
   }
 
   /**
-   * The leader's log starts behind what it knows of this one. If this log reaches that place, and
-   * the entry there is the leader's, it has all that the leader lost and keeps it, and its newer
-   * configuration too. At or below the own commit index the news is late (bug class 33). Else
-   * nothing here is of use: what is not committed differs, what is committed the leader has no
-   * more.
+   * Handles a leader whose log starts after this follower's known position. If this log has the
+   * leader's entry at that start, the follower keeps its log and its newer configuration. A start
+   * at or below the own commit index is stale (bug class 33). Otherwise the log is wiped: its
+   * uncommitted entries differ, and the leader has trimmed the committed ones.
    */
   void onResetLog(ResetLog message) {
     hearLeader(message.from());
@@ -133,7 +132,7 @@ final class FollowerStep {
         new ResetResponse(state.selfId(), message.from(), state.term(), matchIndex));
   }
 
-  /** The leader hands over: the log is complete and the others are told to forget loyalty. */
+  /** Campaigns for a leadership transfer. The log is complete, and voters ignore stickiness. */
   void onTimeoutNow(TimeoutNow message) {
     if (state.role == Role.FOLLOWER || state.role == Role.PRE_CANDIDATE) {
       roles.becomeCandidate(true);
@@ -141,9 +140,9 @@ final class FollowerStep {
   }
 
   /**
-   * The leader's connection closed: it most likely died. Loyalty ends at once, here and at every
-   * other follower that lost it, so a pre-vote can win long before the timeout. The random pause
-   * keeps them from all asking at the same moment.
+   * A closed leader connection most likely means that the leader died. Stickiness ends at once on
+   * every follower that sees this, so a pre-vote can win long before the timeout. A random pause
+   * keeps the followers from all asking at once.
    */
   void onPeerUnreachable(int brokerId) {
     if (state.leaderId == 0 || brokerId != ReplicaId.broker(state.leaderId)) {

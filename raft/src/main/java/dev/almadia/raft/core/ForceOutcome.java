@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.core;
 
-/** What {@link RaftCore#forceConfig} says. */
+/** The result of {@link RaftCore#forceConfig}. */
 public enum ForceOutcome {
   /** It leads as soon as its own vote is durable. */
   ACCEPTED,
@@ -11,6 +11,6 @@ public enum ForceOutcome {
   HAS_LEADER,
   /** It has never heard its group's leader: it has no log to go on with. */
   KNOWS_NO_MEMBERS,
-  /** The voters are not itself and other members of the configuration that it has. */
+  /** The voters do not include this replica, or are not all members of its configuration. */
   NOT_MEMBERS
 }

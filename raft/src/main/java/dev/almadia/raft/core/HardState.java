@@ -2,10 +2,10 @@
 package dev.almadia.raft.core;
 
 /**
- * What a replica must never forget (Raft, figure 2).
+ * The term and vote that a replica must persist (Raft, figure 2).
  *
  * @param term latest term seen
- * @param votedFor broker id voted for in that term, 0 if none
+ * @param votedFor replica id voted for in that term, 0 if none
  */
 public record HardState(long term, int votedFor) {
   /** State of a replica that has seen nothing. */

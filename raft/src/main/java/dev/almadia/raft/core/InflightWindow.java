@@ -4,9 +4,9 @@ package dev.almadia.raft.core;
 import java.util.Arrays;
 
 /**
- * Append requests on the way to one follower, bounded in messages and bytes. A ring of (last index,
- * bytes) in the order sent; it grows on demand, because most followers of most groups are idle and
- * a full-sized one for each would be most of a broker's memory.
+ * Tracks the unanswered append requests to one follower, bounded in messages and bytes. It is a
+ * ring of (last index, bytes) in send order. The ring grows on demand: most followers are idle, and
+ * full-sized rings would take most of a broker's memory.
  */
 final class InflightWindow {
   private static final int INITIAL_SLOTS = 4;

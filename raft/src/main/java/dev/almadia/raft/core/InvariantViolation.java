@@ -2,9 +2,9 @@
 package dev.almadia.raft.core;
 
 /**
- * Something that the protocol promises was found false. The process must stop: whatever it did next
- * could destroy data that others still hold. An {@link Error}, so that no catch of exceptions on
- * the way turns it into an expected outcome.
+ * Signals a broken protocol invariant. The process must stop, because continuing could destroy data
+ * that other replicas still hold. It is an {@link Error}, so that no exception handler treats it as
+ * an expected outcome.
  */
 public final class InvariantViolation extends Error {
   private static final long serialVersionUID = 1;

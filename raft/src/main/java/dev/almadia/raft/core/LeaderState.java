@@ -7,19 +7,21 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What a replica has only while it leads; made at the election, dropped at the step-down. */
+/** The state that a replica has only as leader, from its election until it steps down. */
 final class LeaderState {
-  /** Index of the leader's first own entry; committed means confirmed. */
+  /** Index of the first entry of this term. The leader is confirmed once it is committed. */
   final long firstIndex;
 
+  /** Linearizable reads that wait for a quorum's confirmation. */
   final ReadBarriers reads = new ReadBarriers();
 
-  /** Ascending by replica id. */
+  /** Progress of every other member, learners included, ascending by replica id. */
   List<ReplicaProgress> peers = List.of();
 
   /** Replica id of the voter that leadership is handed to, 0 for none. */
   int transferTarget;
 
+  /** Tick at which the transfer began; it is abandoned one election timeout later. */
   long transferStartTick;
 
   LeaderState(CoreConfig config, GroupConfig members, long firstIndex, long nowTick) {
@@ -32,7 +34,7 @@ final class LeaderState {
     }
   }
 
-  /** Those who stay are known as before, those who are new not at all. */
+  /** Adapts the peers to a configuration. Remaining members keep their progress. */
   void follow(CoreConfig config, GroupConfig members, long lastIndex) {
     TreeSet<Integer> others = new TreeSet<>(members.voters());
     others.addAll(members.outgoing());
@@ -52,8 +54,8 @@ final class LeaderState {
   }
 
   /**
-   * Ticks from now on until heartbeats are due, as things are; 0 for now. Calm groups of a shard
-   * beat at the same ticks, so that half of the frames are not sent at all.
+   * Ticks until heartbeats are due; 0 for now. Calm groups of a shard send at the same ticks, which
+   * saves half of the frames.
    */
   int ticksToBeat(RaftState state) {
     int ticks = Math.max(0, state.config.heartbeatTicks() - state.ticksSinceHeartbeat);
@@ -68,7 +70,7 @@ final class LeaderState {
     return beyond == 0 ? ticks : ticks + calmHeartbeatTicks - beyond;
   }
 
-  /** Whether everybody has everything, knows that it is committed, and nothing is under way. */
+  /** Whether all peers have all entries, know that they are committed, and nothing is pending. */
   boolean isCalm(RaftState state) {
     long lastIndex = state.log.lastIndex();
     if (state.log.commitIndex() != lastIndex

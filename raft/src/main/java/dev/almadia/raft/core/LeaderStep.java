@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 
-/** What a replica does that leads. */
+/** Handles the inputs of a leader. */
 final class LeaderStep {
   private final RaftState state;
   private final Roles roles;
@@ -63,16 +63,16 @@ final class LeaderStep {
       int afterTicks = state.config.electionTimeoutTicks();
       if (peer.isStuck(state.nowTick, afterTicks)
           || peer.isResetOverdue(state.nowTick, afterTicks)
-          || peer.isRoomQuestionDue(state.nowTick, afterTicks)) {
+          || peer.isSpaceProbeDue(state.nowTick, afterTicks)) {
         peer.probeAgain();
       }
       replication.sendTo(peer);
     }
     maybeChangeMembers();
-    maybeLeaveOffice(leader);
+    maybeResign(leader);
   }
 
-  /** It has what the start of the log stands for. */
+  /** The follower's log now matches up to the leader's log start. */
   void onResetResponse(Message.ResetResponse response) {
     ReplicaProgress peer = state.leader().peer(response.from());
     if (peer != null) {
@@ -82,8 +82,8 @@ final class LeaderStep {
   }
 
   /**
-   * Says to all where the log is to start. Only what is committed, and nothing before an own
-   * commit: until then it is not known what is.
+   * Appends an entry that trims the log on all replicas. Only committed entries can be trimmed, so
+   * the leader must first commit in its own term.
    */
   void onAdvanceLogStart(RaftInput.AdvanceLogStart advance) {
     long index = advance.index();
@@ -181,7 +181,7 @@ final class LeaderStep {
     }
   }
 
-  /** The own disk moved on. */
+  /** The leader's durable index has advanced. */
   void onPersisted() {
     maybeCommit();
     goOn();
@@ -263,7 +263,7 @@ final class LeaderStep {
 
   private void onRejected(ReplicaProgress peer, long rejectedIndex, EntryId hint) {
     long startIndex = state.log.start().index();
-    if (!peer.isNews(rejectedIndex)) {
+    if (!peer.isCurrentRejection(rejectedIndex)) {
       return;
     }
     if (rejectedIndex <= startIndex) {
@@ -277,7 +277,7 @@ final class LeaderStep {
           case PROBE, RESET -> startIndex;
           case REPLICATE -> peer.matchIndex();
         };
-    peer.probeBehind(Math.max(agreed, floor));
+    peer.probeAfter(Math.max(agreed, floor));
     replication.sendTo(peer);
   }
 
@@ -312,10 +312,10 @@ final class LeaderStep {
     }
   }
 
-  /** What more on a disk may have made possible. The last act of an input: it may step down. */
+  /** Acts on a higher durable index of any replica. Must come last, because it may step down. */
   private void goOn() {
     maybeChangeMembers();
-    maybeLeaveOffice(state.leader());
+    maybeResign(state.leader());
     LeaderState leader = state.leading;
     if (leader != null) {
       maybeHandOver(leader);
@@ -334,7 +334,7 @@ final class LeaderStep {
   }
 
   /** A leader without a vote hands over as soon as that is settled; see {@link MemberStep}. */
-  private void maybeLeaveOffice(LeaderState leader) {
+  private void maybeResign(LeaderState leader) {
     if (leader.transferTarget == 0 && members.isOutside()) {
       int successor = members.successor();
       if (successor != 0) {
@@ -370,7 +370,9 @@ final class LeaderStep {
     return isAlone || uncommitted + bytes <= state.config.uncommittedBytesMax();
   }
 
-  /** Records that too few could take would wait for as long as people need to make room. */
+  /**
+   * Refuses records unless a quorum has disk space; they would wait until an operator frees some.
+   */
   private boolean hasDisksFor(List<EntryDraft> drafts) {
     boolean isRoomy = !state.isFull && state.quorum.isQuorum(hasRoom);
     for (int i = 0; i < drafts.size() && !isRoomy; i++) {

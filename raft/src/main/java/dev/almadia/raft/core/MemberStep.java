@@ -8,12 +8,12 @@ import dev.almadia.raft.core.config.MemberTarget;
 import java.util.function.IntPredicate;
 
 /**
- * What a leader does about the members: brings them to the target, one committed configuration
- * after the other; {@link ConfigChanger} says which, and why that is safe.
+ * Moves a leader's group to its target membership, one committed configuration at a time. {@link
+ * ConfigChanger} picks each step and explains why it is safe.
  *
- * <p>A leader that is no voter of its own configuration goes on, counting nobody but the voters,
- * until that configuration is committed (bug classes 14 and 15): who else would commit it? Only
- * then it hands over and is silent.
+ * <p>A leader that is not a voter in its own configuration keeps leading until that configuration
+ * is committed, and counts only the voters (bug classes 14 and 15). It then transfers leadership
+ * and stops sending.
  */
 final class MemberStep {
   private final RaftState state;
@@ -62,7 +62,7 @@ final class MemberStep {
     return !state.quorum.isVoter(state.selfId()) && state.configIndex() <= state.log.commitIndex();
   }
 
-  /** Who is to lead when this leader has to go: the voter that has most, 0 if none is heard. */
+  /** The voter with the most entries, to succeed a removed leader; 0 if none responds. */
   int successor() {
     int best = 0;
     long bestIndex = -1;
@@ -77,8 +77,8 @@ final class MemberStep {
   }
 
   /**
-   * A learner may vote when it follows closely: then the group goes on writing while it needs the
-   * learner for its quorum. What it lacks is measured in memory only; who lacks more is not close.
+   * A learner may vote once it lags so little that writes continue when the quorum needs it. Lag is
+   * measured in memory only; a learner that lacks older entries is not caught up.
    */
   private boolean isCaughtUp(int replicaId) {
     if (replicaId == state.selfId()) {
@@ -88,7 +88,7 @@ final class MemberStep {
     if (peer == null || peer.state() != ReplicaProgress.State.REPLICATE || !isHeard(peer)) {
       return false;
     }
-    long lagBytes = state.log.costBehind(peer.matchIndex());
+    long lagBytes = state.log.costAfter(peer.matchIndex());
     return lagBytes >= 0 && lagBytes < state.config.promoteLagBytes();
   }
 

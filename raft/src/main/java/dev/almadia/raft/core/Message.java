@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What replicas of one group say to each other. Sender and receiver are replica ids; {@code term}
- * is the sender's, except in a pre-vote request (the term that it would campaign in) and a granted
- * pre-vote response (the term of the request).
+ * A message between replicas of one Raft group. Sender and receiver are replica ids. {@code term}
+ * is the sender's term, with two exceptions: a pre-vote request carries the term that the sender
+ * would campaign in, and a granted pre-vote response repeats that term.
  */
 public sealed interface Message {
   /** Which message it is, for exhaustive switches. */
@@ -80,7 +80,7 @@ public sealed interface Message {
   }
 
   /**
-   * Entries behind {@code prev}; none is a probe.
+   * Appends entries after {@code prev}. A request without entries is a probe.
    *
    * @param prevNextOffset record offset after {@code prev}
    * @param commitIndex the leader's commit index; may be beyond the entries
@@ -134,7 +134,7 @@ public sealed interface Message {
   }
 
   /**
-   * The leader is there. Travels coalesced with those of other groups.
+   * Tells a follower that the leader is alive. Batched with the heartbeats of other groups.
    *
    * @param commitIndex min(match index of this follower, commit index)
    * @param readRound newest read barrier round of the group, to be echoed
@@ -163,14 +163,14 @@ public sealed interface Message {
   }
 
   /**
-   * The leader's log starts here, and the follower's does not reach that place.
+   * Tells a follower that its log ends before the start of the leader's log.
    *
    * @param start where the leader's log starts
    * @param config configuration in force there; {@link GroupConfig#UNKNOWN} if the leader does not
    *     know it any more: then a later one is in the entries that follow
    * @param configIndex index of its entry
-   * @param checkpoint what the state machine made of the entries up to the start, and perhaps of
-   *     some more; null as the core makes the message: its owner adds it
+   * @param checkpoint the leader's state at the log start or later; the core leaves it null and the
+   *     owner adds it
    */
   record ResetLog(
       int from,
@@ -195,8 +195,8 @@ public sealed interface Message {
   /**
    * Answer to {@link ResetLog}.
    *
-   * @param startIndex everything up to here is as this leader has it, or had it before it cut its
-   *     log, and durable
+   * @param startIndex the follower's log is durable up to this index and matches what the leader
+   *     has or has trimmed
    */
   record ResetResponse(int from, int to, long term, long startIndex) implements Message {
     @Override

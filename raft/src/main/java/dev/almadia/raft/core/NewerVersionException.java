@@ -2,15 +2,15 @@
 package dev.almadia.raft.core;
 
 /**
- * Bytes are whole, and of a kind or version that this code does not know: a newer version wrote
- * them. That is no damage. Whoever meets it leaves the group as it is, deletes, replaces and skips
- * nothing, and says what was found; the newer version goes on from there.
+ * Signals intact data of an unknown kind or version: a newer version wrote it. This is not damage.
+ * The caller must report what it found and must not delete, replace or skip anything, so that the
+ * newer version can continue.
  */
 public final class NewerVersionException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /**
-   * What is not known.
+   * Creates the exception for the unknown data.
    *
    * @param found such as {@code an entry of kind 9}
    */
@@ -18,7 +18,7 @@ public final class NewerVersionException extends RuntimeException {
     super(found);
   }
 
-  /** What is not known, such as {@code an entry of kind 9}. */
+  /** Describes the unknown data, such as {@code an entry of kind 9}. */
   public String found() {
     return String.valueOf(getMessage());
   }

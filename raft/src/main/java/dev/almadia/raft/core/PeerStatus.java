@@ -2,7 +2,7 @@
 package dev.almadia.raft.core;
 
 /**
- * What a leader knows of a follower.
+ * A snapshot of a follower's progress, as its leader knows it.
  *
  * @param brokerId broker that holds the follower
  * @param replicaId the follower

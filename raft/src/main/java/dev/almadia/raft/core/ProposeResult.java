@@ -8,9 +8,9 @@ package dev.almadia.raft.core;
  * @param firstIndex index of the first entry if accepted, else 0
  */
 public record ProposeResult(Outcome outcome, long firstIndex) {
-  /** What became of a proposal. Everything but ACCEPTED means: certainly not in the log. */
+  /** The outcome of a proposal. Every value except ACCEPTED means that it is not in the log. */
   public enum Outcome {
-    /** Appended in memory; committed or not later. */
+    /** Appended in memory; it may or may not be committed later. */
     ACCEPTED,
     /** This replica does not lead, or not in the expected term. */
     NOT_LEADER,
@@ -18,7 +18,7 @@ public record ProposeResult(Outcome outcome, long firstIndex) {
     TRANSFERRING,
     /** Too many bytes are uncommitted. */
     OVERLOADED,
-    /** Records, and not enough voters have room for them on their disks. */
+    /** The proposal holds records, and too few voters have disk space for them. */
     FULL
   }
 }

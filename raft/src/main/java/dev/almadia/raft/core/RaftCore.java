@@ -12,19 +12,18 @@ import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of one Raft group as a pure state machine: inputs in, effects out; no clock, thread,
- * disk or network. Owner thread only (the group's shard).
+ * One replica of one Raft group as a pure state machine. It takes inputs and returns effects, and
+ * uses no clock, thread, disk or network. Owner thread only (the group's shard).
  *
- * <p>The parts: {@link TermRules} looks at a message's term, first and alone; {@link VoteRules}
- * answers candidates; {@link FollowerStep}, {@link CandidateStep} and {@link LeaderStep} do what
- * their role does; {@link Roles} is the only one to change the role, {@link CommitRule} the only
- * one to raise a leader's commit index. They share one {@link RaftState} and have no state of their
- * own.
+ * <p>{@link TermRules} checks each message's term first. {@link VoteRules} answers candidates.
+ * {@link FollowerStep}, {@link CandidateStep} and {@link LeaderStep} handle the inputs of their
+ * role. Only {@link Roles} changes the role, and only {@link CommitRule} raises a leader's commit
+ * index. These parts share one {@link RaftState} and have no state of their own.
  *
- * <p>What the owner must keep to: rounds are written in the order drained; {@link
- * RaftInput.LogPersisted} and the messages of {@link Effects#sendAfterPersist()} follow only when
- * the round and all before it are durable; every {@link Effects.LoadRequest} is answered, once.
- * Messages may be lost, doubled, late and out of order.
+ * <p>The owner must write rounds in the order in which it drained them. It may step {@link
+ * RaftInput.LogPersisted} and send {@link Effects#sendAfterPersist()} only when that round and all
+ * earlier ones are durable. It must answer every {@link Effects.LoadRequest} exactly once. Messages
+ * may be lost, duplicated, delayed and reordered.
  */
 public final class RaftCore {
   /** Asked every one to two heartbeat intervals: about two election timeouts in all. */
@@ -47,7 +46,7 @@ public final class RaftCore {
   private long drainedConfigChanges;
 
   /**
-   * Starts a replica from what its disk holds, as a follower (or learner) of nobody.
+   * Starts a replica from its stored state, as a follower or learner without a leader.
    *
    * @param random draws a number from 0 to below its argument; seeded by the owner
    */
@@ -90,7 +89,7 @@ public final class RaftCore {
     }
   }
 
-  /** The short way of what idle groups do; see there. */
+  /** The fast path for idle groups. */
   public SteadyState steady() {
     return steady;
   }
@@ -124,16 +123,16 @@ public final class RaftCore {
   }
 
   /**
-   * Makes this replica lead a configuration of its own making, without asking anybody. Unsafe: what
-   * was committed and is not in its log is lost, and it is for the caller to know that no quorum of
-   * the group will ever be there again. All other members are barred for good: should they come
-   * back, they are not heard, and need a next life. Of several survivors it must be the one with
-   * the greatest last entry (term, then index), which has all that the others know to be committed.
-   * The target is forgotten.
+   * Makes this replica the leader of the given voters without an election. This is unsafe:
+   * committed entries that its log lacks are lost. The caller must know that the old quorum will
+   * never return. Among several survivors, choose the one with the greatest last entry (term, then
+   * index); it has all entries that the others know to be committed.
    *
-   * <p>If accepted, it leads as soon as its vote is durable, and the group goes on when the
-   * configuration is committed by these voters. Lost if it crashes before that, or a higher term is
-   * heard of.
+   * <p>All other members are barred permanently: their messages are ignored, and they can rejoin
+   * only as a new life. The membership target is cleared.
+   *
+   * <p>If accepted, the replica leads once its vote is durable. The group resumes when these voters
+   * commit the configuration. A crash or a higher term before then cancels the operation.
    *
    * @param voters replica ids: itself, and others of the configuration in force
    */
@@ -223,17 +222,17 @@ public final class RaftCore {
   }
 
   /**
-   * The owner's state machine has all entries up to this index: the log is never cut behind what it
-   * has, or nobody could give it the rest.
+   * Reports that the owner's state machine has applied all entries up to this index. The log is
+   * never trimmed beyond it.
    */
   public void applied(long index) {
     state.appliedIndex = Math.max(state.appliedIndex, index);
   }
 
   /**
-   * Whether the owner's disk has no room for records at the moment. As a follower it takes none
-   * then, and says so; as a leader it refuses them. All else goes on: votes, configurations, and
-   * what makes room.
+   * Sets whether the owner's disk is too full for records. A full follower rejects records and
+   * tells its leader; a full leader refuses them. Votes, configurations and entries that free space
+   * continue.
    */
   public void setFull(boolean isFull) {
     state.isFull = isFull;
@@ -281,17 +280,17 @@ public final class RaftCore {
   }
 
   /**
-   * The commit index to be noted on the disk. It stays below an entry that says where the log
-   * starts until that is carried out, so that a replica finds the entry after a crash: else its log
-   * would go on starting where it did, and readers would see the start go back when it leads.
+   * The commit index to store. It stays below a {@code LOG_START} entry until that trim is carried
+   * out, so that the replica finds the entry again after a crash. Otherwise readers would see the
+   * log start move back when this replica leads.
    */
   public long notedCommitIndex() {
     return Math.min(state.log.commitIndex(), state.starts.oldestEntryIndex() - 1);
   }
 
   /**
-   * Whether the log is to start elsewhere by an entry up to this index. A leader before this one
-   * may have shown that start already.
+   * Whether an entry up to this index asks for a trim that is not carried out yet. An earlier
+   * leader may already have shown the new start to clients.
    */
   public boolean isLogStartPending(long index) {
     return state.starts.isDue(index);
@@ -302,7 +301,7 @@ public final class RaftCore {
     return state.log.nextOffsetAt(state.log.commitIndex());
   }
 
-  /** The entry before the first one kept; {@link EntryId#ZERO} for a log that was never cut. */
+  /** The entry before the first one kept; {@link EntryId#ZERO} for a log that was never trimmed. */
   public EntryId logStart() {
     return state.log.start();
   }
@@ -333,8 +332,9 @@ public final class RaftCore {
   }
 
   /**
-   * The entry, null if it is not in memory. Everything that is uncommitted or not durable is; what
-   * {@link Effects#commitIndex()} newly covers is at least until the next drain.
+   * The entry, null if it is not in memory. Entries that are uncommitted or not durable are always
+   * in memory. Entries newly covered by {@link Effects#commitIndex()} stay at least until the next
+   * drain.
    */
   public @Nullable Entry entryInMemory(long index) {
     return state.log.isInMemory(index) ? state.log.inMemory(index) : null;
@@ -355,7 +355,7 @@ public final class RaftCore {
     return state.configIndex() <= state.log.commitIndex();
   }
 
-  /** What the members are to become as far as this replica was told, null if nobody said. */
+  /** The last membership target that this replica was given; null if none. */
   public @Nullable MemberTarget target() {
     return state.target;
   }
@@ -377,7 +377,7 @@ public final class RaftCore {
               peer.state().name(),
               peer.window().messages(),
               peer.isActive(state.nowTick, state.config.electionTimeoutTicks()),
-              state.log.costBehind(peer.matchIndex()),
+              state.log.costAfter(peer.matchIndex()),
               peer.isFull()));
     }
     return peers;
@@ -436,7 +436,7 @@ public final class RaftCore {
     }
   }
 
-  /** Only its own vote may come from itself, and nothing from those who were given up. */
+  /** Drops messages from barred replicas, and messages from itself other than its own vote. */
   private void onMessage(Message message) {
     boolean isFromSelf = message.from() == state.selfId();
     if (message.to() != state.selfId()
@@ -491,7 +491,7 @@ public final class RaftCore {
     }
   }
 
-  /** An older one is late news. */
+  /** Ignores a target that is older than the current one. */
   private void onTarget(MemberTarget target) {
     MemberTarget known = state.target;
     if (known != null && target.version() < known.version()) {
@@ -514,8 +514,8 @@ public final class RaftCore {
   }
 
   /**
-   * Carried out when the entry that says so is durable, applied, and was given out as committed
-   * before this drain: what is newly committed must stay readable, even if it is to go.
+   * A trim is due when its entry is durable, applied, and was reported as committed before this
+   * drain. Newly committed entries must stay readable until then.
    */
   private boolean isLogStartDue() {
     return state.starts.isDue(settledIndex());
@@ -528,7 +528,7 @@ public final class RaftCore {
   private void takeLogStart(Effects out) {
     LogStart start = state.starts.takeDue(settledIndex());
     if (start != null && start.index() > state.log.start().index()) {
-      state.log.cutTo(start);
+      state.log.trimTo(start);
       out.logStart = start;
     }
   }

@@ -4,7 +4,7 @@ package dev.almadia.raft.core;
 import dev.almadia.raft.core.config.MemberTarget;
 import java.util.List;
 
-/** What may happen to a {@link RaftCore}, besides ticks, proposals and read requests. */
+/** An input of a {@link RaftCore} other than a tick, a proposal or a read request. */
 public sealed interface RaftInput {
   /** Which input it is, for exhaustive switches. */
   enum Kind {
@@ -65,9 +65,9 @@ public sealed interface RaftInput {
   }
 
   /**
-   * The connection from this broker closed, so all members on it are out of reach. If it is the
-   * leader's, the replica forgets its loyalty and starts a pre-vote after a short random pause; a
-   * leader stops its window to that peer.
+   * The connection from this broker closed, so its replicas are unreachable. If it hosts the
+   * leader, a follower drops leader stickiness and starts a pre-vote after a short random pause. A
+   * leader stops its pipeline to that peer.
    */
   record PeerUnreachable(int brokerId) implements RaftInput {
     @Override
@@ -101,10 +101,10 @@ public sealed interface RaftInput {
   }
 
   /**
-   * Everything up to this entry may go, in all replicas; ignored unless leader, and unless it is
-   * committed. Carried out when the entry that says so is committed: {@link Effects#logStart()}.
+   * Trims the log up to this entry on all replicas. Ignored unless this replica leads and the entry
+   * is committed. {@link Effects#logStart()} follows when the trim's own entry is committed.
    *
-   * @param index last index to go
+   * @param index last index to remove
    * @param nextOffset record offset after it
    * @param maxTimestampMs highest timestamp up to it
    */
@@ -116,8 +116,7 @@ public sealed interface RaftInput {
   }
 
   /**
-   * The members that the group is to have. Remembered in any role until another comes; whoever
-   * leads acts on it.
+   * Sets the target membership. Every replica keeps it until the next one; the leader acts on it.
    */
   record SetTarget(MemberTarget target) implements RaftInput {
     @Override

@@ -5,8 +5,8 @@ import dev.almadia.raft.core.config.ConfigHistory;
 import dev.almadia.raft.core.config.GroupConfig;
 
 /**
- * What must hold of one replica at any time, and between any two times. Run after every step in
- * tests; cheap enough to sample in production.
+ * Checks the invariants of one replica's state and of its changes over time. Tests run it after
+ * every step; it is cheap enough to sample in production.
  */
 public final class RaftInvariants {
   /**
@@ -106,7 +106,7 @@ public final class RaftInvariants {
     }
   }
 
-  /** Who forces has voted for itself; who was given up is no member. */
+  /** A forcing replica has voted for itself, and a barred replica is not a member. */
   private static void checkForce(RaftState state) {
     Invariant.check(
         state.forced == null || (state.role != Role.LEADER && state.votedFor() == state.selfId()),
@@ -116,7 +116,7 @@ public final class RaftInvariants {
     }
   }
 
-  /** Whether the entry is still there, or was cut off with all before it. */
+  /** Whether the entry is still in the log, or was trimmed. */
   private static boolean isSame(RaftState state, EntryId id) {
     return id.index() < state.log.start().index() || state.log.termAt(id.index()) == id.term();
   }
@@ -142,7 +142,7 @@ public final class RaftInvariants {
 
   /** One change at a time, but for the way back from a joint configuration. */
   private static void checkUncommitted(RaftState state) {
-    int uncommitted = state.configs().countBehind(state.log.commitIndex());
+    int uncommitted = state.configs().countAfter(state.log.commitIndex());
     if (uncommitted < 2) {
       return;
     }
@@ -192,7 +192,7 @@ public final class RaftInvariants {
     Invariant.check(after.commitNextOffset() >= before.commitNextOffset(), "high watermark falls");
     Invariant.check(
         after.acceptedTerm() > before.acceptedTerm() || isSame(state, before.last()),
-        "log of one leader was cut at {}",
+        "log of one leader was truncated at {}",
         before.last().index());
     Invariant.check(
         after.committedConfigIndex() >= before.committedConfigIndex()
@@ -201,7 +201,9 @@ public final class RaftInvariants {
         before.committedConfigIndex());
     if (before.role() == Role.LEADER && after.role() == Role.LEADER) {
       Invariant.check(
-          isSame(state, before.last()), "leader cut its own log at {}", before.last().index());
+          isSame(state, before.last()),
+          "leader truncated its own log at {}",
+          before.last().index());
       if (!before.config().equals(after.config())) {
         checkStep(before.config(), state);
       }
@@ -227,7 +229,7 @@ public final class RaftInvariants {
     Invariant.check(!after.isJoint(), "joint after joint");
     boolean isBack = after.voters().equals(before.outgoing());
     Invariant.check(
-        isBack || state.configs().countBehind(state.log.commitIndex()) == 1,
+        isBack || state.configs().countAfter(state.log.commitIndex()) == 1,
         "joint configuration left before it was committed");
     Invariant.check(isBack || after.voters().equals(before.voters()), "left for other voters");
   }

@@ -13,41 +13,54 @@ import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one replica knows. Plain fields; nothing else holds truth. Term and vote have one setter
- * each, because every bug of that kind is a vote forgotten or counted twice.
+ * The complete protocol state of one replica. Term and vote have one setter each, so that a vote
+ * cannot be forgotten or cast twice.
  */
 final class RaftState {
   final CoreConfig config;
   final IntUnaryOperator random;
   final RaftLog log;
+
+  /** Effects collected since the last drain. */
   final Effects out = new Effects();
 
+  /** The newest committed configuration and all later ones. */
   private final ConfigHistory configs;
 
-  /** In force: the newest in the log, committed or not (bug class 16). */
+  /** The active configuration: the newest in the log, committed or not (bug class 16). */
   GroupConfig members;
 
-  final PendingStarts starts = new PendingStarts();
+  /** Trims that are in the log but not carried out yet. */
+  final PendingTrims starts = new PendingTrims();
 
-  /** How often another configuration came into force. */
+  /** Number of changes of the active configuration; only grows. */
   long configChanges;
 
-  /** What the members are to become, null if nobody said. */
+  /** The target membership; null if none was set. */
   @Nullable MemberTarget target;
 
-  /** Both were compared since they changed: most ticks of most groups need not do it again. */
+  /** Caches that members equal target, to skip the comparison; cleared when either changes. */
   boolean isTargetReached;
 
+  /** The quorum rules of members; replaced together with it. */
   QuorumMath quorum;
 
+  /** The current term; only grows. */
   private long term;
+
+  /** Replica id voted for in this term, 0 if none; set at most once per term. */
   private int votedFor;
+
+  /** Whether term or vote changed since the last drain. */
   private boolean isHardStateChanged;
 
+  /** The current role; only {@link Roles} changes it. */
   Role role;
+
+  /** Replica id of this term's leader; 0 if unknown. */
   int leaderId;
 
-  /** Grows by one each tick; never reset, so that differences mean something. */
+  /** The replica's clock in ticks; only grows. */
   long nowTick;
 
   /** Ticks since the leader was heard, a vote was given or a campaign began. */
@@ -56,35 +69,36 @@ final class RaftState {
   /** A leader's ticks since its last heartbeats. */
   int ticksSinceHeartbeat;
 
-  /** Silence after which to campaign; drawn anew each time. */
+  /** Value of silentTicks that starts a campaign; drawn at random for each attempt. */
   int campaignAfterTicks;
 
   /**
-   * Quick repetitions left of a campaign that has a cause: the leader's connection closed, or this
-   * replica is meant to lead. Without a cause a campaign waits for its timeout.
+   * Fast retries left for a campaign after a closed leader connection, or of a designated leader.
    */
   int quickCampaigns;
 
-  /** Peers whose connection closed and who were not heard of since. */
+  /** Ids of the brokers whose connection closed and that have not been heard since. */
   final TreeSet<Integer> lostPeers = new TreeSet<>();
 
-  /** What it leads with as soon as its own vote for the present term is durable; null mostly. */
+  /** Forced configuration to lead with once the own vote is durable; null if none. Per term. */
   @Nullable GroupConfig forced;
 
-  /** Everything up to here is as the leader of this term has it; 0 if nothing was compared yet. */
+  /** Last index known to match the log of this term's leader; 0 at the start of each term. */
   long verifiedIndex;
 
-  /** The owner's state machine has everything up to here. */
+  /** Last index that the owner's state machine has applied; the log is not trimmed beyond it. */
   long appliedIndex;
 
   /** The owner's disk has no room for records. */
   boolean isFull;
 
+  /** The last heartbeat response, reused while its content is unchanged; null if none. */
   Message.@Nullable HeartbeatResponse lastHeartbeatResponse;
 
+  /** Answers to the current pre-vote or vote. */
   final VoteTally votes = new VoteTally();
 
-  /** What only a leader has. */
+  /** The leader's state; null unless the role is LEADER. */
   @Nullable LeaderState leading;
 
   RaftState(CoreConfig config, RestoredLog restored, IntUnaryOperator random) {
@@ -135,7 +149,7 @@ final class RaftState {
     return configs.newest().index();
   }
 
-  /** Appends; a configuration is in force from here on. Returns whether it is another. */
+  /** Appends an entry. Returns whether it changed the active configuration. */
   boolean append(long leaderTerm, Entry entry) {
     log.append(leaderTerm, entry);
     if (entry.kind() == EntryKind.LOG_START) {
@@ -149,7 +163,7 @@ final class RaftState {
     return true;
   }
 
-  /** Truncates; what was in force before is again. Returns whether it is another. */
+  /** Truncates the log. Returns whether an earlier configuration became active again. */
   boolean truncate(long leaderTerm, long fromIndex) {
     log.truncate(leaderTerm, fromIndex);
     starts.truncateFrom(fromIndex);
@@ -160,7 +174,7 @@ final class RaftState {
     return changed;
   }
 
-  /** Forgets the log and its configurations for where the leader's log starts. */
+  /** Discards the log and its configurations, and restarts at the leader's log start. */
   void reset(long leaderTerm, Effects.Reset reset) {
     log.reset(leaderTerm, reset.start());
     starts.clear();
@@ -180,7 +194,7 @@ final class RaftState {
     }
   }
 
-  /** It has a checksum, and who sent it was asked whether it can be read: it is the own disk. */
+  /** Entries are checksummed and validated on receipt, so a failure here means a bad local disk. */
   private static GroupConfig decode(Entry entry) {
     try {
       return GroupConfigCodec.decode(entry.payload());
@@ -243,7 +257,7 @@ final class RaftState {
     return leader != null && log.commitIndex() >= leader.firstIndex;
   }
 
-  /** What only the leader's handlers may ask for. */
+  /** The leader's state; only a leader may ask for it. */
   LeaderState leader() {
     LeaderState leader = leading;
     if (leader == null) {

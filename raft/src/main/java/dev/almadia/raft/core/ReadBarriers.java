@@ -5,21 +5,21 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Linearizable reads that wait for proof that this leader still leads.
+ * Holds linearizable reads until a quorum confirms that this replica still leads.
  *
- * <p>A read takes the commit index at its arrival and a heartbeat round that starts after it. When
- * a quorum has echoed that round, nobody can have been elected before the read arrived, so the
- * index covers every write acknowledged before. Rounds are confirmed in order, so reads are
- * released in order (bug class 24). A read that comes before the leader has committed an entry of
- * its own term waits for that: until then its commit index may miss writes that the leader before
+ * <p>A read takes the current commit index and waits for a heartbeat round that starts after it.
+ * Once a quorum echoes that round, no other leader can have been elected before the read arrived.
+ * The index therefore covers every write acknowledged earlier. Rounds are confirmed in order, so
+ * reads are released in order (bug class 24). Reads also wait until the leader has committed an
+ * entry of its own term: until then, its commit index may miss writes that the previous leader
  * acknowledged (B8).
  *
- * <p><b>While members change</b> a round is counted in the configuration in force when it is
- * counted, not in that of the read's arrival, and that may be one that is not committed yet. Let
- * another leader have been elected in a later term before the read came. Its electors and the
- * round's quorum meet: configurations that can both be in force do (see ConfigChanger), and where
- * they do not, the later leader has committed in its own term in one that this leader's must still
- * meet. Who is in both voted before the read came, so it is in the later term and does not echo.
+ * <p><b>During a membership change</b>, echoes are counted in the configuration that is active when
+ * they are counted, even an uncommitted one. Suppose that a leader of a later term was elected
+ * before the read arrived. Its voters intersect the round's quorum: quorums of configurations that
+ * can both be active intersect (see ConfigChanger), and otherwise the later leader has committed in
+ * its own term in a configuration that still intersects this leader's. A replica in the
+ * intersection is already in the later term, so it does not echo.
  */
 final class ReadBarriers {
   /** More readers than that are refused; a shard's mailbox is smaller. */

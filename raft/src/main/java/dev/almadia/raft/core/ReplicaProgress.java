@@ -4,15 +4,15 @@ package dev.almadia.raft.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader knows of one follower.
+ * A leader's record of one follower's replication progress.
  *
  * <ul>
- *   <li>PROBE: the leader does not know where the logs agree. One request at a time, at most one
- *       per heartbeat interval, until one fits.
- *   <li>REPLICATE: everything up to nextIndex - 1 was sent behind a place known to agree; requests
- *       are pipelined within the window.
- *   <li>RESET: the follower needs what the leader no longer has, and was told where the leader's
- *       log starts. It may be busy for a while; if nothing is heard, a probe tells.
+ *   <li>PROBE: the leader does not know where the logs match. It sends one request at a time, at
+ *       most one per heartbeat interval, until one is accepted.
+ *   <li>REPLICATE: the logs match, and all entries below nextIndex were sent. Requests are
+ *       pipelined within the window.
+ *   <li>RESET: the follower needs trimmed entries and was told the leader's log start. A reset may
+ *       take a while; without an answer, the leader probes again.
  * </ul>
  */
 final class ReplicaProgress {
@@ -26,19 +26,40 @@ final class ReplicaProgress {
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private final int replicaId;
+
+  /** Unanswered append requests; empty unless the state is REPLICATE. */
   private final InflightWindow window;
+
   private State state = State.PROBE;
+
+  /** Last index known to match and be durable there; falls only if the follower lost its tail. */
   private long matchIndex;
+
+  /** Next index to send; above matchIndex, at most the leader's last index + 1. */
   private long nextIndex;
+
+  /** Tick of the follower's last response, or of the election; NEVER if neither. */
   private long heardTick = NEVER;
+
+  /** Tick of the last progress, reset, or send into an empty window; timeouts count from it. */
   private long progressTick = NEVER;
+
+  /** Tick of the last probe at nextIndex; NEVER makes a probe due at once. */
   private long probeTick = NEVER;
+
+  /** Whether nextIndex was probed already; further probes carry no entries. */
   private boolean probeRepeated;
+
+  /** First index of the pending load for this follower; 0 if none. At most one is pending. */
   private long loadFromIndex;
+
+  /** Highest read round that the follower has echoed; never falls. */
   private long ackedReadRound;
+
+  /** The last heartbeat sent, reused while its content is unchanged; null if none. */
   private Message.@Nullable Heartbeat lastHeartbeat;
 
-  /** Its disk has no room for records, as it said last. */
+  /** Whether the follower last reported that its disk is too full for records. */
   private boolean isFull;
 
   ReplicaProgress(int replicaId, InflightWindow window, long nextIndex) {
@@ -83,7 +104,7 @@ final class ReplicaProgress {
     return nowTick - heardTick <= withinTicks;
   }
 
-  /** Its disk has no room for records, or has it again. */
+  /** Records whether the follower's disk is too full for records. */
   void setFull(boolean isFull) {
     this.isFull = isFull;
   }
@@ -92,8 +113,8 @@ final class ReplicaProgress {
     return isFull;
   }
 
-  /** Whether to ask it for room again: it says nothing of that by itself. */
-  boolean isRoomQuestionDue(long nowTick, int afterTicks) {
+  /** Whether to ask a full follower again; it does not report free space on its own. */
+  boolean isSpaceProbeDue(long nowTick, int afterTicks) {
     return isFull && state == State.REPLICATE && nowTick - progressTick >= afterTicks;
   }
 
@@ -101,7 +122,7 @@ final class ReplicaProgress {
     ackedReadRound = Math.max(ackedReadRound, round);
   }
 
-  /** Everything up to this index is durable there and as the leader has it. */
+  /** Records that the follower's log matches and is durable up to this index. */
   void acknowledged(long index, long nowTick) {
     switch (state) {
       case PROBE, RESET -> {
@@ -125,11 +146,11 @@ final class ReplicaProgress {
   }
 
   /**
-   * Whether a rejection of a request behind {@code rejectedIndex} says something new. Requests and
-   * answers may come twice, late and in any order: while probing only the answer to the present
-   * probe counts, while replicating only one that the follower has not disproved since.
+   * Whether a rejection at {@code rejectedIndex} is current. Messages may be duplicated, delayed
+   * and reordered. In PROBE, only the answer to the current probe counts. In REPLICATE, only a
+   * rejection above matchIndex counts.
    */
-  boolean isNews(long rejectedIndex) {
+  boolean isCurrentRejection(long rejectedIndex) {
     return switch (state) {
       case PROBE -> rejectedIndex == nextIndex - 1;
       case REPLICATE -> rejectedIndex > matchIndex;
@@ -138,11 +159,11 @@ final class ReplicaProgress {
   }
 
   /**
-   * Starts to probe behind {@code prevIndex}. That is below matchIndex only if the follower says
-   * that it lost what it had acknowledged (an unsynced tail and a power cut; B16): then the leader
-   * must forget what it believed, or it would probe the same place for ever.
+   * Starts probing after {@code prevIndex}. That index is below matchIndex only if the follower
+   * lost acknowledged entries (an unsynced tail and a power cut; B16). The leader must then lower
+   * matchIndex, or it would probe the same index forever.
    */
-  void probeBehind(long prevIndex) {
+  void probeAfter(long prevIndex) {
     state = State.PROBE;
     window.clear();
     nextIndex = prevIndex + 1;
@@ -152,21 +173,20 @@ final class ReplicaProgress {
   }
 
   /**
-   * Starts to probe again after what was on the way is lost, or is taken for lost. A probe that has
-   * not found its place goes on where it was: matchIndex is still 0 then, and the log would be sent
-   * from its start.
+   * Probes again after in-flight requests are presumed lost. An unfinished probe keeps its
+   * position: matchIndex is still 0, and restarting there would send the whole log.
    */
   void probeAgain() {
-    probeBehind(
+    probeAfter(
         switch (state) {
           case PROBE, RESET -> nextIndex - 1;
           case REPLICATE -> matchIndex;
         });
   }
 
-  /** It was told where the log starts, behind {@code startIndex}. */
+  /** Records that the follower was told to restart its log after {@code startIndex}. */
   void resetTo(long startIndex, long nowTick) {
-    probeBehind(startIndex);
+    probeAfter(startIndex);
     state = State.RESET;
     progressTick = nowTick;
   }
@@ -204,7 +224,7 @@ final class ReplicaProgress {
     return state == State.REPLICATE && !window.isEmpty() && nowTick - progressTick >= afterTicks;
   }
 
-  /** Whether it has everything, nothing is on the way, and it has room for more. */
+  /** Whether the follower has all entries and disk space, and nothing is in flight. */
   boolean isSteady(long lastIndex) {
     return state == State.REPLICATE
         && !isFull
@@ -213,7 +233,7 @@ final class ReplicaProgress {
         && loadFromIndex == 0;
   }
 
-  /** Whether it also was told that all of it is committed. */
+  /** Whether the follower is steady and was told that all entries are committed. */
   boolean isCalm(long lastIndex) {
     Message.@Nullable Heartbeat told = lastHeartbeat;
     return told != null && told.commitIndex() == lastIndex && isSteady(lastIndex);
@@ -235,7 +255,7 @@ final class ReplicaProgress {
     loadFromIndex = 0;
   }
 
-  /** What it was told last, null if nothing was. */
+  /** The last heartbeat sent; null if none. */
   Message.@Nullable Heartbeat lastHeartbeat() {
     return lastHeartbeat;
   }

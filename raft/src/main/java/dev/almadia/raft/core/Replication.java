@@ -8,9 +8,9 @@ import dev.almadia.raft.core.log.LogStart;
 import java.util.List;
 
 /**
- * How a leader brings its log to the others. What is no longer in memory is asked for from the
- * disk, one load per peer at a time; only committed and durable entries leave the memory, so what
- * is loaded can never have been replaced meanwhile.
+ * Sends a leader's log to its followers. Entries that have left memory are loaded from disk, one
+ * load per peer at a time. Only committed and durable entries leave memory, so a loaded entry
+ * cannot have been replaced.
  */
 final class Replication {
   private final RaftState state;
@@ -26,8 +26,8 @@ final class Replication {
     }
     long startIndex = state.log.start().index();
     if (peer.nextIndex() <= startIndex) {
-      // The log was cut meanwhile. The follower may have got that far all the same.
-      peer.probeBehind(startIndex);
+      // The log was trimmed meanwhile. The follower may have got that far all the same.
+      peer.probeAfter(startIndex);
     }
     switch (peer.state()) {
       case PROBE -> probe(peer);
@@ -74,7 +74,7 @@ final class Replication {
       return;
     }
     peer.loaded();
-    // The log may have been cut behind that place while it was read.
+    // The log may have been trimmed past that index while it was read.
     boolean isGone = loaded.prev().index() < state.log.start().index();
     List<Entry> entries = isGone ? List.of() : committedOf(loaded.entries());
     if (entries.isEmpty()) {
@@ -151,7 +151,9 @@ final class Replication {
     }
   }
 
-  /** What one without room for records takes: among it is what makes room. */
+  /**
+   * The entries before the first records. A full follower accepts these, and they may free space.
+   */
   private static List<Entry> upToRecords(List<Entry> entries) {
     int taken = 0;
     while (taken < entries.size() && entries.get(taken).kind() != EntryKind.DATA) {

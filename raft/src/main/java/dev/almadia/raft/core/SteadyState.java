@@ -7,16 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an idle group says over and over: heartbeats and answers that change nothing but when
- * somebody was heard, and ticks that only count or say the same heartbeats again. Thousands of
- * groups are idle at any time, so these take a path that touches little memory; all else goes the
- * usual way. Both ways must come to the same end. Owner thread only.
+ * The fast path for idle Raft groups. Owner thread only. It handles heartbeats and responses that
+ * only prove liveness, and ticks that only count or repeat the last heartbeats. Thousands of groups
+ * are idle at any time, so this path touches little memory. It must give the same result as the
+ * normal path.
  *
- * <p><b>The memo.</b> Looking at a group costs more than deciding, because nothing of it is in the
- * processor's cache. So what was found out once is kept here in a few fields. It holds as long as
- * nothing changes but the clocks (nowTick, silentTicks, ticksSinceHeartbeat, when a peer was
- * heard), none of which it says anything about; the short way changes only these, and {@link
- * RaftCore} forgets the memo in every method that may change more.
+ * <p><b>The memo.</b> An idle group's state is not in the CPU cache, so reading it costs more than
+ * deciding. This class therefore caches its findings in a few fields. They do not depend on the
+ * clocks (nowTick, silentTicks, ticksSinceHeartbeat, when a peer was heard), and the fast path
+ * changes only those. {@link RaftCore} clears the memo in every method that may change more.
  */
 public final class SteadyState {
   private final RaftState state;
@@ -25,7 +24,7 @@ public final class SteadyState {
   private final int calmHeartbeatTicks;
   private final int electionTimeoutTicks;
 
-  /** Whom the memo is of; the message of each was found to be steady. */
+  /** The role that the memo applies to; it covers only senders whose message was steady. */
   private Of of = Of.NOTHING;
 
   // The messages that it is of: sender apart, the peers of a leader say the same.
@@ -69,7 +68,7 @@ public final class SteadyState {
     electionTimeoutTicks = state.config.electionTimeoutTicks();
   }
 
-  /** More than the clocks may change now. */
+  /** Clears the memo, because more than the clocks may change. */
   void forget() {
     of = Of.NOTHING;
     sender = 0;
@@ -80,7 +79,7 @@ public final class SteadyState {
     beats = Beats.NOT_LOOKED_AT;
   }
 
-  /** Whether a message changes nothing but when somebody was heard. */
+  /** Whether a message changes only the time at which its sender was last heard. */
   public boolean is(Message message) {
     return isRemembered(message) || isByState(message);
   }
@@ -201,7 +200,7 @@ public final class SteadyState {
     readRound = ofReadRound;
   }
 
-  /** How many ticks may pass before one does anything but count: those may come later, at once. */
+  /** Number of coming ticks that only count; the owner may deliver them later, together. */
   public int spareTicks() {
     return of == Of.ANSWERS ? spareTicksOf(beats()) : spareTicksByState();
   }
@@ -259,7 +258,7 @@ public final class SteadyState {
         && (state.target == null || state.isTargetReached);
   }
 
-  /** Whether the next tick does nothing but say the same heartbeats again. */
+  /** Whether the next tick only repeats the last heartbeats. */
   public boolean isNextTickTheSameBeat() {
     return of == Of.ANSWERS
         && beats() == Beats.THE_SAME
@@ -272,7 +271,7 @@ public final class SteadyState {
     return of != null && of.isActive(state.nowTick + 1, electionTimeoutTicks);
   }
 
-  /** Takes a tick that {@link #isNextTickTheSameBeat}; adds what is said. */
+  /** Handles a tick that {@link #isNextTickTheSameBeat}, and adds its heartbeats to the list. */
   public void beat(List<Message> said) {
     state.nowTick++;
     state.ticksSinceHeartbeat = 0;
@@ -288,14 +287,14 @@ public final class SteadyState {
   }
 
   /**
-   * So many ticks have passed, and a replica that does not lead shall not count them as silence.
-   * Also for the start: groups that count from the same tick on beat together.
+   * Advances the clock without counting the ticks as leader silence. Also used at startup: groups
+   * with the same clock send their heartbeats together.
    */
   public void skip(long ticks) {
     state.nowTick += ticks;
   }
 
-  /** So many ticks have passed, at most {@link #spareTicks}. */
+  /** Counts ticks, at most {@link #spareTicks}. */
   public void pass(int ticks) {
     int spareTicks = spareTicks();
     Invariant.check(ticks <= spareTicks, "{} ticks pass of {}", ticks, spareTicks);

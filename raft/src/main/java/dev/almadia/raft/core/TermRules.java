@@ -9,8 +9,8 @@ import dev.almadia.raft.core.Message.VoteRequest;
 import dev.almadia.raft.core.Message.VoteResponse;
 
 /**
- * What a message's term does, before anybody looks into the message. The only place that compares
- * terms of messages; behind it every message but those of the pre-vote is of the present term.
+ * Checks a message's term before any other code sees the message. No other class compares message
+ * terms. Every admitted message is of the current term, except those of the pre-vote.
  */
 final class TermRules {
   private final RaftState state;
@@ -35,11 +35,11 @@ final class TermRules {
   }
 
   /**
-   * Whether a leader was heard so recently that a (pre-)vote would only disturb (Raft thesis,
-   * 4.2.3). The leader itself is loyal until it steps down. If the asker is the one that this
-   * replica follows, it leads no more, so there is nothing to be loyal to (B4).
+   * Whether leader stickiness applies: a leader was heard so recently that a vote or pre-vote would
+   * only disrupt it (Raft thesis, 4.2.3). It applies on the leader itself until it steps down. It
+   * does not apply if the candidate is the known leader, which evidently no longer leads (B4).
    */
-  boolean isLoyalAgainst(int candidate) {
+  boolean isStickyAgainst(int candidate) {
     if (state.role == Role.LEADER) {
       return true;
     }
@@ -57,8 +57,8 @@ final class TermRules {
   }
 
   /**
-   * A loyal voter does not even enter the term: a replica that was cut off cannot depose a leader
-   * that the others hear (bug class 20).
+   * A sticky voter does not even enter the term, so an isolated replica cannot depose a leader that
+   * the others hear (bug class 20).
    */
   private boolean admitVoteRequest(VoteRequest request) {
     if (request.term() < state.term()) {
@@ -66,7 +66,7 @@ final class TermRules {
       return false;
     }
     if (request.term() > state.term()) {
-      if (!request.transfer() && isLoyalAgainst(request.from())) {
+      if (!request.transfer() && isStickyAgainst(request.from())) {
         return false;
       }
       enterIfHigher(request.term());

@@ -7,9 +7,9 @@ import dev.almadia.raft.core.Message.VoteRequest;
 import dev.almadia.raft.core.Message.VoteResponse;
 
 /**
- * How any replica answers candidates. By log and term only, never by its own membership: its
- * configuration may be older than the candidate's, and a voter that thinks itself a learner would
- * leave the group without a quorum (bug class 18).
+ * Answers candidates, in any role. The answer depends on log and term only, never on the replica's
+ * own membership. Its configuration may be older than the candidate's, and a voter that takes
+ * itself for a learner would leave the group without a quorum (bug class 18).
  */
 final class VoteRules {
   private final RaftState state;
@@ -34,7 +34,7 @@ final class VoteRules {
             || (request.term() == state.term() && isVoteFreeFor(request.from()));
     boolean granted =
         isTermFree
-            && (request.transfer() || !terms.isLoyalAgainst(request.from()))
+            && (request.transfer() || !terms.isStickyAgainst(request.from()))
             && state.log.isUpToDate(request.last());
     // A refusal names the present term: a candidate that is behind catches up with it.
     long term = granted ? request.term() : state.term();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.link;
 
-/** Which of the two streams to a peer: data must never delay beats and votes (bug class 27). */
+/** One of the two streams to a peer. Data must never delay heartbeats and votes (bug class 27). */
 public enum Lane {
   /** Votes, heartbeats, all answers, leaderships. */
   CONTROL,

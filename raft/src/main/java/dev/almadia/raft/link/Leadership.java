@@ -2,8 +2,8 @@
 package dev.almadia.raft.link;
 
 /**
- * Who leads a group, told to all brokers so that one without a replica can route. The higher term
- * wins.
+ * Announces a Raft group's leader to all brokers, so that brokers without a replica can route
+ * calls. The higher term wins.
  *
  * @param leaderBrokerId 0 if the sender lost leadership in this term
  */

@@ -2,8 +2,8 @@
 package dev.almadia.raft.link;
 
 /**
- * A message that only a newer version can read. It concerns one group; all others of its frame are
- * as good as ever.
+ * A message that only a newer version can read. It affects one Raft group; the other messages in
+ * its frame remain valid.
  *
  * @param groupId the group
  * @param to replica id that it is for

@@ -4,19 +4,19 @@ package dev.almadia.raft.link;
 import java.util.List;
 
 /**
- * What goes to one peer in one frame: everything that a shard had for it in one turn, so that the
- * heartbeats of thousands of groups cost one frame.
+ * One frame to one peer. It holds all of a shard's messages of one turn, so that the heartbeats of
+ * thousands of groups cost one frame.
  *
- * @param newer what came in a form that this version does not know; nobody sends any
+ * @param newer received messages that this version cannot read; empty when sending
  */
 public record PeerBatch(
     List<GroupMessage> messages, List<Leadership> leaderships, List<NewerMessage> newer) {
-  /** As it is sent. */
+  /** A batch to send. */
   public PeerBatch(List<GroupMessage> messages, List<Leadership> leaderships) {
     this(messages, leaderships, List.of());
   }
 
-  /** Whether it says nothing but that its sender is there. */
+  /** Whether the batch has no content and only shows that its sender is alive. */
   public boolean isEmpty() {
     return messages.isEmpty() && leaderships.isEmpty() && newer.isEmpty();
   }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.link;
 
-/** Where links bring what arrives. Called by transport threads; never blocks. */
+/**
+ * Receives frames and connection events from the links. Called by transport threads; never blocks.
+ */
 public interface PeerInbox {
   /** A batch whose checksums were found right. Dropped if the mailbox is full. */
   void receive(int fromBroker, PeerBatch batch);
@@ -10,8 +12,8 @@ public interface PeerInbox {
   void connected(int brokerId);
 
   /**
-   * The broker's own streams to here closed, or ours to it: it died, stopped, or the network says
-   * so. Called at once, not after a timeout.
+   * A stream to or from the broker closed: it died or stopped, or the network failed. Called at
+   * once, not after a timeout.
    */
   void disconnected(int brokerId);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.link;
 
-/** The way to other brokers. */
+/** Sends frames to other brokers. */
 public interface PeerLinks {
   /**
    * Sends, or drops; never blocks. Messages of one lane arrive in order or not at all; lanes

@@ -5,12 +5,12 @@ import dev.almadia.raft.core.Invariant;
 import java.util.ArrayDeque;
 
 /**
- * Proposals that were appended and wait for commit, in order of their indexes. Shard thread only.
+ * Holds appended proposals in index order until they are committed. Shard thread only.
  *
- * <p>The term of an entry decides nothing here (bug class 8). The slot tells up to which index this
- * replica has seen the log committed while it led the term in which it appended: these succeed. The
- * others fail as soon as that leadership ends, because whatever is committed at their indexes later
- * may be another leader's: (5, 10) appended here, (6, 10) committed elsewhere.
+ * <p>An entry's term decides nothing here (bug class 8). A proposal succeeds only if this replica
+ * sees its index committed while it still leads the term in which it appended. The others fail when
+ * that leadership ends, because another leader's entry may be committed at their index: (5, 10)
+ * appended here, (6, 10) committed elsewhere.
  */
 final class AckQueue {
   /**
@@ -66,8 +66,8 @@ final class AckQueue {
   }
 
   /**
-   * Leadership ended: nobody knows what becomes of entries behind this index, nor of what was said
-   * because of them. Who appended nothing may ask again.
+   * Fails the proposals after this index, because the leadership has ended and their outcome is
+   * unknown. A proposal that appended nothing may be retried.
    */
   void loseAfter(long provenIndex) {
     while (!acks.isEmpty() && acks.getLast().index() > provenIndex) {

@@ -4,9 +4,9 @@ package dev.almadia.raft.shard;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Any thread raises it, the agent lowers it at the start of a turn: so a thousand hand-offs within
- * a turn cost one wake-up, and none is lost, because what was handed over before the lowering is
- * seen by that turn and what comes later raises it anew. Lock-free.
+ * Coalesces the wake-ups of an agent, lock-free. Any thread raises the signal; the agent lowers it
+ * at the start of a turn. Many hand-offs in one turn cost one wake-up. None is lost: the turn sees
+ * earlier work, and later work raises the signal again.
  */
 final class AgentSignal {
   private final AtomicBoolean raised = new AtomicBoolean();

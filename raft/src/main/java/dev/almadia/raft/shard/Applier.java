@@ -15,23 +15,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings committed entries to the state machine of one group, each once, in order, and says when
- * what it made of them is to be kept. Shard thread only.
+ * Applies committed entries to one Raft group's state machine, once each and in order, and decides
+ * when to take a checkpoint. Shard thread only.
  *
- * <p>Entries come from the cache, or in pages from the store (at the start, or when the cache has
- * already dropped them). One page at a time, a bounded number of entries a turn.
+ * <p>Entries come from the cache. At startup or after eviction they come from the store, one page
+ * at a time. Each turn applies a bounded number.
  *
- * <p><b>A state that is ahead.</b> After a reset the state may hold more than the log: the leader
- * gave what it had, and its log follows. These entries are committed, so the same ones will come,
- * and are left out. Only where people gave up a lost quorum ({@code forceConfig}) others may:
+ * <p><b>A state ahead of the log.</b> After a reset, the leader's checkpoint may cover entries that
+ * this log has yet to receive. They are committed, so the same entries will arrive, and are
+ * skipped. Different entries can arrive only after {@code forceConfig}:
  *
  * <pre>
  *   leader 1   start 100, state of 150, lost with its quorum
  *   2          reset: log 101..120, state of 150; is forced to lead, and appends its own 121..
  * </pre>
  *
- * <p>The forced one goes on from its log's end ({@link #endAt}). Others see it at entry 150, whose
- * term is another than the state's: such a replica says so and serves no more.
+ * <p>The forced leader continues from its log's end ({@link #endAt}). Other replicas notice at
+ * entry 150, whose term differs from the checkpoint's. They report a problem and stop serving.
  */
 final class Applier {
   /** More would delay the other groups of the shard. */
@@ -44,7 +44,9 @@ final class Applier {
    */
   private static final long PAGE_BYTES = 256 * 1024;
 
-  /** A large state is kept as seldom as it is large: each time all of it is written. */
+  /**
+   * The checkpoint interval grows with the state's size, because each one writes the whole state.
+   */
   private static final long PAUSE_STATES = 16;
 
   private static final long PAUSE_BYTES_MAX = 16 * 1024 * 1024;
@@ -67,7 +69,7 @@ final class Applier {
   /** The state came from outside of the log, and was not compared with it yet. */
   private boolean isForeign;
 
-  /** It is the state of another log than this one, or a newer version has to go on with it. */
+  /** Whether the state is unusable: it belongs to another log, or needs a newer version. */
   private boolean isLost;
 
   Applier(GroupSlot slot, StateMachine machine, TailCache.GroupTail tail, RestoredLog restored) {
@@ -108,7 +110,7 @@ final class Applier {
     return isLost ? 0 : appliedIndex;
   }
 
-  /** Whether its machine is made of all that the log says, so that the log may not be cut. */
+  /** Whether the state machine needs all entries, so that the log must not be trimmed. */
   boolean keepsLog() {
     return keepsLog;
   }

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Looks at what a link brought before any group does: a broker speaks only for its own replicas,
- * and only to replicas here. Anything else comes of a defect, and could count as the vote of one
- * who never gave it. Which life is meant, the groups know. Any thread.
+ * Drops received messages whose sender is not on the link's broker or whose receiver is not on this
+ * broker. Such a message comes from a defect and could count as a vote that was never cast. The
+ * groups check the replica's life themselves. Any thread.
  */
 final class BatchChecks {
   private final int selfBroker;

@@ -6,9 +6,9 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * Loads for followers that wait for their share of {@link CatchUpRate}, in the order in which they
- * were asked for, whichever group they are of. At most one for each follower of each group, because
- * a core asks again only when it was answered. Shard thread only.
+ * Queues loads for followers until {@link CatchUpRate} admits them, in request order across all
+ * groups. It holds at most one load per follower and group, because a core asks again only after an
+ * answer. Shard thread only.
  */
 final class CatchUpQueue {
   private record Waiting(SlotLoads loads, Effects.LoadRequest wanted, EntryLoader.Page page) {}

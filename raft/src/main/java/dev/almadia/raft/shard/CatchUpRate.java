@@ -4,12 +4,12 @@ package dev.almadia.raft.shard;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How much a broker reads from its store for followers that are behind, in bytes per second, so
- * that many of them cannot take disk and network from what is being written. All shards share it;
- * lock-free. Times are those of the shards, so it is exact under virtual time too.
+ * Limits the bytes per second that a broker reads from its store for lagging followers, so that
+ * they cannot starve writes of disk and network. All shards share it, lock-free. It uses the
+ * shards' clock, so it is exact under virtual time.
  *
- * <p>It is kept as the time up to which the rate is used up. A load may begin as long as that is
- * not far ahead, and moves it on by its own length; what was not used does not add up.
+ * <p>The state is the time up to which the rate is spent. A load may start unless that time is far
+ * ahead, and advances it in proportion to its size. Unused rate does not accumulate.
  */
 final class CatchUpRate {
   /** No bound. */

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A new group that is not yet on disk: it says nothing, so that it cannot promise what a crash
- * would make it forget. Messages to it wait, within a bound. Shard thread only.
+ * A new Raft group whose creation is not durable yet. It sends nothing, because a crash would erase
+ * its promises. Messages to it wait in a bounded queue. Shard thread only.
  */
 final class CreatingGroup implements RoundOwner {
   /** A few elections' worth. */

@@ -6,7 +6,7 @@ import dev.almadia.raft.core.Message;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A group that is on its way out; nobody waits for it. */
+/** Stands in a persist round for a Raft group that is being destroyed; ignores the completion. */
 record DestroyedGroup(long groupId) implements RoundOwner {
   @Override
   public long commitIndex() {

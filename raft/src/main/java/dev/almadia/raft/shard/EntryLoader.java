@@ -15,12 +15,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads entries from the store for slow followers and for state machines, off the shards. Shards
- * ask; threads of the executor read and answer; lock-free.
+ * Reads entries from the store for lagging followers and state machines. Shards ask, and executor
+ * threads read and answer; lock-free.
  *
- * <p>The memory of all loads of a broker is bounded: room is taken before a read starts and given
- * back when the shard is done with the answer. Without room the answer is no, and the asker comes
- * again; so any number of followers may be any distance behind (bug class 29).
+ * <p>All loads of a broker share a memory budget. A load reserves its share before it starts and
+ * releases it when the shard is done with the result. A load that does not fit is refused and
+ * retried later. Any number of followers may therefore lag by any distance (bug class 29).
  */
 final class EntryLoader {
   /** The place before an entry. */

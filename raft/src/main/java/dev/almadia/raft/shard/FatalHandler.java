@@ -2,8 +2,8 @@
 package dev.almadia.raft.shard;
 
 /**
- * Hears that nothing this process says can be trusted any more: a write failed, or an invariant is
- * broken. The broker stops the process; the agent that called does nothing from then on.
+ * Is called when a write failed or an invariant is broken. The broker must stop the process; the
+ * calling agent does no more work.
  */
 @FunctionalInterface
 public interface FatalHandler {

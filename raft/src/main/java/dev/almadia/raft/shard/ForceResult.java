@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.shard;
 
-/** What came of {@link RaftGroups#forceConfig}. */
+/** The result of {@link RaftGroups#forceConfig}. */
 public enum ForceResult {
   /** The configuration is committed; the replica leads, and serves. */
   FORCED,

@@ -16,31 +16,30 @@ import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.link.Leadership;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group on its shard: the core, and everything around it that waits for something. Shard thread
+ * Drives one Raft group on its shard: feeds the core and carries out its effects. Shard thread
  * only.
  *
- * <p>A turn is: answers of loads, messages, ticks, requests; then the effects of all of it are
- * carried out together. Messages come before ticks so that a beat that waits here cannot lose
- * against the timeout that it would have prevented.
+ * <p>A turn handles inputs such as load results, then messages, ticks and requests. It then carries
+ * out all their effects together. Messages come before ticks, so that a queued heartbeat still
+ * prevents an election timeout.
  *
- * <p>After every single step the slot looks whether it still leads the term that it led before.
- * What was committed up to the step before that ended is proven; what it appended behind that is
- * unknown, even if the very step that ended it commits something at these indexes.
+ * <p>{@link SlotRequests} answers clients, {@link SlotLeadership} tracks leadership, {@link
+ * Applier} feeds the state machine, {@link SlotLoads} reads entries back, and {@link SlotView}
+ * publishes the state. Tick counting stays here, so that an idle group touches few objects.
  */
 final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
-  /** What one group may take of a turn; the rest waits for the next, behind the other groups. */
+  /** One group's share of a turn; the rest waits for the next turn, after the other groups. */
   private static final int MESSAGES_PER_TURN_MAX = 64;
 
   private static final long MESSAGE_BYTES_PER_TURN_MAX = 1024 * 1024;
 
-  /** Steps to itself may have effects again; each round of them is one election step further. */
+  /** Messages to the replica itself cause new effects; each drain advances an election one step. */
   private static final int DRAINS_PER_TURN_MAX = 8;
 
   private final ShardContext context;
@@ -55,26 +54,36 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   private final SlotLeadership leadership;
   private final SlotRequests requests;
 
+  /** Local inputs for the next turn, in order; never dropped while the slot is open. */
   private final ArrayDeque<RaftInput> inputs = new ArrayDeque<>();
+
+  /** Peer messages in order of arrival; they still count against the mailbox's bound. */
   private final ArrayDeque<Message> messages = new ArrayDeque<>();
+
   private final PendingForce force = new PendingForce();
 
+  /** Whether acknowledgements of entries wait for fsync. */
   private boolean synced;
+
+  /** Whether the slot is queued for a turn; it is queued at most once. */
   private boolean isReady;
+
+  /** Whether the replica has stopped; never cleared. */
   private boolean closed;
 
-  /** Everything that is committed was applied when it was last looked at. */
+  /** Whether all committed entries were applied at the end of the last turn. */
   private boolean isApplied;
 
-  /** Ticks of the shard up to this one have passed for the core. */
+  /** Last shard tick that the core has counted; lags the shard's clock while the group is idle. */
   private long passedTick;
 
-  /** The tick at which the shard looks at this group again, 0 for none. */
+  /** Shard tick of the next wake-up, 0 for none; wake-ups at other ticks are stale. */
   private long wakeTick;
 
-  /** Beats of a newer round of reads than this carry reads that wait, so they leave at once. */
+  /** Newest read round sent by earlier drains. Heartbeats of a newer round are sent at once. */
   private long sentReadRound;
 
+  /** Newest read round sent so far; becomes sentReadRound at the end of a drain. */
   private long newReadRound;
 
   GroupSlot(ShardContext context, GroupSpec spec, RestoredLog restored) {
@@ -82,7 +91,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     this.groupId = spec.groupId();
     this.synced = spec.synced();
     this.selfId = restored.selfId();
-    NodeParts parts = context.parts;
+    NodeContext parts = context.parts;
     this.core =
         new RaftCore(
             parts.config().core(groupId, selfId), restored, parts.services().environment()::random);
@@ -133,18 +142,18 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     return context.parts.config().groupLimits();
   }
 
-  /** What is wrong here, for the operator. */
+  /** Reports a problem of this replica to the operator. */
   void problem(String what) {
     context.parts.views().problem(groupId, what);
   }
 
-  /** Only a newer version can go on with this replica: it stops before its next turn. */
+  /** Suspends this replica before its next turn, because it needs a newer version. */
   void newer(String found) {
     context.mailbox.post(shard -> shard.suspend(groupId, found));
   }
 
-  /** Whether a message is for this replica, and not of a leader that was. */
-  boolean isMeant(int to, long messageTerm) {
+  /** Whether a message is addressed to this replica and is not from an earlier term. */
+  boolean isAddressee(int to, long messageTerm) {
     return to == selfId && messageTerm >= core.term();
   }
 
@@ -173,7 +182,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
 
   void receive(Message message) {
     if (message instanceof Message.ResetLog reset && !canTake(reset)) {
-      // Of a log that is never cut, or with a state that cannot be read here.
+      // Of a log that is never trimmed, or with a state that cannot be read here.
       context.mailbox.release(message);
       return;
     }
@@ -185,7 +194,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     try {
       return applier.canTake(reset);
     } catch (NewerVersionException e) {
-      if (isMeant(reset.to(), reset.term())) {
+      if (isAddressee(reset.to(), reset.term())) {
         newer(e.found());
       }
       return false;
@@ -206,8 +215,8 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   }
 
   /**
-   * Looks up what has to be said of the entry, then lets the core decide. Nothing if the machine
-   * needs the entries that would go.
+   * Loads the entry's header, then asks the core to trim up to it. Does nothing if the state
+   * machine needs the whole log.
    */
   void advanceLogStart(long index) {
     if (!applier.keepsLog() && leads()) {
@@ -236,8 +245,8 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   }
 
   /**
-   * Takes a message that changes nothing at once, past the queue; false if it has to be received.
-   * Not if anything waits here: messages of a peer keep their order.
+   * Handles a steady message on the fast path; returns false if it must be queued. It is queued
+   * whenever other work waits, so that a peer's messages stay in order.
    */
   boolean takeSteady(Message message) {
     if (isReady || closed || !steady.is(message)) {
@@ -258,15 +267,17 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
     wakeTick = 0;
     boolean isSpare = context.ticks.now() - passedTick <= spareTicks();
-    if (isApplied && (isSpare || isSameBeatDone())) {
+    if (isApplied && (isSpare || maybeRepeatHeartbeats())) {
       wakeLater();
     } else {
       context.ready(this);
     }
   }
 
-  /** Beats without a turn, if that is all that is to be done at this tick. */
-  private boolean isSameBeatDone() {
+  /**
+   * Sends the heartbeats without a turn if this tick needs nothing else; returns whether it did.
+   */
+  private boolean maybeRepeatHeartbeats() {
     if (isReady) {
       return false;
     }
@@ -282,7 +293,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     return true;
   }
 
-  /** Ticks that nobody who does not lead shall count. */
+  /** Skips ticks unless this replica leads. */
   void skipTicks(int ticks) {
     if (!leads()) {
       steady.skip(ticks);
@@ -290,7 +301,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
   }
 
-  /** Lets those ticks pass that do nothing. */
+  /** Gives the core the outstanding ticks that only count. */
   private void passTicks() {
     long waiting = context.ticks.now() - passedTick;
     if (waiting > 0) {
@@ -415,7 +426,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
   }
 
-  /** The process ends in good order: the next one need not read what this one has applied. */
+  /** Saves a checkpoint at a clean shutdown, so that the next start need not replay the log. */
   void saveState() {
     if (applier.isChanged() && !core.hasEffects()) {
       context.rounds.save(this, applier.takeCheckpoint());
@@ -433,7 +444,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
     LogStart logStart = effects.logStart();
     if (logStart != null) {
-      tail.cutTo(logStart.index());
+      tail.trimTo(logStart.index());
     }
     if (effects.truncateFrom() != 0) {
       tail.truncate(effects.truncateFrom());
@@ -472,7 +483,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
   }
 
-  /** Nothing if the own state is lost: another one has to lead. */
+  /** Sends nothing if the local state is unusable: another replica must lead. */
   private void sendReset(Message.ResetLog reset) {
     if (applier.appliedIndex() >= reset.start().index()) {
       context.outboxes.add(groupId, reset.with(applier.checkpoint()));
@@ -492,7 +503,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     context.ready(this);
   }
 
-  /** The group stops here. What is not in the log fails with this, what is has an unknown fate. */
+  /** Stops the replica. Appended proposals fail with OUTCOME_UNKNOWN, other requests as given. */
   void close(ProposalFailure notAppended) {
     closed = true;
     messages.forEach(context.mailbox::release);

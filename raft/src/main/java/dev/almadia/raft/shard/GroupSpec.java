@@ -12,7 +12,7 @@ import dev.almadia.raft.core.config.GroupConfig;
  *     one that runs elsewhere; a restored group has its own
  * @param synced whether an acknowledgement waits for fsync (QUORUM_SYNCED)
  * @param campaignAtOnce this replica should lead if the group is new
- * @param machine what it replicates for
+ * @param machine the state machine that gets the committed entries
  */
 public record GroupSpec(
     long groupId,

@@ -5,8 +5,8 @@ import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.GroupConfig;
 
 /**
- * What a replica looked like at the end of its shard's last turn. Published for any thread; may be
- * a turn old.
+ * A snapshot of a replica at the end of its shard's last turn. Any thread may read it; it may be
+ * one turn old.
  *
  * @param groupId the group
  * @param selfId replica id of this replica

@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The newest view of each group, and what is wrong with those that do not run. Shards write, each
- * its own groups; any thread reads. Lock-free for readers and for changes of a view; only the
- * coming and going of a group touches the map itself.
+ * Holds the latest view of each Raft group, and the problems of groups that do not run. Each shard
+ * writes its own groups; any thread reads. Reads and view updates are lock-free; only opening and
+ * closing a group changes the map.
  */
 final class GroupViews {
   private static final Logger LOG = LoggerFactory.getLogger(GroupViews.class);
@@ -54,14 +54,15 @@ final class GroupViews {
    */
   void problem(long groupId, String what) {
     if (problems.putIfAbsent(groupId, new Problem(what, false)) == null) {
-      LOG.error("group {} is damaged here: {}", groupId, what);
+      LOG.error("Raft group {} is damaged on this broker: {}", groupId, what);
     }
   }
 
   /** It stands still until the version that wrote it is installed. */
   void newer(long groupId, String found) {
     if (problems.putIfAbsent(groupId, new Problem(found, true)) == null) {
-      LOG.error("group {} does not run here, a newer version wrote {}", groupId, found);
+      LOG.error(
+          "Raft group {} is suspended on this broker: a newer version wrote {}", groupId, found);
     }
   }
 

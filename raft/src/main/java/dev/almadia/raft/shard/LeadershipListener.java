@@ -4,9 +4,11 @@ package dev.almadia.raft.shard;
 import dev.almadia.raft.link.Leadership;
 import java.util.List;
 
-/** Hears which groups other brokers lead. Called by threads of the links; must not block. */
+/**
+ * Receives the leadership announcements of other brokers. Called by link threads; must not block.
+ */
 @FunctionalInterface
 public interface LeadershipListener {
-  /** News from a broker. The higher term wins; of one term, what came last. */
+  /** Takes a broker's announcements. The higher term wins; within a term, the latest wins. */
   void onLeaderships(int fromBroker, List<Leadership> leaderships);
 }

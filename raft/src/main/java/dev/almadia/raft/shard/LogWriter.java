@@ -9,22 +9,22 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Writes the rounds of all shards of a broker to the one store: whatever lies there becomes one
- * write and one sync. Writer thread only, but for {@link #submit} and {@link #stats}.
+ * Combines the waiting rounds of all shards into one write and one sync. Writer thread only, except
+ * {@link #submit} and {@link #stats}.
  *
- * <p>The queue needs no bound of its own: a shard gives a round only when its last one came back.
+ * <p>The shards are told as soon as the round is written, before the store's housekeeping. The
+ * queue needs no bound, because each shard has at most one round in flight.
  *
- * <p>After a write failed nobody knows what is on the disk, so no completion is ever posted again:
- * without completions nothing is acknowledged to anybody, and the process stops (bug classes 1 and
- * 37).
+ * <p>After a failure the state of the disk is unknown. The writer posts no more completions, so
+ * nothing more is acknowledged, and the process stops (bug classes 1 and 37).
  */
 public final class LogWriter implements RaftAgent {
   /** Its name as an agent. */
   static final String NAME = "log-writer";
 
   /**
-   * How long it pauses at most; it is woken for work. So long it also waits for a round with sync
-   * that somebody else needs, before it has one synced because the store wants it.
+   * The longest idle pause. Also how long a sync that only the store wants waits for a round that
+   * needs one anyway.
    */
   private static final long IDLE_NANOS = 1_000_000_000L;
 
@@ -36,7 +36,7 @@ public final class LogWriter implements RaftAgent {
   record ShardRound(List<GroupWrite> writes, boolean synced, Runnable completed) {}
 
   /**
-   * What the writer has done so far.
+   * The writer's counters since its start. Times end when a round is reported.
    *
    * @param rounds writes to the store
    * @param syncedRounds those of them with sync
@@ -54,7 +54,7 @@ public final class LogWriter implements RaftAgent {
   private final ConcurrentLinkedQueue<ShardRound> submitted = new ConcurrentLinkedQueue<>();
   private long lastNumber;
 
-  /** The store wants a sync since then. */
+  /** Whether the store has wanted a sync since wantedSinceNanos. */
   private boolean isSyncWanted;
 
   private long wantedSinceNanos;

@@ -18,12 +18,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a shard says to its peers, gathered over a turn and sent at its end: one frame per peer and
- * lane, however many groups speak. Shard thread only.
+ * Collects a shard's outgoing messages during a turn and sends one frame per peer and lane at its
+ * end. Shard thread only.
  *
- * <p>Messages that the link refuses are lost, as on any wire. Leaderships stay until the link took
- * them or the peer is gone (then all are told anew when it is back), and the shard repeats them
- * every few seconds. They are at most one per group.
+ * <p>Messages that the link refuses are lost. Leadership announcements, at most one per group, stay
+ * until the link accepts them or the peer disconnects. The shard repeats them on reconnection and
+ * every few seconds.
  */
 final class Outboxes {
   /** A frame of votes or beats stays far below what transports refuse. */

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A configuration that is being forced, and who waits for it. Shard thread only. */
+/** Tracks a forced configuration until its caller is answered. Shard thread only. */
 final class PendingForce {
   private long term;
   private @Nullable CompletableFuture<ForceResult> waiting;

@@ -19,14 +19,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that many groups want persisted at once, and the messages that must not leave before.
- * Shard thread only. Open: filled by one turn after the other. Sealed: being written; nothing is
- * added. Released: the groups hear of it, once.
+ * Collects the writes of many Raft groups, and the messages that must wait for them. Shard thread
+ * only. A round is open while turns fill it, sealed while it is written, and then released to its
+ * groups once.
  *
- * <p>The effects of several turns of one group become one write: entries are joined; a truncation
- * cuts what waits here, and reaches into the store only if it goes below that; the newest hard
- * state, the newest start, checkpoint and mark win, because the round is there as a whole or not at
- * all; a reset makes what waits for the log before it pointless.
+ * <p>A group's effects from several turns become one write. Entries are concatenated. A truncation
+ * removes pending entries, and reaches the store only if it starts below them. The newest hard
+ * state, log start, checkpoint and mark win, because the round is atomic. A reset discards the
+ * pending changes to the old log.
  */
 final class PersistRound {
   /** One group in the round. */
@@ -145,7 +145,7 @@ final class PersistRound {
     bytes -= before == null ? 0 : before.bytes;
   }
 
-  /** The group closes here: what it wanted written stays, but it waits for nothing any more. */
+  /** Whether the group has a part in this round. */
   boolean contains(long groupId) {
     return parts.containsKey(groupId);
   }
@@ -200,7 +200,7 @@ final class PersistRound {
     return parts.isEmpty();
   }
 
-  /** Whether any group in it has promises of its disk, or anything, to be made durable by fsync. */
+  /** Whether any group in the round needs an fsync. */
   boolean synced() {
     return parts.values().stream().anyMatch(part -> part.synced);
   }

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two rounds of a shard: one open, at most one being written. Shard thread only. Whatever
- * arrives while the disk works gathers in the open one; that is the group commit, and nothing ever
- * waits for company. Only a group with much to write lets the others go first, once.
+ * Holds a shard's open round and the round being written, if any. Shard thread only. Writes that
+ * arrive while the disk is busy collect in the open round. This is group commit without a linger
+ * time. A group with a large write lets the others go first, once.
  */
 final class PersistRounds {
   /** To write and sync so much takes several times as long as to sync next to nothing. */

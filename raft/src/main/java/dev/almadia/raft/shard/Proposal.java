@@ -5,12 +5,12 @@ import dev.almadia.raft.core.EntryDraft;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that a leader shall append. All calls on the shard thread, but for a refusal at the
- * door (OVERLOADED, STOPPING), which comes on the proposing thread; none may block.
+ * A request that the leader append an entry. No method may block. All are called on the shard
+ * thread, except that the mailbox refuses (OVERLOADED, STOPPING) on the proposing thread.
  */
 public interface Proposal {
   /**
-   * Where the entry will stand.
+   * The position that the entry will have in the log.
    *
    * @param term term of the leader
    * @param nextOffset record offset that its first record gets
@@ -19,23 +19,23 @@ public interface Proposal {
    */
   record Place(long term, long nextOffset, long lastMaxTimestampMs, long nowMs) {}
 
-  /** What it will about cost in memory and on the wire, in bytes. */
+  /** Approximate size in memory and on the wire, in bytes. */
   int costBytes();
 
   /**
-   * Makes the entry for its place; called at most once. What it returns is appended before the next
-   * draft of the group is asked for in a later turn, or {@link #onFailed} is called before that,
-   * for this proposal and all that were drafted after it in the same turn.
+   * Builds the entry for its position; called at most once. Before a later turn drafts for this
+   * group, either the entry is appended, or {@link #onFailed} is called for this proposal and all
+   * that were drafted after it in the same turn.
    *
-   * @param machine the group's state machine, which has everything up to the first entry of this
-   *     leader's term; all that is behind was appended by this leader
+   * @param machine the group's state machine. It has applied at least the first entry of this
+   *     leader's term; this leader appended all later entries
    * @return null if there is nothing to append: {@link #onSettled} follows
    */
   @Nullable EntryDraft draft(Place place, StateMachine machine);
 
   /**
-   * It appended nothing, and all that was appended before it was asked is committed and applied: so
-   * what it saw of that is true. Called once, or onFailed is.
+   * Called if the proposal appended nothing, once all entries before it are committed and applied.
+   * The state that its draft saw is then final. Either this or onFailed is called, once.
    */
   default void onSettled() {
     throw new IllegalStateException("it has a draft for every place");
@@ -44,6 +44,6 @@ public interface Proposal {
   /** Committed, as durable as the group demands, and applied here. Called once, or onFailed is. */
   void onCommitted(long index, long term);
 
-  /** Not (known to be) committed. */
+  /** The proposal is not committed, or its outcome is unknown. */
   void onFailed(ProposalFailure failure);
 }

@@ -9,7 +9,7 @@ public enum ProposalFailure {
   NOT_READY,
   /** Too much is uncommitted or queued. Not in the log. */
   OVERLOADED,
-  /** Records, and too few replicas have room for them on their disks. Not in the log. */
+  /** Too few replicas have disk space for the records. Not in the log. */
   FULL,
   /** The group is not on this broker (any more). Not in the log. */
   NO_SUCH_GROUP,

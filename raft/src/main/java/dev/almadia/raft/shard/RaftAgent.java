@@ -2,8 +2,8 @@
 package dev.almadia.raft.shard;
 
 /**
- * Something that a thread runs in a loop: call {@link #doWork}; if it found nothing to do, pause
- * for at most {@link #idleNanos} or until its {@link Waker} is called. One thread per agent.
+ * A task that one thread runs in a loop. The thread calls {@link #doWork}. If there was no work, it
+ * pauses for at most {@link #idleNanos} or until the agent's {@link Waker} is called.
  */
 public interface RaftAgent {
   /** Name for the thread and for logs. */

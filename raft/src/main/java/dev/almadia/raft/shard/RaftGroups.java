@@ -12,16 +12,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All groups of a broker, whichever shard they run on. Any thread may call; nothing blocks. What
- * needs the shard goes through its bounded mailbox.
+ * The broker's interface to its Raft groups on all shards. Any thread may call it, and no call
+ * blocks. Calls that need a shard go through its bounded mailbox.
  */
 public interface RaftGroups {
   /**
-   * Starts a replica: a new one (created durably before its first message leaves), or one found by
-   * the store. Idempotent: a group that runs is left as it is.
+   * Starts a new or restored replica. A new one is created durably before it sends a message.
+   * Opening a running group has no effect.
    *
-   * <p>A group that was found damaged does not run. It begins anew, without anything that it had,
-   * when it is opened again as a new one of a later life; as any other it is left as it is.
+   * <p>A damaged replica does not run. Opening it as a new replica of a later life discards its
+   * data; any other call leaves it unchanged.
    *
    * @param restored what the store found; null for a new group
    */
@@ -36,7 +36,7 @@ public interface RaftGroups {
    */
   void close(long groupId, boolean destroy);
 
-  /** Proposes; the proposal hears of its fate in every case, also when the mailbox is full. */
+  /** Submits a proposal. It always gets an outcome, even if the mailbox is full. */
   void propose(long groupId, Proposal proposal);
 
   /** Asks for a linearizable read. */
@@ -46,27 +46,26 @@ public interface RaftGroups {
   void transferLeadership(long groupId, int toBroker);
 
   /**
-   * The members that the group is to have in the end. Whoever leads it brings it there in safe
-   * steps; every replica may be told, and remembers it until another target comes or it stops.
+   * Sets the target membership. The leader moves the group there in safe steps. Any replica may be
+   * given the target, and keeps it until it gets another or stops.
    */
   void setTarget(long groupId, MemberTarget target);
 
   /**
-   * Lets all replicas forget everything up to an entry, if this one leads and that entry is
-   * committed. Nothing happens if it does not lead, if the log starts there or behind already, or
-   * if the group's state machine wants entries: what it derives from them would be lost. Seen in
-   * {@link GroupView#firstIndex} a moment later; to be said again until it is.
+   * Trims the log up to a committed entry on all replicas. Has no effect if this replica does not
+   * lead, the entry is already trimmed, or the state machine needs the whole log. Repeat the call
+   * until {@link GroupView#firstIndex} shows the result.
    *
-   * @param index the last one to go
+   * @param index last index to remove
    */
   void advanceLogStart(long groupId, long index);
 
   /**
-   * Makes the replica here lead these voters, without asking anybody: for a group whose quorum is
-   * lost for ever. Unsafe, see {@link dev.almadia.raft.core.RaftCore#forceConfig}: what was
-   * committed and is not in its log is lost; of several survivors it must be the one with the
-   * greatest last entry; all other members are barred for good. To be logged as unsafe by the
-   * caller. The next target must be newer, and must name none of the barred ones.
+   * Makes the local replica the leader of these voters without an election, after a permanent loss
+   * of quorum. This is unsafe, and the caller must log it as such; see {@link
+   * dev.almadia.raft.core.RaftCore#forceConfig}. Committed entries that this log lacks are lost, so
+   * choose the survivor with the greatest last entry. All other members are barred permanently. The
+   * next target must be newer and must not name them.
    *
    * @param voters replica ids, this replica among them
    * @return completed on the shard's thread, in every case
@@ -77,8 +76,8 @@ public interface RaftGroups {
   void setSynced(long groupId, boolean synced);
 
   /**
-   * How much may be read from the store for followers that are behind, of all groups together, from
-   * now on; what is still in memory does not count. Unlimited at first.
+   * Limits store reads for lagging followers across all groups. Entries still in memory do not
+   * count. The default is unlimited.
    *
    * @param bytesPerSecond at least 1; {@link Long#MAX_VALUE} for no limit
    */
@@ -88,26 +87,24 @@ public interface RaftGroups {
   @Nullable GroupView view(long groupId);
 
   /**
-   * What is wrong with a group here: it was found damaged and does not run, or an entry could not
-   * be read. Null if nothing is known to be.
+   * Describes the local replica's problem, null if none is known. The replica is damaged and does
+   * not run, or an entry could not be read.
    */
   default @Nullable String problem(long groupId) {
     return null;
   }
 
   /**
-   * Whether the {@link #problem} of a group is no damage: something of it was written by a newer
-   * version. The replica takes no part, keeps all that it has, and goes on when that version is
-   * installed. So it must not be given up.
+   * Whether the {@link #problem} is data from a newer version rather than damage. The replica is
+   * suspended, keeps its data, and resumes when that version is installed. It must not be replaced.
    */
   default boolean isNewer(long groupId) {
     return false;
   }
 
   /**
-   * An entry that is in the log could not be read: that is a {@link #problem} from now on, and if a
-   * newer version wrote it, the replica stops. Absence is none; it may be a race with what is being
-   * written or cut.
+   * Records a failed read as a {@link #problem}. If a newer version wrote the entry, the replica
+   * stops. NOT_FOUND is ignored, because the read may have raced with a write, trim or truncation.
    */
   void report(long groupId, StoreException failure);
 

@@ -17,10 +17,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All of Raft on one broker: shards, the log writer, the cache. Any thread may call; it only hands
- * over to the shard that a group is pinned to ({@code groupId % shards}).
+ * Runs Raft on one broker: the shards, the log writer and the cache. Any thread may call it; calls
+ * are passed to the group's shard ({@code groupId % shards}).
  *
- * <p>It makes no threads: the broker runs each of {@link #agents()} on one.
+ * <p>It creates no threads: the broker runs each of {@link #agents()} on its own thread.
  */
 public final class RaftNode implements RaftGroups, PeerInbox {
   private final RaftNodeServices services;
@@ -28,12 +28,12 @@ public final class RaftNode implements RaftGroups, PeerInbox {
   private final EntryLoader loader;
   private final CatchUpRate catchUp = new CatchUpRate();
   private final GroupViews views = new GroupViews();
-  private final DiskRoom room = new DiskRoom();
+  private final DiskFullFlag room = new DiskFullFlag();
   private final LogWriter writer;
   private final BatchChecks checks;
   private final List<RaftShard> shards;
 
-  /** Makes everything; nothing runs before the agents do. */
+  /** Creates the node. Nothing happens until its agents run. */
   public RaftNode(RaftNodeConfig config, RaftNodeServices services) {
     this.services = services;
     this.checks = new BatchChecks(config.selfId());
@@ -46,7 +46,7 @@ public final class RaftNode implements RaftGroups, PeerInbox {
             services.environment(),
             callbacks.fatalHandler(),
             callbacks.wakers().apply(LogWriter.NAME));
-    NodeParts parts = new NodeParts(config, services, cache, loader, catchUp, views, room);
+    NodeContext parts = new NodeContext(config, services, cache, loader, catchUp, views, room);
     List<RaftShard> made = new ArrayList<>();
     for (int number = 0; number < config.shards(); number++) {
       made.add(new RaftShard(number, parts, writer));
@@ -101,15 +101,15 @@ public final class RaftNode implements RaftGroups, PeerInbox {
     return catchUp.delayedLoads();
   }
 
-  /** Messages that were dropped because a link brought them that cannot be from or for it. */
+  /** Number of messages dropped because their sender or receiver did not match the link. */
   public long foreignMessages() {
     return checks.dropped();
   }
 
   /**
-   * Whether the disk has no room for records from now on. Groups go on without: those that this
-   * broker leads refuse them, those that it follows in do without it. Groups whose machines need
-   * their whole log take everything all the same.
+   * Sets whether the disk is too full for records. Groups that this broker leads then refuse
+   * records; groups that it follows continue without it. Groups whose state machine needs the whole
+   * log still accept all entries.
    */
   public void setFull(boolean isFull) {
     room.set(isFull);

@@ -7,11 +7,11 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * What a {@link RaftNode} needs from outside.
+ * The dependencies of a {@link RaftNode}.
  *
- * @param environment time and chance; called by all agents
+ * @param environment clock and random numbers; called by all agents
  * @param store where logs are kept
- * @param links the way to other brokers
+ * @param links connections to other brokers
  * @param readExecutor runs reads of the store, which may block. It may refuse by {@code
  *     RejectedExecutionException}; at most {@link ShardLimits#loadsMax} are given to it at once
  * @param callbacks what the node tells the broker
@@ -23,11 +23,11 @@ public record RaftNodeServices(
     Executor readExecutor,
     Callbacks callbacks) {
   /**
-   * What a node tells the broker.
+   * The node's callbacks into the broker.
    *
    * @param wakers wakes the agent of a name, see {@link RaftAgent#name}
    * @param fatalHandler stops the process
-   * @param leadershipListener hears who leads what elsewhere
+   * @param leadershipListener receives the leadership announcements of other brokers
    */
   public record Callbacks(
       Function<String, Waker> wakers,

@@ -27,17 +27,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs thousands of groups on one thread. Shard thread only, but for {@link #stats} and {@link
+ * Runs thousands of Raft groups on one thread. Shard thread only, except {@link #stats} and {@link
  * #isStopped}.
  *
- * <p>A turn: the clock is read once; the mailbox is drained within caps; every group that has
- * something to do takes its share of the turn (see {@link GroupSlot}) and leaves its effects in the
- * open persist round and the outboxes; the round goes to the log writer if that is idle, else it
- * stays open and is filled by the turns to come; the outboxes are flushed, one frame per peer and
- * lane. Nothing in a turn blocks.
+ * <p>A turn reads the clock once and drains the mailbox within limits. Each group with work then
+ * runs its share (see {@link GroupSlot}) and adds its effects to the open persist round and the
+ * outboxes. If the log writer is idle, it gets the round; otherwise later turns keep filling it.
+ * Finally the outboxes send one frame per peer and lane. Nothing in a turn blocks.
  *
- * <p>Group objects never leave their shard. What others may see of them are views, the cache of
- * entries, and counters, all published.
+ * <p>Group objects never leave their shard. Other threads see only published views, cached entries
+ * and counters.
  */
 public final class RaftShard implements RaftAgent {
   /** What a turn takes from the mailbox: enough for good batches, little enough to stay prompt. */
@@ -46,15 +45,15 @@ public final class RaftShard implements RaftAgent {
   private static final long BYTES_PER_TURN_MAX = 16 * 1024 * 1024;
 
   /**
-   * Who leads what is told again so often: a broker without a replica learns it from nothing else,
-   * so one lost frame would leave it without a leader to send calls to until the next election.
+   * Interval for repeating leadership announcements. A broker without a replica has no other
+   * source, so one lost frame would leave it unable to route until the next election.
    */
   private static final int NEWS_TICKS = 100;
 
   private record Opening(GroupSpec spec, @Nullable RestoredGroup restored) {}
 
   private final int number;
-  private final NodeParts parts;
+  private final NodeContext parts;
   private final ShardMailbox mailbox;
   private final AgentSignal signal;
   private final ShardContext context;
@@ -62,10 +61,10 @@ public final class RaftShard implements RaftAgent {
   private final Map<Long, GroupSlot> slots = new LinkedHashMap<>();
   private final Map<Long, CreatingGroup> creating = new LinkedHashMap<>();
 
-  /** Groups whose former life here is still on its way to the disk; one of each. */
+  /** Openings that wait until the group's previous life is written; at most one per group. */
   private final Map<Long, Opening> deferred = new LinkedHashMap<>();
 
-  /** Groups that were found damaged: as which replica, if that is known, else as it was opened. */
+  /** Replica ids of damaged groups: the stored id if readable, otherwise the one given to open. */
   private final Map<Long, Integer> damaged = new LinkedHashMap<>();
 
   /**
@@ -74,7 +73,7 @@ public final class RaftShard implements RaftAgent {
    */
   private final Set<Long> suspended = new HashSet<>();
 
-  /** What groups that do not run yet were told. */
+  /** Membership targets of groups that do not run yet. */
   private final Map<Long, MemberTarget> targets = new LinkedHashMap<>();
 
   private int ticksSinceNews;
@@ -86,7 +85,7 @@ public final class RaftShard implements RaftAgent {
   /** Published each tick by the shard, read by any thread. */
   private volatile ShardStats stats;
 
-  RaftShard(int number, NodeParts parts, LogWriter writer) {
+  RaftShard(int number, NodeContext parts, LogWriter writer) {
     this.number = number;
     this.parts = parts;
     this.signal = new AgentSignal(parts.services().callbacks().wakers().apply(nameOf(number)));
@@ -272,7 +271,9 @@ public final class RaftShard implements RaftAgent {
     return work;
   }
 
-  /** Those that are ready now; who becomes ready by that has its turn in the next one. */
+  /**
+   * Runs the groups that are ready now. Groups that become ready meanwhile run in the next turn.
+   */
   private int runReady() {
     int work = 0;
     for (int left = context.readyCount(); left > 0; left--) {
@@ -296,8 +297,8 @@ public final class RaftShard implements RaftAgent {
   }
 
   /**
-   * The states of all groups at the end, behind what is being written. Nobody waits for it: who
-   * closes the store before loses nothing but time at the next start.
+   * Submits the final checkpoints after the round in flight. Nothing waits for them: losing them
+   * only slows the next start.
    */
   private void handOverLast() {
     int unused = context.rounds.maybeHandOver();
@@ -351,8 +352,8 @@ public final class RaftShard implements RaftAgent {
   }
 
   /**
-   * The replica has something that only a newer version can read. It says nothing from now on, so
-   * that it promises nothing that it does not understand, and keeps all that it has.
+   * Suspends a replica that has data from a newer version. It keeps its data and sends nothing, so
+   * that it promises nothing about data that it cannot read.
    */
   void suspend(long groupId, String found) {
     GroupSlot slot = slots.remove(groupId);
@@ -363,10 +364,10 @@ public final class RaftShard implements RaftAgent {
     }
   }
 
-  /** What this version cannot read it cannot store either: the leader gets no answer. */
+  /** Leaves a message from a newer version unanswered, because this version cannot store it. */
   void receiveNewer(NewerMessage message) {
     GroupSlot slot = slots.get(message.groupId());
-    if (slot != null && slot.isMeant(message.to(), message.term())) {
+    if (slot != null && slot.isAddressee(message.to(), message.term())) {
       suspend(message.groupId(), message.found());
     }
   }

@@ -2,7 +2,7 @@
 package dev.almadia.raft.shard;
 
 /**
- * Times of Raft.
+ * Raft's tick length and timeouts.
  *
  * @param tickMillis length of a tick
  * @param electionTimeoutTicks silence after which a replica seeks election

@@ -6,8 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Linearizable reads of one group: first the core confirms leadership, then what they must see is
- * applied. Shard thread only. Bounded, because a leader cut off from its peers confirms none.
+ * Holds one Raft group's linearizable reads until leadership is confirmed and their index is
+ * applied. Shard thread only. It is bounded, because an isolated leader confirms no reads.
  */
 final class ReadWaiters {
   /** Far more than the callers of one group that wait for one beat round. */

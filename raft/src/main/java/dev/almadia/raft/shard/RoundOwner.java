@@ -6,7 +6,7 @@ import dev.almadia.raft.core.Message;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A group as a persist round sees it. Shard thread only. */
+/** A persist round's interface to a Raft group. Shard thread only. */
 interface RoundOwner {
   long groupId();
 

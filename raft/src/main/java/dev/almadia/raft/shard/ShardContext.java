@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a shard lends to its groups. Shard thread only. */
+/** The state and services that a shard shares with its groups. Shard thread only. */
 final class ShardContext {
-  final NodeParts parts;
+  final NodeContext parts;
   final ShardMailbox mailbox;
   final Outboxes outboxes;
   final PersistRounds rounds;
@@ -32,7 +32,7 @@ final class ShardContext {
   private final ArrayDeque<GroupSlot> ready = new ArrayDeque<>();
   private final List<GroupSlot> waitingForRoom = new ArrayList<>();
 
-  ShardContext(NodeParts parts, ShardMailbox mailbox, LogWriter writer) {
+  ShardContext(NodeContext parts, ShardMailbox mailbox, LogWriter writer) {
     this.parts = parts;
     this.mailbox = mailbox;
     this.catchUp = new CatchUpQueue(parts.catchUp());

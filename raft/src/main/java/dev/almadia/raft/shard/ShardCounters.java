@@ -4,7 +4,7 @@ package dev.almadia.raft.shard;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a shard counts. Shard thread only; {@link ShardStats} is the copy for others. */
+/** A shard's counters. Shard thread only; other threads read {@link ShardStats}. */
 final class ShardCounters {
   private static final int BUCKETS = 26;
   private static final long NANOS_PER_MICRO = 1000;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.shard;
 
-/** Time and chance for shards; nothing else in Raft reads a clock or draws a number. */
+/** The only source of time and random numbers in Raft. */
 public interface ShardEnvironment {
   /** Monotonic time in nanoseconds, for ticks. */
   long nanoTime();

@@ -2,7 +2,7 @@
 package dev.almadia.raft.shard;
 
 /**
- * Bounds of what all groups share.
+ * Limits on the resources that all Raft groups share.
  *
  * @param mailboxMessagesMax messages waiting in each channel of a shard's mailbox
  * @param mailboxBytesMax bytes waiting in each channel

@@ -12,13 +12,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only way into a shard. Any thread offers; shard thread polls. Lock-free.
+ * Carries all input to a shard. Any thread offers, and the shard thread polls; lock-free.
  *
- * <p>Four channels, so that none can starve or crowd out another: <i>tasks</i> (completions of the
- * log writer and of loads, groups to open, peers that came or went) are never dropped and bounded
- * by their senders; <i>control</i> messages (votes, beats, answers) must get through while a flood
- * of <i>data</i> (append requests) or of client <i>requests</i> waits. Each of the last three is
- * bounded in messages and bytes.
+ * <p>It has four channels, so that no kind of input starves another. <i>Tasks</i> (completed writes
+ * and loads, groups to open, connection events) are never dropped; their senders bound them.
+ * <i>Control</i> messages (votes, heartbeats, responses) must pass a flood of <i>data</i> (append
+ * requests) or client <i>requests</i>. Each of these three is bounded in messages and bytes.
  */
 final class ShardMailbox {
   /** Messages of one frame of a peer for groups of this shard. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.shard;
 
-/** Something that a shard must do on its thread and that is never dropped. */
+/** A task that runs on the shard thread and is never dropped. */
 @FunctionalInterface
 interface ShardTask {
   /** Shard thread. */

@@ -1,31 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.shard;
 
-import dev.almadia.raft.core.Effects;
-import dev.almadia.raft.core.Entry;
-import dev.almadia.raft.core.LogMark;
-import dev.almadia.raft.core.Message;
-import dev.almadia.raft.core.NewerVersionException;
-import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.core.RaftCore;
-import dev.almadia.raft.core.RaftInput;
 import dev.almadia.raft.core.Role;
-import dev.almadia.raft.core.SteadyState;
-import dev.almadia.raft.core.config.ReplicaId;
-import dev.almadia.raft.core.log.LogStart;
-import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.link.Leadership;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks whether a replica leads its Raft group, and announces changes to the peers. Shard thread only.
+ * Tracks whether a replica leads its Raft group, and announces changes to the peers. Shard thread
+ * only.
  *
- * <p>{@link #update} must follow every step of the core. Proposals that were committed before the step that ends a leadership succeed. Later ones have an unknown outcome, even if that same step commits entries at their indexes: those entries may be another leader's.
+ * <p>{@link #update} must follow every step of the core. Proposals that were committed before the
+ * step that ends a leadership succeed. Later ones have an unknown outcome, even if that same step
+ * commits entries at their indexes: those entries may be another leader's.
  */
 final class SlotLeadership {
   private final ShardContext context;
@@ -43,7 +30,8 @@ final class SlotLeadership {
   /** Commit index at which the current leadership was confirmed; 0 until then. */
   private long confirmIndex;
 
-  SlotLeadership(ShardContext context, long groupId, RaftCore core, Applier applier, AckQueue acks) {
+  SlotLeadership(
+      ShardContext context, long groupId, RaftCore core, Applier applier, AckQueue acks) {
     this.context = context;
     this.groupId = groupId;
     this.core = core;
@@ -74,28 +62,33 @@ final class SlotLeadership {
   }
 
   /** Whether this replica leads and has applied all that earlier leaders committed, trims too. */
-boolean isConfirmed() {
+  boolean isConfirmed() {
     return core.isConfirmedLeader()
         && applier.appliedIndex() >= confirmIndex
         && !core.isLogStartPending(confirmIndex);
   }
 
   /** Why requests are refused now; null if they are served. */
-@Nullable ProposalFailure refusal() {
+  @Nullable ProposalFailure refusal() {
     if (!leads()) {
       return ProposalFailure.NOT_LEADER;
     }
     return isConfirmed() && !core.isTransferring() ? null : ProposalFailure.NOT_READY;
   }
 
-
   /** Whether this leader has yet to carry out a trim that an earlier leader may have shown. */
-  boolean isInheritedTrimPending() { return leads() && core.isLogStartPending(confirmIndex); }
+  boolean isInheritedTrimPending() {
+    return leads() && core.isLogStartPending(confirmIndex);
+  }
 
-  long provenIndex() { return provenIndex; }
+  long provenIndex() {
+    return provenIndex;
+  }
 
   /** Names this broker as the leader of the current term. */
-  Leadership announcement() { return new Leadership(groupId, core.term(), context.selfBroker()); }
+  Leadership announcement() {
+    return new Leadership(groupId, core.term(), context.selfBroker());
+  }
 
   /** Announces the end of the leadership, if there is one. */
   void close() {
@@ -105,5 +98,7 @@ boolean isConfirmed() {
     }
   }
 
-  private boolean leads() { return core.role() == Role.LEADER; }
+  private boolean leads() {
+    return core.role() == Role.LEADER;
+  }
 }

@@ -11,9 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings entries of one group back into memory: for followers that are behind, from the cache if
- * they are still there, else from the store at the rate at which followers may catch up. Shard
- * thread only.
+ * Loads one Raft group's entries for lagging followers: from the cache if possible, otherwise from
+ * the store at the catch-up rate. Shard thread only.
  */
 final class SlotLoads {
   private final GroupSlot slot;

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Brings the proposals of one turn into the log of a group that leads. Shard thread only. */
+/** Appends the proposals of one turn to a leader's log. Shard thread only. */
 final class SlotProposals {
   private final ShardContext context;
   private final RaftCore core;

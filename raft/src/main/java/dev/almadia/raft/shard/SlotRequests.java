@@ -2,30 +2,20 @@
 package dev.almadia.raft.shard;
 
 import dev.almadia.raft.core.Effects;
-import dev.almadia.raft.core.Entry;
-import dev.almadia.raft.core.LogMark;
-import dev.almadia.raft.core.Message;
-import dev.almadia.raft.core.NewerVersionException;
-import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.core.RaftCore;
-import dev.almadia.raft.core.RaftInput;
-import dev.almadia.raft.core.Role;
-import dev.almadia.raft.core.SteadyState;
-import dev.almadia.raft.core.config.ReplicaId;
-import dev.almadia.raft.core.log.LogStart;
-import dev.almadia.raft.core.log.RestoredLog;
-import dev.almadia.raft.link.Leadership;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Queues the proposals and linearizable reads of one Raft group, passes them to the core, and answers each exactly once. Shard thread only. */
+/**
+ * Queues the proposals and linearizable reads of one Raft group, passes them to the core, and
+ * answers each exactly once. Shard thread only.
+ */
 final class SlotRequests {
   /** One group's share of a turn; the rest waits for the next turn. */
   private static final int REQUESTS_PER_TURN_MAX = 1024;
+
   private static final long REQUEST_BYTES_PER_TURN_MAX = 4 * 1024 * 1024;
 
   private final ShardContext context;
@@ -35,10 +25,17 @@ final class SlotRequests {
   private final AckQueue acks;
   private final ReadWaiters reads = new ReadWaiters();
 
-  /** Requests that the core has not seen, in order; they still count against the mailbox's bound. */
+  /**
+   * Requests that the core has not seen, in order; they still count against the mailbox's bound.
+   */
   private final ArrayDeque<ShardMailbox.Request> requests = new ArrayDeque<>();
 
-  SlotRequests(ShardContext context, RaftCore core, StateMachine machine, SlotLeadership leadership, AckQueue acks) {
+  SlotRequests(
+      ShardContext context,
+      RaftCore core,
+      StateMachine machine,
+      SlotLeadership leadership,
+      AckQueue acks) {
     this.context = context;
     this.core = core;
     this.leadership = leadership;
@@ -46,7 +43,9 @@ final class SlotRequests {
     this.proposals = new SlotProposals(context, core, machine, acks);
   }
 
-  void add(ShardMailbox.Request request) { requests.addLast(request); }
+  void add(ShardMailbox.Request request) {
+    requests.addLast(request);
+  }
 
   /** Serves one turn's share and returns the count. Schedules the slot again if requests remain. */
   int serve(GroupSlot slot) {

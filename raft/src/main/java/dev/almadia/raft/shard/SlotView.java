@@ -7,7 +7,7 @@ import dev.almadia.raft.core.log.RestoredLog;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** What others may see of a group; a new view whenever something of it changed. Shard thread. */
+/** Publishes a new {@link GroupView} whenever the replica changes. Shard thread only. */
 final class SlotView {
   private final RaftCore core;
   private final int selfId;
@@ -20,7 +20,7 @@ final class SlotView {
   private GroupView view;
 
   SlotView(
-      NodeParts parts, GroupSpec spec, RestoredLog restored, RaftCore core, long appliedIndex) {
+      NodeContext parts, GroupSpec spec, RestoredLog restored, RaftCore core, long appliedIndex) {
     this.core = core;
     this.selfId = restored.selfId();
     this.machine = spec.machine();

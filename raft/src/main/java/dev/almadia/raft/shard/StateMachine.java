@@ -4,24 +4,24 @@ package dev.almadia.raft.shard;
 import dev.almadia.raft.core.Entry;
 
 /**
- * What a group replicates for: a state that follows from its entries alone. All calls on the shard
- * thread; none may block.
+ * The replicated state of a Raft group, derived from its log entries alone. All calls come on the
+ * shard thread and must not block.
  *
- * <p>So that a log can be cut at its start, and a restart need not read all of it, the state is
- * kept as bytes now and then, and sent to a replica that comes too late for entries that are gone.
- * {@link #restore} comes before the first entry behind it.
+ * <p>The state is checkpointed periodically, so that the log can be trimmed and a restart need not
+ * replay all of it. A replica that needs trimmed entries gets a checkpoint instead. {@link
+ * #restore} is called before the first entry after the checkpoint.
  */
 public interface StateMachine {
   /**
-   * Whether its state cannot be had but from all entries. Then no checkpoint is ever asked of it or
-   * given to it, and the log is never cut.
+   * Whether the state can only be rebuilt from the whole log. If so, the machine has no checkpoints
+   * and its log is never trimmed.
    */
   boolean keepsLog();
 
   /**
-   * The next committed entry of any kind, each exactly once, from the first one of the log or the
-   * one behind the last {@link #restore} on. As cheap as can be where it does not concern the
-   * state: for a partition this is every batch.
+   * Applies the next committed entry of any kind, exactly once. Entries start at the log's
+   * beginning or after the last {@link #restore}. Entries that do not affect the state must be
+   * cheap: a partition sees every batch here.
    *
    * @throws dev.almadia.raft.core.NewerVersionException if a newer version made the entry; the
    *     replica then stops, and the machine is asked for nothing any more
@@ -29,8 +29,8 @@ public interface StateMachine {
   void apply(Entry entry);
 
   /**
-   * The state as bytes, which are not changed any more. Machines that applied the same entries may
-   * be asked at different places, but at the same place all of them give the same.
+   * Serializes the state; the bytes must not change afterwards. Replicas may be asked at different
+   * indexes, but must return equal bytes at the same index.
    */
   byte[] checkpoint();
 

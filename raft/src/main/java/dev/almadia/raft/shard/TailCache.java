@@ -13,16 +13,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recent entries of all groups, for readers and slow followers. One budget in bytes for all; the
- * oldest goes first, whichever group it belongs to. Lock-free.
+ * Caches recent entries of all Raft groups for readers and lagging followers, lock-free. All groups
+ * share one byte budget, and the oldest entry is evicted first.
  *
- * <p>Who does what: a group's shard appends and truncates its {@link GroupTail}; any thread reads;
- * any shard that brings the whole above the budget evicts, also from groups of other shards. Each
- * entry lies in a skip list of its group and in the queue of all by age. Whoever removes it from
- * the skip list takes its bytes off the account; so they are counted once, whoever comes first.
+ * <p>A group's shard appends to and truncates its {@link GroupTail}. Any thread reads. A shard that
+ * exceeds the budget evicts entries, including those of other shards. Each entry is in its group's
+ * skip list and in one queue ordered by age. The thread that removes it from the skip list
+ * subtracts its bytes, so they are subtracted once.
  *
- * <p>A truncated entry leaves an empty record in the queue until its turn comes; that is why the
- * number of records is bounded too.
+ * <p>A truncated entry leaves an empty record in the queue until eviction reaches it, so the number
+ * of records is bounded too.
  */
 final class TailCache {
   /** A few hundred bytes each at most: an upper bound for small entries and empty records. */
@@ -118,7 +118,7 @@ final class TailCache {
     }
 
     /** Shard thread: entries up to this index are no longer in the log. */
-    void cutTo(long index) {
+    void trimTo(long index) {
       for (Cached cached : entries.headMap(index, true).values()) {
         remove(cached);
       }

@@ -2,13 +2,13 @@
 package dev.almadia.raft.shard;
 
 /**
- * Says how many ticks are due, for all groups of a shard at once, so that their heartbeats leave in
- * one frame. Shard thread only.
+ * Computes the due ticks for all groups of a shard at once, so that their heartbeats share a frame.
+ * Shard thread only.
  *
- * <p>After a stall (garbage collection, a suspended machine) the missed ticks are mostly dropped:
- * hundreds at once would make every group campaign although the leaders' messages are only waiting
- * to be read (bug class 28). If the stall was longer than half an election timeout, groups that do
- * not lead get no ticks at all for one timeout, and so do not campaign.
+ * <p>After a stall (garbage collection, a suspended machine), most missed ticks are dropped.
+ * Otherwise every group would campaign while its leader's messages wait unread (bug class 28).
+ * After a stall of more than half an election timeout, replicas that do not lead get no ticks for
+ * one timeout.
  */
 final class TickClock {
   /** Enough to make up for a short hiccup, too few to add up to a timeout. */
@@ -89,7 +89,7 @@ final class TickClock {
     return stalls;
   }
 
-  /** The only place that takes times apart; never negative (bug class 42). */
+  /** The only place that subtracts times; never negative (bug class 42). */
   static long elapsedNanos(long fromNanos, long toNanos) {
     return Math.max(0, toNanos - fromNanos);
   }

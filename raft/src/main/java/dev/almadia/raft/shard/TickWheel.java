@@ -5,12 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The ticks of a shard, and which groups want to be looked at when. Most ticks of most groups only
- * count, and counting can be done later: so a tick of thousands of idle groups looks at the few
- * that have something to do at it. Shard thread only.
+ * A timer wheel that wakes a shard's groups at the ticks they ask for. Most ticks only count, and
+ * counting can be done later. A tick therefore visits only the few groups that have work. Shard
+ * thread only.
  */
 final class TickWheel {
-  /** Who wants to be looked at later than that is looked at before, and asks again. */
+  /** The wheel's range in ticks. A sleeper with a later deadline is woken early and asks again. */
   static final int AHEAD_MAX = 127;
 
   /** Somebody who wants to be looked at later. */

@@ -2,7 +2,7 @@
 package dev.almadia.raft.shard;
 
 /**
- * The highest number of about the last ten seconds: of the present window and the one before. Owner
+ * Tracks the maximum of about the last ten seconds, over the current and the previous window. Owner
  * thread only.
  */
 final class WindowMax {

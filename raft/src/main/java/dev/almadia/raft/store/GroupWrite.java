@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one group wants written; one group has at most one of these in a round. Applied in the order
- * of the fields.
+ * One Raft group's changes in a round; a round has at most one per group. They are applied in field
+ * order.
  *
  * @param groupId the group
  * @param create if not null: the group starts here as this replica; it must not exist, and if it
@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
  * @param reset if not null: all stored entries go and the log starts there; the round is to be
  *     synced, and nothing is truncated in it
  * @param truncateFrom if not 0: stored entries from this index on go first
- * @param entries consecutive; the first continues the stored log (after the truncation). The store
- *     keeps the configurations among them (kind CONFIG, payload {@link
- *     dev.almadia.raft.core.config.GroupConfigCodec}) apart too, and forgets those that are cut
+ * @param entries consecutive; the first continues the stored log after the truncation. The store
+ *     also tracks the configurations among them (kind CONFIG, payload {@link
+ *     dev.almadia.raft.core.config.GroupConfigCodec}) until they are removed
  * @param commitIndex index known to be committed, to shorten the next restart; 0 if not known. The
  *     store keeps min(this, last index)
- * @param logStart if not null: stored entries up to there go. That entry is stored and, with
- *     commitIndex, known to be committed; a place at or before the present start changes nothing
- * @param checkpoint if not null: takes the place of the stored one. Without a reset in the same
- *     write it is of an entry that is stored after it. A log that is cut or reset has one that is
- *     not before its start
+ * @param logStart if not null: the log is trimmed up to this entry, which must be stored and
+ *     covered by the commit index; a position at or before the current start changes nothing
+ * @param checkpoint if not null: replaces the stored one. Unless this write resets the log, its
+ *     entry must be in the log after the write. A trimmed or reset log needs a checkpoint at or
+ *     after its start
  */
 public record GroupWrite(
     long groupId,
@@ -42,7 +42,7 @@ public record GroupWrite(
     long commitIndex,
     @Nullable LogStart logStart,
     @Nullable Checkpoint checkpoint) {
-  /** A write that leaves the start of the log where it is, and the checkpoint. */
+  /** A write that changes neither the log start nor the checkpoint. */
   public GroupWrite(
       long groupId,
       @Nullable NewReplica create,

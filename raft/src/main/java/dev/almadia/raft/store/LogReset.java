@@ -5,9 +5,9 @@ import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.log.LogStart;
 
 /**
- * A log that goes as a whole with its checkpoint and starts anew elsewhere, with another.
+ * Discards a log and its checkpoint, and restarts it at a new position with a new checkpoint.
  *
- * @param start where it starts now; that entry is committed, and above what was known to be
+ * @param start the new start; that entry is committed and above the stored commit index
  * @param config configuration in force there
  * @param configIndex index of its entry, 0 if it is not known
  */

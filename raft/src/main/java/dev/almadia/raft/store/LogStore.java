@@ -7,31 +7,37 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps the logs and hard states of all groups of a broker.
+ * Stores the logs and hard states of all Raft groups of a broker. One thread at a time (the log
+ * writer) writes; any thread may read concurrently.
  *
- * <p>Contract. (1) {@link #write} is atomic: after a crash a round is there as a whole or not at
- * all, and never without the rounds before it. (2) When a round with {@code sync} returned, it and
- * all rounds before it survive power loss. A round without survives the end of the process. (3)
- * What is read was checked against its checksum, or {@code CORRUPT} is thrown; damage is never
- * reported as absence. (4) Reads see a round once write returned, and never a part of it. (5) After
- * write threw, every later write throws.
+ * <p>A round is written when {@link #write} reports it or returns. The contract:
  *
- * <p>{@link #write} is called by one thread (the log writer) at a time; all reads by any thread, at
- * the same time as writes.
+ * <ol>
+ *   <li>Rounds are atomic and ordered: a crash leaves a round whole or absent, and never without
+ *       all earlier rounds.
+ *   <li>A written round with {@code sync} survives power loss, and so do all earlier rounds. A
+ *       round without it survives the end of the process.
+ *   <li>Every read verifies checksums and throws {@code CORRUPT} on a mismatch. Damage is never
+ *       reported as absence.
+ *   <li>Reads see a round once it is written, and never a part of it.
+ *   <li>After a write has thrown, every later write throws.
+ * </ol>
  */
 public interface LogStore extends AutoCloseable {
   /**
-   * Writes a round.
+   * Writes a round and does the housekeeping that is due.
    *
-   * @throws StoreException the round's fate is unknown, and the process has to stop
+   * @throws StoreException if the round's outcome is unknown; the process must stop
    */
   void write(WriteRound round);
 
   /**
    * Writes a round and reports it before the store does its housekeeping.
    *
-   * @param onWritten runs once, on the calling thread, as soon as the round is readable and as durable as it asked to be; it must not block, write to the store or close it
-   * @throws StoreException if the write or the housekeeping failed; the process must stop. A round that was reported remains written
+   * @param onWritten runs once, on the calling thread, as soon as the round is readable and as
+   *     durable as it asked to be; it must not block, write to the store or close it
+   * @throws StoreException if the write or the housekeeping failed; the process must stop. A round
+   *     that was reported remains written
    */
   default void write(WriteRound round, Runnable onWritten) {
     write(round);
@@ -39,9 +45,8 @@ public interface LogStore extends AutoCloseable {
   }
 
   /**
-   * Whether room would be free if all rounds so far were synced: what was cut off a log may go only
-   * then. So somebody has to write a round with sync, if nobody else does. For the thread that
-   * writes.
+   * Whether a synced round would free disk space. Trimmed entries can be deleted only after a sync,
+   * so the writer must sync even if no group needs it. Writer thread only.
    */
   default boolean wantsSync() {
     return false;
@@ -90,9 +95,8 @@ public interface LogStore extends AutoCloseable {
   byte[] digest(long groupId, long fromIndex, long toIndex);
 
   /**
-   * The last round that was there when the store was opened, counted over the whole life of the
-   * disk. All that this store had ever confirmed was there, unless the disk lost it or was put back
-   * to an older state.
+   * Number of the last round found when the store was opened, counted over the disk's lifetime. It
+   * covers every confirmed round, unless the disk lost data or was restored from an older copy.
    */
   default long openedRound() {
     return 0;
@@ -104,8 +108,8 @@ public interface LogStore extends AutoCloseable {
   }
 
   /**
-   * Replicas whose entries lie in files that are known to be damaged, by group. They run, and are
-   * to be had anew from others.
+   * Ids of the replicas with entries in damaged files, by group id. They keep running and should be
+   * rebuilt from other replicas.
    */
   default Map<Long, Integer> harmedReplicas() {
     return Map.of();
@@ -115,8 +119,8 @@ public interface LogStore extends AutoCloseable {
   long freeBytes();
 
   /**
-   * Does what little room on the device asks for, so that the store goes on with what makes room.
-   * To be called about once a second, by any one thread; does not block.
+   * Adapts the store to low disk space, so that it still accepts the writes that free space. One
+   * thread calls it about once a second; it does not block.
    */
   default void makeRoom() {}
 
@@ -126,8 +130,8 @@ public interface LogStore extends AutoCloseable {
   }
 
   /**
-   * Bytes that a group's log takes, about, without reading it. Rough for logs that are small or
-   * were written in the last moments, good for those that take long to copy.
+   * Estimates the bytes of a group's log without reading it. The estimate is rough for small or
+   * just written logs, and good for large ones.
    *
    * @return 0 if the group is not here, or if that is not known
    */

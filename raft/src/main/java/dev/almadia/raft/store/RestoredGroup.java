@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param damage what is wrong with it, naming index and file as far as known; null if sound. A
  *     damaged group is not started and not served; the others are (A18)
  * @param selfId replica id that it was created with; 0 if that cannot be read
- * @param newer what it has that only a newer version can read; null if nothing. It is not started
- *     either, and kept as it is
+ * @param newer describes data that only a newer version can read; null if none. Such a group is not
+ *     started and stays unchanged
  */
 public record RestoredGroup(
     long groupId,

@@ -2,9 +2,9 @@
 package dev.almadia.raft.store;
 
 /**
- * The store could not do what was asked. A failed write of any kind is final: the process stops and
- * never writes again, because a page whose fsync failed may be marked clean (bug class 37), and
- * what the failed write carried may be there after the restart or not.
+ * Signals a failed store operation. Any failed write is final: the process stops and writes no
+ * more, because the kernel may mark a page clean after a failed fsync (bug class 37). The failed
+ * write may or may not be present after the restart.
  */
 public final class StoreException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -2,12 +2,11 @@
 package dev.almadia.raft.store;
 
 /**
- * Room on the device of a store, and what its logs take; bytes.
+ * The disk space of a store, in bytes.
  *
- * @param freeBytes that the device has free for this store
+ * @param freeBytes free space available to this store
  * @param deviceBytes size of the device; 0 if not known
- * @param logBytes that the logs of all groups take, about; 0 if not known
- * @param neededBytes of the free ones, those that the store itself may need for what it has taken
- *     already
+ * @param logBytes approximate size of all logs; 0 if not known
+ * @param neededBytes free space that the store may still need for data that it has accepted
  */
 public record StoreSpace(long freeBytes, long deviceBytes, long logBytes, long neededBytes) {}

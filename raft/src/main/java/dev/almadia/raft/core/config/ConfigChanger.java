@@ -8,37 +8,35 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The next step from the configuration in force towards a target. Pure: it knows nothing of logs
- * beyond what it is told.
+ * Computes the next configuration on the way to a target membership. It is a pure function.
  *
  * <pre>
  *   {1,2,3}  --learners-->  {1,2,3} +4  --caught up-->  {1,2,4} and {1,2,3}  --committed-->  {1,2,4}
  *                                                          \--target is another one--->  {1,2,3}
  * </pre>
  *
- * <p><b>Why no two leaders can decide apart.</b> Let c be the newest committed configuration.
+ * <p><b>Why two leaders cannot decide independently.</b> Let c be the newest committed
+ * configuration.
  *
  * <ul>
- *   <li>c is simple. What may follow it has the same voters (only learners differ) or is joint with
- *       outgoing = c.voters. Every quorum of each of these holds a majority of c.voters, so any two
- *       meet, whoever made them, and also those of the way back from a joint one that is not
- *       committed, which is c.voters again.
- *   <li>c is joint. What may follow is its voters or its outgoing, and majorities of these need not
- *       meet. But each follows only from a leader that has committed an entry of its own term t in
- *       c, so a majority of both halves is in term t or later and has an entry of term t. A leader
- *       of an earlier term, holding the other one, gets no majority any more, neither for its
- *       entries (term) nor for a new election (log) (bug class 12). Of two leaders the later one is
- *       right.
- *   <li>The way back from a joint configuration whose entry is not committed, too, is only for a
- *       leader that has committed in its own term. Then it made that entry itself, in its own term,
- *       and as nobody else can know it committed before having committed in a later term, nobody
- *       has left it forward. A leader that inherited the entry must not go back: the leader before
- *       it may have committed it and left it forward, and a replica that has that last entry can be
- *       elected by the voters alone while this one commits with the outgoing alone.
+ *   <li>c is simple. Its successor has the same voters (only learners differ), or is joint with
+ *       outgoing = c.voters. Rolling back an uncommitted joint configuration gives c.voters again.
+ *       Every quorum of these contains a majority of c.voters, so any two intersect.
+ *   <li>c is joint. Its successor is c.voters or c.outgoing, whose majorities need not intersect.
+ *       But only a leader that has committed an entry of its own term t in c appends a successor. A
+ *       majority of both halves then has an entry of term t and is in term t or later. An earlier
+ *       leader with the other successor can neither commit (its term is too low) nor be elected
+ *       again (its log is too old; bug class 12). The later leader wins.
+ *   <li>Rolling back an uncommitted joint configuration also requires a commit in the leader's own
+ *       term. That leader has then appended the joint entry itself. No other replica can know it to
+ *       be committed without committing in a later term, so none has completed the change. A leader
+ *       that inherited the entry must not roll back: its predecessor may have committed it and
+ *       completed the change. A replica with that last entry could be elected by the new voters
+ *       alone, while this leader commits with the outgoing voters alone.
  * </ul>
  *
- * <p>What a leader must see to besides: one change at a time, each appended only when the one
- * before is committed, the way back excepted.
+ * <p>The leader must also make one change at a time. Except for a rollback, it appends a
+ * configuration only when the previous one is committed.
  */
 public final class ConfigChanger {
   private ConfigChanger() {}
@@ -82,7 +80,7 @@ public final class ConfigChanger {
     return next(config, target, target.voters(), config.voters(), others);
   }
 
-  /** Who was demoted stays on as learner at once if that is wanted: its progress is kept. */
+  /** A demoted voter stays as a learner if the target says so, which keeps its progress. */
   private static @Nullable GroupConfig leave(
       GroupConfig config, boolean isCommitted, MemberTarget target) {
     List<Integer> voters;
@@ -102,7 +100,7 @@ public final class ConfigChanger {
     return next(config, target, voters, List.of(), union(config.learners(), demoted));
   }
 
-  /** Whoever is barred stays so. */
+  /** Barred replicas stay barred. */
   private static GroupConfig next(
       GroupConfig before,
       MemberTarget target,

@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The configurations that a log holds and that can still matter: the newest committed one, and all
- * behind it, because these go when the log is truncated and the one before is in force again (bug
- * class 17). The newest is in force, committed or not.
+ * Keeps the newest committed configuration of a log and all later ones. A truncation can remove the
+ * later ones, which makes an earlier one active again (bug class 17). The newest configuration is
+ * active, committed or not.
  */
 public final class ConfigHistory {
   /**
@@ -26,7 +26,7 @@ public final class ConfigHistory {
     placed.add(new Placed(index, config));
   }
 
-  /** In force. */
+  /** The active configuration. */
   public Placed newest() {
     return placed.get(placed.size() - 1);
   }
@@ -66,8 +66,8 @@ public final class ConfigHistory {
     placed.add(new Placed(index, config));
   }
 
-  /** How many are behind this index. */
-  public int countBehind(long index) {
+  /** Number of configurations after this index. */
+  public int countAfter(long index) {
     int count = 0;
     for (int at = placed.size() - 1; at >= 0 && placed.get(at).index() > index; at--) {
       count++;
@@ -88,7 +88,7 @@ public final class ConfigHistory {
     placed.add(new Placed(index, config));
   }
 
-  /** The log is cut from this index on; returns whether another one is in force now. */
+  /** Follows a truncation from this index; returns whether the active configuration changed. */
   public boolean truncateFrom(long index) {
     boolean changed = false;
     while (newest().index() >= index) {

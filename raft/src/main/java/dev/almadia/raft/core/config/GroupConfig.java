@@ -11,13 +11,11 @@ import java.util.TreeSet;
  * @param voters replica ids that vote, ascending
  * @param outgoing replica ids that voted before and still count while joint, ascending
  * @param learners replica ids that receive entries and count nowhere, ascending
- * @param targetVersion version of the {@link MemberTarget} on the way to which it was made, 0 for
- *     none. It never falls along a log, and no leader acts on an older target: so once a
- *     configuration that is its target is committed, nobody ever turns back to an earlier one, and
- *     replicas that are in neither may be destroyed
- * @param barred replica ids that were given up when a configuration was forced, ascending: nobody
- *     who has this configuration hears them, and none of them is ever a member again. Never shrinks
- *     along a log
+ * @param targetVersion version of the {@link MemberTarget} that it was made for, 0 for none. It
+ *     never falls along a log, and no leader acts on an older target. Once a configuration that
+ *     equals its target is committed, replicas outside it may therefore be destroyed
+ * @param barred replica ids that a forced configuration excluded, ascending. Their messages are
+ *     ignored, and they never become members again. The list never shrinks along a log
  */
 public record GroupConfig(
     List<Integer> voters,
@@ -33,20 +31,20 @@ public record GroupConfig(
     barred = List.copyOf(barred);
   }
 
-  /** Of a group that was never forced. */
+  /** A configuration without barred replicas. */
   public GroupConfig(
       List<Integer> voters, List<Integer> outgoing, List<Integer> learners, long targetVersion) {
     this(voters, outgoing, learners, targetVersion, List.of());
   }
 
-  /** Of no target. */
+  /** A configuration without a target version. */
   public GroupConfig(List<Integer> voters, List<Integer> outgoing, List<Integer> learners) {
     this(voters, outgoing, learners, 0);
   }
 
   /**
-   * What a replica knows that was told to join and has not heard its group's leader: nothing. It
-   * answers a leader and candidates, and never campaigns.
+   * The configuration of a joining replica that has not heard from the leader yet. Such a replica
+   * answers leaders and candidates but never campaigns.
    */
   public static final GroupConfig UNKNOWN = new GroupConfig(List.of(), List.of(), List.of());
 
@@ -71,7 +69,7 @@ public record GroupConfig(
   }
 
   /**
-   * What is made of it by force: these voters alone, and all others are barred. See {@link
+   * The forced configuration: these voters remain, and all other members are barred. See {@link
    * dev.almadia.raft.core.RaftCore#forceConfig}.
    */
   public GroupConfig forcedTo(List<Integer> survivors) {

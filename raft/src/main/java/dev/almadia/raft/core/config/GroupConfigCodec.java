@@ -7,10 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Bytes of a configuration, as the payload of a {@code CONFIG} entry and in the store: the format's
- * version, the target's version (8 bytes), a count for each of voters, outgoing and learners, then
- * their replica ids; 4 bytes each, big-endian. In version 2, used only where somebody is barred,
- * the barred ones follow, their count first.
+ * Encodes a configuration for {@code CONFIG} entries and for the store. The layout is: format
+ * version, target version (8 bytes), the counts of voters, outgoing and learners, then their
+ * replica ids. Other numbers have 4 bytes; all are big-endian. Version 2 is used only if a replica
+ * is barred; it adds the count and ids of the barred replicas.
  */
 public final class GroupConfigCodec {
   private static final int VERSION = 1;

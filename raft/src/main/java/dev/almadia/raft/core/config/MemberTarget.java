@@ -4,8 +4,8 @@ package dev.almadia.raft.core.config;
 import java.util.List;
 
 /**
- * The members that a group is to have in the end. Whoever leads brings the group there in safe
- * steps; a newer target replaces this one at any time, also while a change is under way.
+ * The desired membership of a Raft group. The leader moves the group there in safe steps. A newer
+ * target may replace this one at any time, even during a change.
  *
  * @param version grows with every change of the target; of two targets the higher one holds. At
  *     least 0

@@ -9,9 +9,9 @@ import java.util.function.IntToLongFunction;
 import java.util.function.IntUnaryOperator;
 
 /**
- * What a configuration makes of its members' numbers and votes. While it is joint, everything must
- * hold in both halves (Raft thesis, 4.3). Learners count nowhere (bug class 25). Allocates nothing
- * after construction; owner thread only, because of its scratch space.
+ * Computes quorums over the indexes and votes of a configuration's members. A joint configuration
+ * needs a majority in both halves (Raft thesis, 4.3). Learners never count (bug class 25). It
+ * allocates nothing after construction. Owner thread only, because of its scratch space.
  */
 public final class QuorumMath {
   /** Outcome of a vote. */

@@ -2,13 +2,12 @@
 package dev.almadia.raft.core.config;
 
 /**
- * Identity of a replica: the broker that holds it, and which of its lives on that broker it is. A
- * replica that was removed, or whose disk was lost, never comes back; what takes its place on the
- * same broker is another replica with the next life, so it cannot vote twice or answer for entries
- * that it no longer holds (bug class 19).
+ * Identifies a replica by its broker and its life, a generation number on that broker. A replica
+ * that was removed or lost its disk never returns. Its replacement on the same broker has the next
+ * life, so it cannot vote twice or vouch for lost entries (bug class 19).
  *
- * <p>Both travel as one number, which the core never takes apart: the broker id in the low 16 bits,
- * the life above. The first life's number is the broker id itself.
+ * <p>Both parts form one number, which is opaque to the core: the broker id is in the low 16 bits
+ * and the life above them. The id of the first life equals the broker id.
  */
 public final class ReplicaId {
   /** Broker ids are 1 to this. */

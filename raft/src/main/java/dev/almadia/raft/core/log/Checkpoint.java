@@ -5,8 +5,8 @@ import dev.almadia.raft.core.EntryId;
 import java.util.Arrays;
 
 /**
- * What a state machine made of all entries up to one, as bytes. So the state outlives the entries
- * that it is derived from.
+ * A serialized snapshot of a state machine at one log entry. It preserves the state when the
+ * entries are trimmed.
  */
 public final class Checkpoint {
   private final EntryId id;

@@ -5,8 +5,8 @@ import dev.almadia.raft.core.Entry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive entries in memory, taken off at both ends. Small while a group is idle, because a
- * broker holds thousands of them.
+ * Holds consecutive entries in memory and removes them at either end. It stays small while a group
+ * is idle, because a broker has thousands of groups.
  */
 final class EntryRing {
   private static final int IDLE_CAPACITY = 4;

@@ -6,11 +6,11 @@ import dev.almadia.raft.core.NewerVersionException;
 import java.nio.ByteBuffer;
 
 /**
- * Where a log starts: the last entry that is gone, and what must be known of it. Also the payload
- * of a {@code LOG_START} entry: a version (4 bytes), then index, term, offset and timestamp, 8
- * bytes each, big-endian.
+ * The start of a log, described by the last trimmed entry. It is also the payload of a {@code
+ * LOG_START} entry: a version (4 bytes), then index, term, offset and timestamp (8 bytes each),
+ * big-endian.
  *
- * @param id the last entry that is gone
+ * @param id the last trimmed entry
  * @param nextOffset record offset after it, the first one kept
  * @param maxTimestampMs highest timestamp up to it
  */

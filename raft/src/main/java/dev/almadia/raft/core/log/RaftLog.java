@@ -10,7 +10,7 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The log of one replica as the protocol sees it: all terms, recent entries, and four marks.
+ * The log of one replica as the protocol sees it: all terms, recent entries, and these positions.
  *
  * <pre>
  *   start        base           commit        durable       unsaved      last
@@ -19,19 +19,19 @@ import java.util.List;
  *
  * <ul>
  *   <li><b>start</b>: the entry before the first one kept.
- *   <li><b>base</b>: the entry before the first one in memory. Always at or before commit and
- *       durable, so everything that may still be changed or has to be written is in memory.
- *   <li><b>commit</b>: never falls; nothing at or below it is ever truncated.
- *   <li><b>durable</b>: on this replica's disk. May be behind or before commit: a quorum of others
- *       can commit what the own disk still writes.
- *   <li><b>unsaved</b>: first entry not yet handed to the owner for writing.
+ *   <li><b>base</b>: the entry before the first one in memory. It is at or below commit and
+ *       durable, so every entry that may change or must be written is in memory.
+ *   <li><b>commit</b>: never falls; entries at or below it are never truncated.
+ *   <li><b>durable</b>: the last entry on this replica's disk. It may be above or below commit,
+ *       because other replicas can form the quorum.
+ *   <li><b>unsaved</b>: the first entry not yet handed to the owner for writing.
  * </ul>
  *
- * <p><b>Accepted term.</b> The term of the leader whose message changed the log last. While it
- * stays, the log only grows: it then is a prefix of that leader's log, since every change was
- * behind an entry verified against it. So a completed write marked with the present accepted term
- * proves its index, and one marked with an older term proves nothing, because the tail may have
- * been replaced since, even by one of the same length (bug classes 9 and 10):
+ * <p>The <b>accepted term</b> is the term of the leader that last changed the log. Within one
+ * accepted term the log only grows. It is then a prefix of that leader's log, because every change
+ * follows a verified entry. A completed write with the current accepted term therefore proves its
+ * index durable. One with an older term proves nothing: the tail may have been replaced since, even
+ * by one of equal length (bug classes 9 and 10).
  *
  * <pre>
  *   write (2,5) starts: entries of term 2 up to 5
@@ -40,27 +40,56 @@ import java.util.List;
  * </pre>
  */
 public final class RaftLog {
+
+  /** The last trimmed entry; {@link EntryId#ZERO} if none. */
   private EntryId start;
+
+  /** Record offset after start. */
   private long startOffset;
+
+  /** Highest record timestamp up to start; 0 if none. */
   private long startMaxTimestampMs;
+
+  /** Terms of all entries from start on. */
   private TermRuns runs;
+
+  /** The entries in memory, from base + 1 to the last index. */
   private final EntryRing tail = new EntryRing();
 
+  /** The entry before the first one in memory; at or below commitIndex and durableIndex. */
   private EntryId base;
+
+  /** Record offset after base. */
   private long baseNextOffset;
+
+  /** Highest record timestamp up to base. */
   private long baseMaxTimestampMs;
+
+  /** Sum of {@link Entry#costBytes()} over tail. */
   private long memoryBytes;
 
+  /** Last index known to be committed; never falls. */
   private long commitIndex;
+
+  /** Sum of {@link Entry#costBytes()} over the entries above commitIndex. */
   private long uncommittedBytes;
+
+  /** Last index that is durable on this replica; a truncation can lower it. */
   private long durableIndex;
+
+  /** Term of the leader that last changed the log; never falls. */
   private long acceptedTerm;
+
+  /** First index not yet handed to the owner for writing. */
   private long unsavedFrom;
+
+  /** Index from which the owner must truncate the store with its next write; 0 for none. */
   private long truncateFrom;
 
-  /** A reset is not durable yet, or not even handed out: the disk still has the log before. */
+  /** Whether a reset is not durable yet, so that the disk still has the old log. */
   private boolean isWiping;
 
+  /** Whether a reset has not been handed to the owner yet. */
   private boolean isWipeUnsaved;
 
   /** The log as found on disk: all of it is durable. */
@@ -209,7 +238,7 @@ public final class RaftLog {
   }
 
   /** Cost of all entries behind an index, -1 if some of them are not in memory. */
-  public long costBehind(long index) {
+  public long costAfter(long index) {
     if (index < base.index()) {
       return -1;
     }
@@ -267,15 +296,15 @@ public final class RaftLog {
     }
   }
 
-  /** Forgets everything up to a place that is committed and durable. */
-  public void cutTo(LogStart to) {
+  /** Trims the log up to an entry that is committed and durable. */
+  public void trimTo(LogStart to) {
     Invariant.check(
         to.index() <= Math.min(commitIndex, durableIndex),
-        "cut to {}, commit {}",
+        "trim to {}, commit {}",
         to.index(),
         commitIndex);
     Invariant.check(
-        termAt(to.index()) == to.id().term(), "cut to {} of term {}", to.index(), to.id().term());
+        termAt(to.index()) == to.id().term(), "trim to {} of term {}", to.index(), to.id().term());
     List<TermRun> kept = new ArrayList<>();
     for (TermRun run : runs.toList()) {
       if (!kept.isEmpty() && run.startIndex() <= to.index() + 1) {
@@ -298,7 +327,7 @@ public final class RaftLog {
     }
   }
 
-  /** Forgets everything: the log of the leader of {@code leaderTerm} starts behind all of it. */
+  /** Discards the whole log, because the leader of {@code leaderTerm} has a later log start. */
   public void reset(long leaderTerm, LogStart to) {
     Invariant.check(to.index() > commitIndex, "reset to {}, commit {}", to.index(), commitIndex);
     accept(leaderTerm);
@@ -347,7 +376,7 @@ public final class RaftLog {
     commitIndex = index;
   }
 
-  /** Whether there is something to hand out. */
+  /** Whether there are changes that the owner has not been given for writing. */
   public boolean hasUnsaved() {
     return unsavedFrom <= lastIndex() || isWipeUnsaved;
   }

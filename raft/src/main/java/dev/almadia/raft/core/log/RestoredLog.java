@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica finds on its disk when it starts.
+ * The stored state that a replica starts from.
  *
  * @param hardState term and vote
  * @param selfId replica id that it was created with
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     with; later ones are in the tail
  * @param configIndex index of its entry, 0 if the group was created with it
  * @param prev the entry before the first one kept; {@link EntryId#ZERO} for a log that was never
- *     cut
+ *     trimmed
  * @param startOffset record offset before the first entry kept
  * @param startMaxTimestampMs highest timestamp before the first entry kept, 0 if none
  * @param runs terms of all entries kept, ascending; empty if there are none
@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param commitNextOffset record offset after the entry at commitIndex
  * @param commitMaxTimestampMs highest timestamp up to commitIndex, 0 if none
  * @param tail all entries behind commitIndex, consecutive, checked
- * @param checkpoint what the state machine made of the entries up to prev.index and perhaps of some
- *     more, also of such that are not here; may be null for a log that was never cut
+ * @param checkpoint the state at prev.index or later, possibly beyond the log's end; may be null if
+ *     the log was never trimmed
  */
 public record RestoredLog(
     HardState hardState,

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The term of every entry of a log, as runs: a log has few terms however long it is, so the term of
- * any index, and the place where two logs may agree, are found without the disk.
+ * Stores the terms of a log's entries as runs. Even a long log has few terms, so the term of any
+ * index and the point where two logs may match are found without the disk.
  *
  * <p>Terms never fall along a log, so both arrays ascend.
  */

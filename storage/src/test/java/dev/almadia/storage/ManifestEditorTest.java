@@ -9,12 +9,12 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** How a change is split where a block of RocksDB's list ends. */
-class TableListTest {
+class ManifestEditorTest {
   private static final int HEADER_BYTES = 7;
 
   private static List<Integer> types(int roomBytes) {
     ByteBuffer change = ByteBuffer.wrap(new byte[] {6, 0, 9, 1, 5});
-    ByteBuffer records = TableList.records(change, TableList.BLOCK_BYTES - roomBytes);
+    ByteBuffer records = ManifestEditor.records(change, ManifestEditor.BLOCK_BYTES - roomBytes);
     List<Integer> types = new ArrayList<>();
     int at = roomBytes < HEADER_BYTES ? roomBytes : 0;
     while (at < records.limit()) {

@@ -14,32 +14,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Room on the device, and what the store needs of it for what it has taken already: memory tables
- * become files before the journal lets go of the same rounds, and a merge writes all that it reads
- * before that goes. Without that room a store stops, so whoever gives it records looks at {@link
- * #neededBytes}. If others fill the disk all the same, or are told to go on, this keeps the store
- * going with what makes room: merges that do not fit wait, and memory tables are written while they
- * still fit.
+ * Tracks free disk space and the space that the store needs for data it has accepted. A flush
+ * writes table files before the journal releases the same rounds, and a compaction writes its
+ * output before it deletes its input. The store stops without that space, so callers check {@link
+ * #neededBytes} before they add records.
  *
- * <p>Any thread, but for {@link #onJournalFile}.
+ * <p>If the disk fills up anyway, the store must still accept writes that free space. Compactions
+ * that do not fit are postponed, and memtables are flushed while they still fit.
+ *
+ * <p>Any thread, except {@link #onJournalFile}.
  */
-final class StoreRoom {
-  private static final Logger LOG = LoggerFactory.getLogger(StoreRoom.class);
+final class DiskSpaceManager {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceManager.class);
 
   /**
-   * RocksDB holds back merges by the size that all files may have. It also stops if they have that
-   * size, so they never come near it, and merges are told to leave as much more.
+   * RocksDB holds back compactions by the size that all files may have. It also stops if they have
+   * that size, so they never come near it, and compactions are told to leave as much more.
    */
   private static final long NEVER_REACHED_BYTES = 1L << 50;
 
-  /** Files that a merge below level 1 reads of the next level for one of its own. */
+  /** Files that a compaction below level 1 reads of the next level for one of its own. */
   private static final int WIDTH = 10;
 
   /** Of the device, at most: the spare file. */
   private static final int SPARE_PART = 32;
 
-  /** Full files of the journal from one look at the merges to the next. */
-  private static final int MERGES_AFTER = 8;
+  /** Full files of the journal from one look at the compactions to the next. */
+  private static final int ESTIMATE_INTERVAL_FILES = 8;
 
   private final Path directory;
 
@@ -55,12 +56,12 @@ final class StoreRoom {
   private int journalFiles;
 
   // Written by the log writer, read by any.
-  private volatile long mergeBytes;
+  private volatile long compactionBytes;
 
   // Written by who looks once a second, read by the log writer.
   private volatile boolean isScarce;
 
-  StoreRoom(Path directory, RocksFiles files, StoreOptions sizes) {
+  DiskSpaceManager(Path directory, RocksFiles files, StoreOptions sizes) {
     this.directory = directory;
     this.device = directory.toFile();
     this.files = files;
@@ -84,14 +85,16 @@ final class StoreRoom {
   long deviceBytes() {
     long bytes = device.getTotalSpace();
     if (bytes == 0) {
-      throw new StoreException(Reason.IO, "cannot ask how much room " + device + " has");
+      throw new StoreException(Reason.IO, "cannot read the disk space of " + device);
     }
     return bytes;
   }
 
-  /** What is in memory has to fit, then the largest merge, and the journal goes on meanwhile. */
+  /**
+   * What is in memory has to fit, then the largest compaction, and the journal goes on meanwhile.
+   */
   long neededBytes() throws RocksDBException {
-    return files.memoryBytes() + mergeBytes + journalBytes();
+    return files.memoryBytes() + compactionBytes + journalBytes();
   }
 
   private long journalBytes() {
@@ -100,19 +103,17 @@ final class StoreRoom {
 
   /** Files change by what is written. Log writer thread. */
   void onJournalFile(Map<Long, GroupState> groups) throws RocksDBException {
-    if (journalFiles++ % MERGES_AFTER == 0) {
+    if (journalFiles++ % ESTIMATE_INTERVAL_FILES == 0) {
       long largest = 0;
       for (ColumnFamilyHandle family : files.all()) {
-        largest = Math.max(largest, largestMerge(family, files.logs().contains(family)));
+        largest = Math.max(largest, largestCompaction(family, files.logs().contains(family)));
       }
-      mergeBytes = largest;
+      compactionBytes = largest;
     }
     maybeFlushEarly(groups);
   }
 
-  /**
-   * Writes memory tables to files while they still fit, so that the journal can let go of its own.
-   */
+  /** Writes memtables to files while they still fit, so that the journal can let go of its own. */
   private void maybeFlushEarly(Map<Long, GroupState> groups) throws RocksDBException {
     long memoryBytes = files.memoryBytes();
     // Twice as much in memory, and it would not fit any more.
@@ -122,8 +123,8 @@ final class StoreRoom {
     }
   }
 
-  /** Files of payloads move down from level 1 as they are. */
-  private long largestMerge(ColumnFamilyHandle family, boolean hasPayloads)
+  /** Payload files move down from level 1 without being rewritten. */
+  private long largestCompaction(ColumnFamilyHandle family, boolean hasPayloads)
       throws RocksDBException {
     long[] levels = files.levelBytes(family);
     long largest = levels[0] + levels[1];
@@ -134,7 +135,7 @@ final class StoreRoom {
     return largest;
   }
 
-  /** Writes memory tables to files, if there is room for all of them. */
+  /** Writes memtables to files, if there is room for all of them. */
   void maybeFlush() throws RocksDBException {
     if (files.memoryBytes() < freeBytes()) {
       files.flush();
@@ -163,11 +164,13 @@ final class StoreRoom {
     return bytes;
   }
 
-  /** Follows the room that there is. About once a second, by one thread. */
+  /**
+   * Adapts compactions, flushes and the spare file to the free space. One thread, once a second.
+   */
   void look(Map<Long, GroupState> groups) {
     try {
       long freeBytes = freeBytes();
-      files.limitMerges(freeBytes + NEVER_REACHED_BYTES, NEVER_REACHED_BYTES + journalBytes());
+      files.limitCompactions(freeBytes + NEVER_REACHED_BYTES, NEVER_REACHED_BYTES + journalBytes());
       maybeFlushEarly(groups);
       if (files.holdsFlushes() && files.memoryBytes() > sizes.memtableTotalBytes() / 2) {
         maybeFlush(groups);

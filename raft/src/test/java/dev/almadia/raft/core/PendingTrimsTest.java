@@ -8,8 +8,8 @@ import dev.almadia.raft.core.log.LogStart;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-class PendingStartsTest {
-  private final PendingStarts pending = new PendingStarts();
+class PendingTrimsTest {
+  private final PendingTrims pending = new PendingTrims();
 
   @Test
   void theFurthestOfAllThatAreDueIsTakenOnce() {

@@ -5,14 +5,14 @@ import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 
 /**
- * Why a group cannot be used. Nothing but its end may be written to it.
+ * The reason why a Raft group cannot be used. The only write allowed is one that ends the replica.
  *
- * @param what with the place, as far as known
- * @param isNewer it is whole, and a newer version wrote it
+ * @param what description, with the position if known
+ * @param isNewer the data is intact, but a newer version wrote it
  */
-record Fault(String what, boolean isNewer) {
-  static Fault damage(String what) {
-    return new Fault(what, false);
+record GroupFault(String what, boolean isNewer) {
+  static GroupFault damage(String what) {
+    return new GroupFault(what, false);
   }
 
   /**
@@ -20,11 +20,11 @@ record Fault(String what, boolean isNewer) {
    *
    * @throws StoreException the failure, if it says nothing of the group but of the device
    */
-  static Fault of(StoreException failure) {
+  static GroupFault of(StoreException failure) {
     if (failure.reason() != Reason.CORRUPT && failure.reason() != Reason.NEWER_VERSION) {
       throw failure;
     }
-    return new Fault(
+    return new GroupFault(
         String.valueOf(failure.getMessage()), failure.reason() == Reason.NEWER_VERSION);
   }
 }

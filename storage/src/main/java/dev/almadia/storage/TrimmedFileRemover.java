@@ -9,25 +9,25 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDBException;
 
 /**
- * Rows at the start of logs that are gone, so that table files which hold nothing else can go at
- * once, as whole files, and not when compaction comes by. A file does not come back: it may go only
- * when the round that removed its rows is on stable storage. Log writer thread only.
+ * Deletes table files that hold only trimmed rows, without waiting for compaction. A deletion
+ * cannot be undone, so it waits until the trim's round is on stable storage. Log writer thread
+ * only.
  *
- * <p>Files are removed beside the writer: ten gibibytes at once took it 1.5 s. RocksDB's own way to
- * do that waits by the wall clock, and for as long as that was put back.
+ * <p>The files are deleted in the background: 10 GiB at once took the writer 1.5 s. RocksDB's own
+ * background deletion waits by the wall clock, and stalls when that is set back.
  *
- * <p>What hides older rows elsewhere may go with such a file. That harms nobody: they are below the
- * start of the log, where nobody looks, and before a log begins anew all of its rows are deleted,
- * up to the last index ever, which is in no file that goes.
+ * <p>A deleted file may hold tombstones for older rows elsewhere. That is harmless, because no read
+ * goes below the log start. Before a log restarts, a range delete covers all its rows up to the
+ * highest possible index, and no deleted file holds that range delete.
  */
-final class FreedRows {
+final class TrimmedFileRemover {
   private final RocksFiles files;
-  private final FileWork work;
+  private final TableFileTasks work;
 
   /** By group, the first index that may still be there. */
   private final Map<Long, Long> pending = new LinkedHashMap<>();
 
-  FreedRows(RocksFiles files, FileWork work) {
+  TrimmedFileRemover(RocksFiles files, TableFileTasks work) {
     this.files = files;
     this.work = work;
   }

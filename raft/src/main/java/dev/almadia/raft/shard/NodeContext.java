@@ -2,7 +2,7 @@
 package dev.almadia.raft.shard;
 
 /**
- * What the shards of a broker share; all of it may be used by any of their threads.
+ * The objects that all shards of a broker share. Any shard thread may use them.
  *
  * @param config settings
  * @param services what comes from outside
@@ -12,11 +12,11 @@ package dev.almadia.raft.shard;
  * @param views what others see of the groups
  * @param room whether records may be written
  */
-record NodeParts(
+record NodeContext(
     RaftNodeConfig config,
     RaftNodeServices services,
     TailCache cache,
     EntryLoader loader,
     CatchUpRate catchUp,
     GroupViews views,
-    DiskRoom room) {}
+    DiskFullFlag room) {}

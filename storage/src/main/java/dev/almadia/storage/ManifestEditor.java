@@ -12,11 +12,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 
 /**
- * RocksDB's list of its table files (its manifest), to take one off it while the database is
- * closed. RocksDB itself removes files of level 0 by merges only, and these read what is damaged.
+ * Removes a table file from RocksDB's manifest while the database is closed. RocksDB itself removes
+ * level 0 files only by compaction, which would read the damaged block.
  *
- * <p>The list is a log of changes in blocks of 32 KiB. A change is a row of tags with their values,
- * all varints. It is written as one record, or as several where a block ends:
+ * <p>The manifest is a log of changes in 32 KiB blocks. A change is a series of tags and values,
+ * all varints. It is one record, or several if it crosses a block boundary:
  *
  * <pre>
  * masked crc32c of type and content 4 | content bytes 2 | type 1 | content     little-endian
@@ -24,7 +24,7 @@ import java.util.zip.CRC32C;
  * content    6 (deleted file) | level | number | 200 (family) | its id
  * </pre>
  */
-final class TableList {
+final class ManifestEditor {
   static final int BLOCK_BYTES = 32 << 10;
 
   private static final int HEADER_BYTES = 7;
@@ -33,7 +33,7 @@ final class TableList {
   private static final int DELETED_FILE = 6;
   private static final int FAMILY = 200;
 
-  private TableList() {}
+  private ManifestEditor() {}
 
   /** Where a table file is. */
   record Place(int familyId, int level, long number) {}

@@ -8,25 +8,24 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides from the rounds found in the journal what may be cut off and what is damage.
+ * Tells a torn end of the journal from damage.
  *
- * <p>Rounds are numbered without gaps. Those up to {@code flushed} are in RocksDB's files, so the
- * journal must go on with {@code flushed + 1}; lower ones are left from before, and say nothing.
- * The trail follows it as far as there is no gap; call the last one L. Two witnesses say which
- * rounds were on stable storage: each round names the last synced one before it, and so does the
- * synced mark. If the highest of them is above L, then round L + 1 was synced and is not there:
- * damage, whatever has happened to it (a flipped bit, a cut at a round's border, a deleted or
- * emptied file). Otherwise all behind L was never synced: the torn end, which nobody was told of.
+ * <p>Rounds are numbered without gaps. Rounds up to {@code flushed} are in table files and are
+ * ignored here. The journal must continue with {@code flushed + 1}; let L be the last round before
+ * a gap. Two witnesses tell which rounds were synced: each round names the last synced round before
+ * it, and so does the synced mark. If a witness is above L, round L + 1 was synced and is missing.
+ * That is damage, such as a flipped bit or a truncated, deleted or emptied file. Otherwise the data
+ * after L was never synced or acknowledged, and is a torn end.
  *
- * <p>Rounds up to L that no witness calls synced are there to be read, and may be in the system's
- * memory only. If their sync has failed, the system takes them for written, and no later sync
- * writes them. So they count only when they were written anew.
+ * <p>Rounds up to L without a witness may exist only in the page cache. After a failed sync the
+ * kernel treats them as written, and no later sync writes them. They count only after they are
+ * rewritten.
  *
- * <p>Example, flushed 10. Found 11 12 (bad) 14, and 14 says "synced up to 12": 13 was a write that
- * the crash tore, 14 reached the disk before it; cut behind 12. If 14 says "synced up to 13":
- * damage.
+ * <p>Example: flushed is 10, and the journal holds 11, 12, bad bytes, 14. If 14 says "synced up to
+ * 12", the crash tore 13, and the journal is truncated after 12. If 14 says "synced up to 13", the
+ * journal is damaged.
  */
-final class RoundTrail {
+final class JournalValidator {
   /** The end of what is sound. */
   record End(Path file, long endByte) {}
 
@@ -43,7 +42,7 @@ final class RoundTrail {
   /** Sound rounds that no witness calls synced, in order. */
   private final Deque<Start> unproven = new ArrayDeque<>();
 
-  RoundTrail(long flushedRound, long markedRound) {
+  JournalValidator(long flushedRound, long markedRound) {
     this.flushedRound = flushedRound;
     this.markedRound = markedRound;
     this.neededRound = flushedRound + 1;
@@ -67,7 +66,7 @@ final class RoundTrail {
 
   /** Bytes that are no round, torn, damaged or left from before. */
   void onBad(Path file, long startByte) {
-    noteBad(file + " has at byte " + startByte + " bytes that are no round");
+    noteBad(file + " at byte " + startByte + ": no valid round");
   }
 
   private void noteBad(String what) {
@@ -84,7 +83,7 @@ final class RoundTrail {
     }
     if (stamp.round() > neededRound) {
       gap = true;
-      noteBad(file + " has at byte " + startByte + " round " + stamp.round());
+      noteBad(file + " at byte " + startByte + ": unexpected round " + stamp.round());
       end = end == null ? new End(file, startByte) : end;
       return;
     }
@@ -129,7 +128,7 @@ final class RoundTrail {
     String place = firstBad == null ? "no file of the journal holds it" : firstBad;
     return "round "
         + neededRound
-        + " is not there although all up to "
+        + " is missing, although all rounds up to "
         + syncedRound()
         + " were synced: "
         + place;

@@ -12,13 +12,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Joins what quiet groups leave. With each flush every log that got anything gets a file, and where
- * a family has one group, RocksDB moves its files down as they are. Fifteen quiet groups beside a
- * busy one had 37,000 files of two kibibytes after 2,500 flushes, and there was no end to it.
+ * Joins the small table files of quiet Raft groups, periodically and in the background. Log writer
+ * thread only.
  *
- * <p>Joins beside the log writer, now and then. Log writer thread only.
+ * <p>Each flush creates a file for every log family that was written. If a family has one group,
+ * RocksDB moves its files down unchanged, so their number grows without bound. Fifteen quiet groups
+ * beside a busy one had 37,000 files of 2 KiB after 2,500 flushes.
  */
-final class SmallFiles {
+final class SmallFileJoiner {
   /** So many neighbours are joined. */
   private static final int JOINED = 32;
 
@@ -28,16 +29,16 @@ final class SmallFiles {
   /** Of a log's even share of a flush. Where all are busy nothing is joined. */
   private static final int SMALL_PART = 4;
 
-  private static final Logger LOG = LoggerFactory.getLogger(SmallFiles.class);
+  private static final Logger LOG = LoggerFactory.getLogger(SmallFileJoiner.class);
   private static final String LEVEL_1_FILES = "rocksdb.num-files-at-level1";
 
   private final RocksFiles files;
   private final long smallBytes;
 
-  private final FileWork work;
+  private final TableFileTasks work;
   private int journalFiles;
 
-  SmallFiles(RocksFiles files, StoreOptions sizes, FileWork work) {
+  SmallFileJoiner(RocksFiles files, StoreOptions sizes, TableFileTasks work) {
     this.files = files;
     this.work = work;
     this.smallBytes = sizes.logFileBytes() / SMALL_PART;
@@ -52,7 +53,7 @@ final class SmallFiles {
   }
 
   private void join() {
-    for (ColumnFamilyHandle log : files.mergedLogs()) {
+    for (ColumnFamilyHandle log : files.compactedLogs()) {
       try {
         // Cheap, unlike the list of a log's files.
         if (Integer.parseInt(files.db().getProperty(log, LEVEL_1_FILES)) >= JOINED) {

@@ -5,8 +5,8 @@ import dev.almadia.raft.core.log.LogStart;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** Entries of the log that say where it starts and have not been carried out. */
-final class PendingStarts {
+/** The {@code LOG_START} entries whose trim has not been carried out yet. */
+final class PendingTrims {
   private record Pending(long entryIndex, LogStart start) {}
 
   private final ArrayDeque<Pending> pending = new ArrayDeque<>(0);

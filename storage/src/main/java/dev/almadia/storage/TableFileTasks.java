@@ -7,11 +7,10 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
 /**
- * Work on table files that nobody waits for: one task after the other, in the order in which they
- * came, on threads that are there only as long as there is any. All but the tasks is for the log
- * writer thread.
+ * Runs background tasks on table files, one at a time and in order. Its threads exist only while
+ * there is work. Only the log writer thread calls it.
  */
-final class FileWork implements AutoCloseable {
+final class TableFileTasks implements AutoCloseable {
   /** A task. */
   @FunctionalInterface
   interface Task {
@@ -24,7 +23,7 @@ final class FileWork implements AutoCloseable {
   private volatile @Nullable RocksDBException failure;
 
   void add(Task task) {
-    last = last.thenRunAsync(() -> run(task), FileWork::start);
+    last = last.thenRunAsync(() -> run(task), TableFileTasks::start);
   }
 
   private void run(Task task) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.shard;
 
-/** Whether the broker's disk has room for records, for all shards. Any thread. */
-final class DiskRoom {
+/** Tells all shards whether the broker's disk is too full for records. Any thread. */
+final class DiskFullFlag {
   // Written by whoever measures, read by the shards in each turn.
   private volatile boolean isFull;
 
