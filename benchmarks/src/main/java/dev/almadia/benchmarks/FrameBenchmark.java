@@ -25,8 +25,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What brokers say to each other, as frames and back, with protobuf's part of it: the heartbeats of
- * 1,000 groups, 16 groups with an entry of 1 KiB each, and one with an entry of 128 KiB.
+ * Encodes and decodes frames between brokers, including protobuf: heartbeats of 1,000 Raft groups, 16 Raft groups with a 1 KiB entry each, and one with a 128 KiB entry.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -28,12 +28,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * Synced append of the log store beside a plain file that gets the same bytes and as many syncs,
- * turn by turn in one process, because the disks of shared machines change their pace within
- * seconds. The plain file was written before and is overwritten, which is the fastest that a disk
- * can sync. Then many gibibytes of busy groups, where merges would show; reads; and how long a
- * start with many groups takes. Not JMH: a sync is far above its resolution, and the turns are the
- * point. {@code LogStoreBenchmark [DIRECTORY [PART...]]}, parts as in {@link Part}; default is all.
+ * Compares synced appends of the log store with a plain file that gets the same bytes and syncs. The two alternate in one process, because shared disks change speed within seconds. The file is pre-written and overwritten, which gives the fastest possible sync. Further parts measure sustained writes (to expose compactions), reads, and startup with many Raft groups.
+ * <p>It does not use JMH: a sync is far above its resolution, and the alternation matters. Usage: {@code LogStoreBenchmark [DIRECTORY [PART...]]}, see {@link Part}; the default is all parts.
  */
 public final class LogStoreBenchmark {
   /** Short turns: the pace of a shared disk changes within a second. */

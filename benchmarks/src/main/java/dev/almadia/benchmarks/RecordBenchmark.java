@@ -24,8 +24,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What a broker does with each batch of 128 KiB between the socket and the log, and back: checksum,
- * scan of its records, the stored form, the sealed entry; and what a reader gets of it.
+ * Measures a broker's work on a 128 KiB batch between socket and log: checksum, record scan, stored form, sealed entry and fetch response.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** What the benchmarks work on, the same in each run. */
+/**
+ * Deterministic input data for the benchmarks.
+ */
 final class Samples {
   private static final int SEED = 42;
 

@@ -2,13 +2,12 @@
 package dev.almadia.history;
 
 /**
- * A change of a topic, as far as the checkers need it.
- *
- * @param call who and when
- * @param action what
+ * A topic change, with the details that the checkers need.
+ * @param call client and times
+ * @param action the kind of change
  * @param partition the topic; the partition number matters to {@link Action#TRIM} only
- * @param beforeOffset records below it may go, if the action is TRIM, else -1
- * @param windowMillis how long record ids are known, if the action is REMEMBER, else -1
+ * @param beforeOffset for TRIM, the offset below which records may be removed; else -1
+ * @param windowMillis for REMEMBER, the deduplication window; else -1
  * @param outcome how it ended
  */
 public record Admin(

@@ -2,11 +2,10 @@
 package dev.almadia.history;
 
 /**
- * Who asked and when. Immutable.
- *
+ * The client, session and times of an operation. Immutable.
  * @param id number of the operation, unique in its history
  * @param client number of the client, at least 0
- * @param session one incarnation or stream of a client: what a session has seen never goes back
+ * @param session one incarnation or stream of a client; its observations are monotonic
  * @param invokedNanos when the client began, on the one clock of the history
  * @param completedNanos when the client knew the answer, or {@link #NEVER}
  */

@@ -2,15 +2,14 @@
 package dev.almadia.history;
 
 /**
- * Something asked of the committed offset of a group in a partition. All answers are linearizable.
- *
- * @param call who and when
- * @param partition where
- * @param tenure whose it was when it was asked; nobody's for a question and a reset
+ * A commit, reset or query of a group's offset in one partition. All are linearizable.
+ * @param call client and times
+ * @param partition the partition
+ * @param tenure the assignment at the time of the request; no owner for a query or reset
  * @param kind what was asked
- * @param offset to be committed; {@link #NONE} for a question, or if only the broker knows
- * @param outcome how it ended; a question that was answered is applied
- * @param committedOffset what is committed now, as told; {@link #NONE} if nothing is
+ * @param offset the offset to commit; {@link #NONE} for a query, or if only the broker knows it
+ * @param outcome the result; an answered query counts as applied
+ * @param committedOffset the committed offset in the response; {@link #NONE} if there is none
  */
 public record Commit(
     Call call,

@@ -4,11 +4,9 @@ package dev.almadia.history;
 import java.util.List;
 
 /**
- * After healing: the whole partition, read linearizably. If one partition of a topic has one, all
- * have.
- *
- * @param call who and when
- * @param partition where
+ * A linearizable read of a whole partition after healing. Either all partitions of a topic have one or none has.
+ * @param call client and times
+ * @param partition the partition
  * @param logStartOffset first offset that is kept; -1 if the read failed
  * @param endOffset the linearizable end (exclusive)
  * @param records all of them, in the order they came

@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** What clients did and saw, in the order of invocation. Immutable. */
+/**
+ * All client operations, in invocation order. Immutable.
+ */
 public final class History {
   private final List<Operation> operations;
 

@@ -2,10 +2,7 @@
 package dev.almadia.history;
 
 /**
- * One thing that a client did or saw. Immutable; an operation that never completed stays as it
- * began, with {@link Call#NEVER}.
- *
- * <p>Later kinds (transactions) are further records here.
+ * One client operation. Immutable. An operation that never completed keeps its initial state, with {@link Call#NEVER}.
  */
 public sealed interface Operation
     permits Produce, Read, Resolve, Admin, FinalRead, ReplicaLog, Ownership, Commit {

@@ -7,7 +7,9 @@ import com.google.gson.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The operation of a line. Anything missing or strange is an unchecked exception. */
+/**
+ * Parses an operation from a JSON line. Missing or invalid fields cause an unchecked exception.
+ */
 final class OperationFromJson {
   private final JsonObject line;
   private final PartitionId partition;

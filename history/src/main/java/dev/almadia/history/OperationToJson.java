@@ -5,7 +5,9 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import java.util.List;
 
-/** The line of an operation. What is at its usual value is left out. */
+/**
+ * Writes an operation as a JSON line, omitting default values.
+ */
 final class OperationToJson {
   private OperationToJson() {}
 

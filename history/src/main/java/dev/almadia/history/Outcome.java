@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.history;
 
-/** How a change ended, as its client knows it. */
+/**
+ * The outcome of a write, as known to its client.
+ */
 public enum Outcome {
   /** It was done. */
   APPLIED,

@@ -2,14 +2,13 @@
 package dev.almadia.history;
 
 /**
- * A member of a group was told that a partition is its.
- *
- * @param call who and when; the reads of what it gets have the same session
- * @param partition which
- * @param tenure as the broker named it
- * @param joinedNanos when the member began to join: what is told here is no older
- * @param startOffset where its records begin: what was committed
- * @param terms what the group agreed on
+ * A group member was assigned a partition.
+ * @param call client and times; reads under this assignment use the same session
+ * @param partition the assigned partition
+ * @param tenure the assignment, as identified by the broker
+ * @param joinedNanos when the member began to join; the assignment is no older
+ * @param startOffset the committed offset, where delivery starts
+ * @param terms the group's settings
  */
 public record Ownership(
     Call call,

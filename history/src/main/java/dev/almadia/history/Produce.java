@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * A request to append values, in order, to one partition.
  *
- * @param call who and when
+ * @param call client and times
  * @param partition where to; its number is {@link PartitionId#UNKNOWN} if the broker chose by key
  * @param values the records in order, at least one
  * @param sending how it was sent

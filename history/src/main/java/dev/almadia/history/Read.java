@@ -4,13 +4,12 @@ package dev.almadia.history;
 import java.util.List;
 
 /**
- * A read of one partition: a fetch, or one answer of a subscription.
- *
- * @param call who and when
- * @param partition where
- * @param kind which way
- * @param requestedOffset where to start, or {@link #ON} to go on where the session stands
- * @param answer what came
+ * A read of one partition: a fetch, or one response of a subscription.
+ * @param call client and times
+ * @param partition the partition
+ * @param kind how it was read
+ * @param requestedOffset the start offset, or {@link #ON} to continue at the session's position
+ * @param answer the response
  */
 public record Read(Call call, PartitionId partition, Kind kind, long requestedOffset, Answer answer)
     implements Operation {

@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Takes down what clients do. Any thread; the order of the history is the order of {@link #begin}.
+ * Records client operations. Any thread; the order of the history is the order of {@link #begin}.
  *
  * <pre>{@code
  * var sent = recorder.begin(2, 20, call -> Produce.begun(call, partition, values, Sending.ONCE));
@@ -40,9 +40,8 @@ public final class Recorder {
     }
 
     /**
-     * Notes the answer, now. The change gets the operation as it began.
-     *
-     * @throws IllegalStateException if it was completed before
+     * Records the completion at the current time. The function receives the operation's initial state.
+     * @throws IllegalStateException if it was already completed
      */
     public void complete(UnaryOperator<T> change) {
       Operation done = change.apply(begun);
@@ -56,8 +55,7 @@ public final class Recorder {
   }
 
   /**
-   * Notes that a client begins something, now.
-   *
+   * Records an invocation at the current time.
    * @param client number of the client
    * @param session its incarnation or stream
    * @param operation the operation as it begins, given its call
@@ -73,7 +71,9 @@ public final class Recorder {
     }
   }
 
-  /** All so far; what is open now stays open in it. */
+  /**
+   * Returns a snapshot. Pending operations stay pending in it.
+   */
   public History history() {
     synchronized (operations) {
       return new History(operations);

@@ -4,12 +4,11 @@ package dev.almadia.history;
 import java.util.List;
 
 /**
- * After healing: the committed records that one broker stores. It may end before the others do.
- *
- * @param call who and when
- * @param partition where
+ * The committed records that one broker stores after healing. Its log may be shorter than the others.
+ * @param call client and times
+ * @param partition the partition
  * @param broker number of the broker
- * @param records in the order of its log; no records also stand for a failed look
+ * @param records in log order; also empty if reading failed
  */
 public record ReplicaLog(Call call, PartitionId partition, int broker, List<Seen> records)
     implements Operation {

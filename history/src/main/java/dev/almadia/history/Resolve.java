@@ -2,13 +2,12 @@
 package dev.almadia.history;
 
 /**
- * A question for an offset.
- *
- * @param call who and when
- * @param partition where
+ * An offset lookup.
+ * @param call client and times
+ * @param partition the partition
  * @param question what was asked
  * @param offset the answer, or {@link #FAILED}
- * @param logStartOffset where the answer says that the log begins, 0 if it does not say
+ * @param logStartOffset the log start in the response; 0 if absent
  */
 public record Resolve(
     Call call, PartitionId partition, Question question, long offset, long logStartOffset)

@@ -2,10 +2,9 @@
 package dev.almadia.history;
 
 /**
- * A record as somebody saw it.
- *
- * @param offset where
- * @param value what; {@link Value#DAMAGED} if its bytes were wrong
+ * An observed record.
+ * @param offset its offset
+ * @param value its value; {@link Value#DAMAGED} if corrupt
  * @param timestampMillis the record's time as time lookups use it, or {@link #NO_TIME}
  */
 public record Seen(long offset, Value value, long timestampMillis) {

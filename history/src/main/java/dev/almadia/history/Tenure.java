@@ -4,9 +4,7 @@ package dev.almadia.history;
 import java.util.Comparator;
 
 /**
- * A partition of a group in the hands of one member, on one of its streams. Of two tenures of a
- * partition the later one has the higher partition session, or the same and a higher epoch.
- *
+ * Identifies the assignment of a partition to one member's stream. Assignments of a partition are ordered by partition session, then by member epoch.
  * @param group name of the group
  * @param partitionSession as the broker numbered it; 0 where nobody had the partition
  * @param memberEpoch of the membership; 0 where nobody had the partition

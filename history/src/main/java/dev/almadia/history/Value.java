@@ -5,13 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * What a test record carries so that it can be judged: who wrote it, which of his it is, for which
- * incarnation of the topic, and a checksum over all bytes, padding included. Immutable.
- *
- * <p>Layout, big endian: CRC32C of the rest (4), length of everything (4), client (4), sequence
- * (8), topic id (8), padding. The padding depends on its position and on the sequence, so bytes
- * that change places are seen as well.
- *
+ * The self-describing payload of a test record: writer, sequence, topic incarnation and a checksum over all bytes. Immutable.
+ * <p>Layout, big endian: CRC32C of the rest (4), total length (4), client (4), sequence (8), topic id (8), padding. The padding depends on position and sequence, so swapped bytes are detected too.
  * @param client number of the writer, at least 0
  * @param sequence unique per client in the whole history
  * @param topicId incarnation of the topic that the writer meant

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What clients did and saw, and the checkers that judge it. Knows nothing of brokers. */
+/**
+ * Histories of client operations and their checkers. Independent of broker code.
+ */
 @NullMarked
 package dev.almadia.history;
 

@@ -8,11 +8,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What people do after a fault: mend, start what is down, and replace a disk that a broker does not
- * accept.
+ * Recovers from a fault as an operator would: heals the site, starts stopped brokers, and replaces a disk that its broker rejects.
  */
 public final class Care {
-  /** A broker reads its journal when it starts, on a machine that has others to start too. */
+  /**
+   * Allows for journal replay while other brokers start on the same machine.
+   */
   private static final long START_SECONDS_MAX = 60;
 
   private static final long LOOK_MILLIS = 100;
@@ -21,8 +22,7 @@ public final class Care {
   private Care() {}
 
   /**
-   * Ends all that was begun, and starts all brokers that do not run. Tries everything before it
-   * throws.
+   * Heals all faults and starts all stopped brokers. Attempts every step before it throws.
    */
   public static void restore(Site site) {
     List<Runnable> steps = new ArrayList<>();
@@ -75,11 +75,9 @@ public final class Care {
   }
 
   /**
-   * Has a broker with a harmed disk run again, once it was restored: if it ends now, it is started
-   * again, and if it does not stay then either, it gets an empty disk.
-   *
-   * @param wasDown it had ended before, so this is its second start already
-   * @return what became of it, for people
+   * Brings back a broker after a disk fault was healed. If it exits, it is restarted; if it exits again, it gets an empty disk.
+   * @param wasDown whether this is already its second start
+   * @return a description of the outcome
    */
   static String revive(Site site, int broker, boolean wasDown) {
     if (staysUp(site, broker)) {
@@ -97,8 +95,7 @@ public final class Care {
   }
 
   /**
-   * The same for a disk that is known to be damaged. Whoever goes on with one may meet the damage
-   * hours later, when other disks are damaged too.
+   * Like {@link #revive}, for a disk known to be corrupt. The disk is always replaced: the broker might otherwise hit the corruption hours later, when other disks are corrupt too.
    */
   static String replaceDisk(Site site, int broker, boolean wasDown) {
     String became = revive(site, broker, wasDown);

@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fault that begins with an act, may go on in steps, and ends as all do: {@link Care#restore}.
+ * A fault with a start action and optional repeated steps. It ends with {@link Care#restore}.
  */
 final class Case implements Fault {
   private static final Steps.Step NO_STEP = () -> -1;

@@ -15,7 +15,9 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** What operators change while people work: leaders, replicas, brokers that are to be spared. */
+/**
+ * Administrative operations under load: leader transfers, replica moves and drains.
+ */
 final class Changes {
   private final Site site;
   private final Admin admin;

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Shapes of broken networks, as the ways that are cut. Pure. */
+/**
+ * Network partition shapes, as sets of cut directions. Pure.
+ */
 final class Cuts {
   private Cuts() {}
 

@@ -6,7 +6,9 @@ import dev.almadia.chaos.site.Site;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Disks that are full, slow, wrong or gone, and power that fails. */
+/**
+ * Full, slow, corrupt and lost disks, and power losses.
+ */
 final class DiskFaults {
   private static final Kind.Need POWER = site -> site.disk(any(site)).powerCutMissing();
 

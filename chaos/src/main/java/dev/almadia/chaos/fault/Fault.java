@@ -3,23 +3,23 @@ package dev.almadia.chaos.fault;
 
 import java.util.Set;
 
-/** One case of a fault: begun once, healed once. One thread. */
+/**
+ * One occurrence of a fault. It begins once and is healed once. One thread.
+ */
 public interface Fault {
   /**
-   * What exactly goes wrong, in one line; complete once it has begun (who leads is only known
-   * then).
+   * A one-line description. It is complete only after the fault began, when the leader is known.
    */
   String text();
 
-  /** Begins. What fails half way is taken back by {@link #heal}. */
+  /**
+   * Injects the fault. {@link #heal} also reverts a partial injection.
+   */
   void begin();
 
   /**
-   * Takes it back: all brokers run again (if need be on an emptied disk), with a sound network.
-   * Returns before they have caught up. If it throws it may be called again.
-   *
-   * @param ended brokers that did not run before any fault was taken back: the first that is taken
-   *     back has them all started again
+   * Restores the network and starts all brokers, on an empty disk if necessary. Returns before they have caught up. May be retried if it throws.
+   * @param ended brokers that were down before any fault was healed, since the first heal restarts them all
    */
   void heal(Set<Integer> ended);
 }

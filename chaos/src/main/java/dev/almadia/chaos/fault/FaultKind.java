@@ -5,7 +5,9 @@ import dev.almadia.chaos.site.Site;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** Something that goes wrong, of which each run draws its own case. */
+/**
+ * A kind of fault, from which each run draws its own occurrences.
+ */
 public interface FaultKind {
   /** Its name in plans: lower case, with hyphens. */
   String name();
@@ -13,19 +15,19 @@ public interface FaultKind {
   /** One line for people. */
   String text();
 
-  /** Why it cannot be done at this site, with what would help; empty if it can. */
+  /**
+   * The reason and remedy if the site does not support this fault; otherwise empty.
+   */
   Optional<String> missing(Site site);
 
   /**
-   * Whether its broker may need an empty disk afterwards. Two such at once could take a majority of
-   * what is stored, which nobody promises to survive.
+   * Whether the target may need an empty disk afterwards. Two such faults at once could destroy a majority, which no guarantee covers.
    */
   boolean mayCostDisk();
 
   /**
-   * Chooses whom it hits and how hard.
-   *
-   * @param random all that is chosen comes from here, so a seed gives the same plan
+   * Draws the target and severity.
+   * @param random the only source of randomness, so that a seed gives the same plan
    */
   Fault draw(SplittableRandom random, FaultScene scene);
 }

@@ -5,9 +5,8 @@ import dev.almadia.chaos.site.Site;
 import dev.almadia.client.Admin;
 
 /**
- * Where a fault happens.
- *
+ * The context of a fault.
  * @param site the brokers
- * @param admin the cluster as its clients see it, to find out who leads, and to order moves
+ * @param admin a client for finding leaders and requesting moves
  */
 public record FaultScene(Site site, Admin admin) {}

@@ -9,8 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Connections that are opened and say nothing.
- *
+ * A set of idle connections.
  * @param channels open ones; a broker may have closed its end
  */
 record Flood(List<SocketChannel> channels) implements AutoCloseable {

@@ -5,7 +5,9 @@ import dev.almadia.chaos.site.Site;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** A kind by its parts. */
+/**
+ * One row of a fault table.
+ */
 record Kind(String name, String text, Need need, Drawing drawing, boolean mayCostDisk)
     implements FaultKind {
   Kind(String name, String text, Need need, Drawing drawing) {

@@ -6,7 +6,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Clocks that jump, and brokers that are short of processors, memory or sockets. */
+/**
+ * Clock jumps and shortages of CPU, memory or sockets.
+ */
 final class MachineFaults {
   private static final Kind.Need CLOCK = site -> site.machine(site.brokers().get(0)).clockMissing();
   private static final Kind.Need LIMITS =

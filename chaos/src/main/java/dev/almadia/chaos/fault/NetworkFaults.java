@@ -11,7 +11,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** Wires that are cut or bad. */
+/**
+ * Network partitions, delay and packet loss.
+ */
 final class NetworkFaults {
   private static final Kind.Need CUTS =
       site -> site.network().canCut() ? Optional.empty() : Optional.of("needs Linux");

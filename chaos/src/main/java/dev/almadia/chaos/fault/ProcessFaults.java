@@ -7,7 +7,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Brokers that end, or stand still. */
+/**
+ * Broker crashes, restarts and pauses.
+ */
 final class ProcessFaults {
   private static final Duration STOP_MAX = Duration.ofSeconds(30);
 

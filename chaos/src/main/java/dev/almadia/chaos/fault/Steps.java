@@ -5,7 +5,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Does something again and again on a thread of its own. Begun and ended once, by one thread. */
+/**
+ * Repeats an action on its own thread. One thread starts and stops it, once.
+ */
 final class Steps {
   /** One of them. */
   interface Step {

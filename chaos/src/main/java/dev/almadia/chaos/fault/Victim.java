@@ -8,7 +8,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** Which broker a fault hits. Drawn with the plan; who leads is only known when it begins. */
+/**
+ * The target of a fault. It is drawn with the plan, but a leader is resolved only when the fault begins.
+ */
 final class Victim {
   private final FaultScene scene;
   private final boolean leads;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What goes wrong. */
+/**
+ * Faults for real brokers.
+ */
 @NullMarked
 package dev.almadia.chaos.fault;
 

@@ -5,7 +5,9 @@ import dev.almadia.chaos.site.Site;
 import dev.almadia.client.HostAndPort;
 import java.util.List;
 
-/** Where clients reach a site. */
+/**
+ * The client addresses of a site.
+ */
 final class Addresses {
   private Addresses() {}
 

@@ -4,17 +4,16 @@ package dev.almadia.chaos.run;
 import java.util.List;
 
 /**
- * What is done to a cluster, and who uses it meanwhile. Immutable.
- *
+ * The faults and workloads of a chaos run. Immutable.
  * @param name for people, and for {@code almadia chaos run NAME}
  * @param text one line for people
  * @param brokers how many form the cluster
- * @param faults names of faults; empty: all that can be done here
+ * @param faults names of faults; empty for all that this machine supports
  * @param workloads names of workloads; empty: all
- * @param minutes for so long faults are drawn at random; 0: each fault has one episode, in order
- * @param episodeSeconds time in which an episode goes on to break things
- * @param faultsAtOnce most faults at a time, where they are drawn
- * @param calmShare share of the episodes in which nothing breaks, where they are drawn
+ * @param minutes duration of a run with random faults; 0 gives each fault one episode, in order
+ * @param episodeSeconds how long an episode keeps injecting faults
+ * @param faultsAtOnce maximum of concurrent random faults
+ * @param calmShare share of random episodes without faults
  * @param rate records per second of the steady load
  * @param clientRate operations per second of each other workload
  */

@@ -7,20 +7,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a run came to. Its JSON has the names of the components. All times are seconds since the run
- * began, unless said otherwise.
- *
+ * The result of a chaos run. JSON keys are the component names. Times are seconds since the start unless stated otherwise.
  * @param plan the plan's name
- * @param seed of all that was drawn
+ * @param seed the source of all random choices
  * @param command repeats it
  * @param version of the brokers
  * @param startedAt RFC 3339
  * @param seconds how long it took
  * @param brokers that formed the cluster
  * @param episodes in order
- * @param leftOut faults of the plan that cannot be done here, with the reason
+ * @param leftOut planned faults that this machine does not support, with the reason
  * @param samples of the brokers' processes
- * @param growth what grew that should not, one line each
+ * @param growth unexpected resource growth, one line each
  * @param kept where logs, data and histories are; empty if they were removed
  */
 public record ChaosReport(

@@ -41,9 +41,7 @@ import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 
 /**
- * One episode: all workloads begin, faults come and are healed, again and again, then everything is
- * read and judged. It has topics and a history of its own, so a run may be as long as it wants. One
- * thread.
+ * Runs one episode: starts the workloads, repeatedly injects and heals faults, then reads everything and checks the history. Each episode has its own topics and history, so memory does not limit the length of a run. One thread.
  */
 final class EpisodeRun {
   private static final long HOLD_MILLIS_MIN = 4_000;
@@ -54,17 +52,18 @@ final class EpisodeRun {
   private static final Duration FINISH = Duration.ofSeconds(60);
   private static final int PARTITIONS = 12;
 
-  /** Of a workload that did less, nobody could say that it was tested. */
+  /**
+   * A workload with fewer successful operations counts as untested.
+   */
   private static final long SUCCEEDED_MIN = 50;
 
   /**
-   * Where it happens.
-   *
+   * The context of an episode.
    * @param client of the whole cluster
    * @param workloads beside the steady load
-   * @param directory for histories of what went wrong
+   * @param directory receives the histories of failed workloads
    * @param seconds since the run began
-   * @param progress hears what happens, line by line
+   * @param progress receives progress lines
    */
   record Stage(
       Site site,
@@ -83,7 +82,9 @@ final class EpisodeRun {
   private final List<ChaosReport.Case> cases = new ArrayList<>();
   private final List<String> problems = Collections.synchronizedList(new ArrayList<>());
 
-  /** Promises that the cluster as a whole broke. */
+  /**
+   * Violations that belong to no single workload.
+   */
   private final List<String> broken = new ArrayList<>();
 
   EpisodeRun(Stage stage, Schedule.Next next) {
@@ -146,7 +147,9 @@ final class EpisodeRun {
         List.copyOf(problems));
   }
 
-  /** Nothing is broken yet, or any more: all topics can be made. */
+  /**
+   * Starts the workloads. No fault is active, so creating their topics must succeed.
+   */
   private boolean isStarted() {
     Map<String, String> failures = new TreeMap<>();
     together(
@@ -161,7 +164,9 @@ final class EpisodeRun {
     return failures.isEmpty();
   }
 
-  /** Before anything breaks; what follows can be compared with it. */
+  /**
+   * Waits for normal service before the first fault, as a baseline.
+   */
   private boolean isServed() throws InterruptedException {
     boolean isServed = awaitRecovery(System.nanoTime()).isPresent();
     if (!isServed) {
@@ -190,7 +195,9 @@ final class EpisodeRun {
     }
   }
 
-  /** The faults of this episode once, together; whether the cluster is whole again. */
+  /**
+   * Injects and heals the episode's faults once. Returns whether the cluster recovered.
+   */
   private boolean breakOnce() throws InterruptedException {
     long fromNanos = System.nanoTime();
     double from = stage.seconds().getAsDouble();
@@ -242,7 +249,9 @@ final class EpisodeRun {
     return missing.isEmpty();
   }
 
-  /** A fault that was to begin. One that did not as it should may have done some harm even so. */
+  /**
+   * An attempt to inject a fault. A failed attempt may still have had effects.
+   */
   private record Attempt(Fault fault, boolean hasBegun) {}
 
   private List<Attempt> begin() {
@@ -289,9 +298,8 @@ final class EpisodeRun {
   }
 
   /**
-   * Does something with all workloads at once: each has threads of its own and mostly waits.
-   *
-   * @param failures get what went wrong, by name
+   * Runs an action on all workloads in parallel, since each mostly waits.
+   * @param failures receives errors by workload name
    */
   private <T> Map<String, T> together(
       BiFunction<String, Workload, T> step, Map<String, String> failures) {

@@ -9,7 +9,9 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** What is left of a run, for a look at what went wrong. */
+/**
+ * Manages the files that a run keeps for diagnosis.
+ */
 public final class Evidence {
   private Evidence() {}
 

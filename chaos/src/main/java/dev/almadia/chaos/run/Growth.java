@@ -11,9 +11,7 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * What grew over hours and should not have: the middle of the last third of a time is compared with
- * that of the first third, so that single peaks mean nothing. Processes are only looked at if they
- * lived long, and not in their first minutes, when caches fill.
+ * Detects resource growth over hours. It compares the medians of the first and last third, so single peaks do not count. It considers only long-lived processes and skips their first minutes, when caches fill.
  */
 final class Growth {
   private static final double WARM_SECONDS = 1_200;

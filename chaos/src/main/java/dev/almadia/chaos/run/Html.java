@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.run;
 
-/** Text in HTML. */
+/**
+ * Escapes text for HTML.
+ */
 final class Html {
   private Html() {}
 

@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Chooses by names. */
+/**
+ * Selects items by name.
+ */
 final class Named {
   private Named() {}
 

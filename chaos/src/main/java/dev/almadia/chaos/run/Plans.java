@@ -12,7 +12,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** The plans that there are, and those that people write. */
+/**
+ * The built-in plans, and the parser for plan files.
+ */
 public final class Plans {
   private static final int RATE = 300;
   private static final int CLIENT_RATE = 40;

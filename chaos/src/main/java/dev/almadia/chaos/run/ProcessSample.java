@@ -2,11 +2,10 @@
 package dev.almadia.chaos.run;
 
 /**
- * What a broker's process holds at a moment.
- *
+ * One sample of a broker's resource usage.
  * @param at seconds since the run began
- * @param process its id on this machine; another one after each start
- * @param memoryBytes that are in memory (RSS)
+ * @param process the process id, which changes with each start
+ * @param memoryBytes resident memory (RSS)
  * @param files open descriptors
  * @param diskBytes size of its data directory
  */

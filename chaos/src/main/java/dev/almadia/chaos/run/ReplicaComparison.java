@@ -10,7 +10,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Has brokers compare the replicas of partitions, entry by entry, when nobody writes any more. */
+/**
+ * Asks the brokers to compare all replicas entry by entry, after writes have stopped.
+ */
 final class ReplicaComparison {
   private static final Duration CALL = Duration.ofSeconds(10);
 

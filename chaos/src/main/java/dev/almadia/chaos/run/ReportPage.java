@@ -3,7 +3,9 @@ package dev.almadia.chaos.run;
 
 import java.util.Locale;
 
-/** A report as one page of HTML that needs nothing else: no script, no fonts, no network. */
+/**
+ * Renders a report as one self-contained HTML page, without scripts, fonts or network access.
+ */
 public final class ReportPage {
   private static final String STYLE =
       """

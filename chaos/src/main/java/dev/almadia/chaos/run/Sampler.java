@@ -13,8 +13,7 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 
 /**
- * Looks at the brokers' processes now and then, on a thread of its own: a disk that hangs holds up
- * nobody else. Where there is no /proc it sees nothing.
+ * Samples the broker processes periodically. It has its own thread, so a hung disk blocks nothing else. Without /proc it takes no samples.
  */
 final class Sampler implements AutoCloseable {
   private static final long PAUSE_MILLIS = 5_000;

@@ -3,7 +3,9 @@ package dev.almadia.chaos.run;
 
 import java.util.Locale;
 
-/** A run in a few lines. */
+/**
+ * Summarizes a run in a few lines.
+ */
 public final class Summary {
   private Summary() {}
 

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/** Draws a run as SVG: what was broken when, how many records came through, how long they took. */
+/**
+ * Draws the faults, throughput and latency of a run as SVG.
+ */
 final class Timeline {
   private static final int WIDTH = 1_120;
   private static final int LEFT = 64;

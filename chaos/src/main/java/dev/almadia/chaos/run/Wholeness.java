@@ -10,8 +10,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Waits until a cluster is as it was: the next fault must not hit one that has not got over the one
- * before, or a majority is gone. What is still missing is said in one line, empty if nothing is.
+ * Waits until a cluster has fully recovered, since an earlier next fault could destroy a majority. Its methods describe what is still missing in one line, which is empty on success.
  */
 final class Wholeness {
   /** On a small machine the brokers start one after the other. */

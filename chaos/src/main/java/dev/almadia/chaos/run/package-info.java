@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Plans, episodes, and what is told of them. */
+/**
+ * Plans, episodes and reports.
+ */
 @NullMarked
 package dev.almadia.chaos.run;
 

@@ -9,9 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Limits of a broker's processor time and memory, by the system's control groups: one group in
- * version 2, one for each of the two in version 1. The limits hold for that broker alone, so the
- * machine cannot run short of anything.
+ * Limits a broker's CPU and memory with cgroups: one cgroup in version 2, one per resource in version 1. The limits affect only that broker, never the machine.
  */
 final class ControlGroup {
   private static final Path MOUNT = Path.of("/sys/fs/cgroup");

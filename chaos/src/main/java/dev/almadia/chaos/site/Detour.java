@@ -17,16 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A port of the bridge that ends in this process, and so a network with loss, delay and packets
- * that overtake each other, also where the system has none to offer. Packets whose way is in
- * trouble are addressed to it, with the way in the address: {@code 02:61:6c:01:FROM:TO}. It sends
- * them on to {@code 02:61:6c:00:TO:TO}, late, or not at all.
- *
- * <p>The port is a macvtap device: a file that gives and takes packets, without calls that Java
- * does not have. A sender may hand over up to 64 KiB in one piece; that is one packet here, and is
- * lost as a whole.
- *
- * <p>Ways are set from any thread; one thread reads and one writes.
+ * Emulates packet loss, delay and reordering in user space, so the kernel needs no netem. It is a bridge port that ends in this process. Packets of an impaired direction are addressed to {@code 02:61:6c:01:FROM:TO}. The relay drops them or forwards them late to {@code 02:61:6c:00:TO:TO}.
+ * <p>The port is a macvtap device, which Java can read and write as a file. A sender may pass up to 64 KiB at once; that counts as one packet and is lost as a whole.
+ * <p>Any thread may configure directions. One thread reads and one writes.
  */
 final class Detour implements AutoCloseable {
   /** Fourth number of the hardware addresses that lead here. */

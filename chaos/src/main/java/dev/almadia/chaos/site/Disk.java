@@ -5,26 +5,35 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** The disk of a broker, and what can be done to it. Any thread. */
+/**
+ * A broker's disk, with fault injection. Any thread.
+ */
 public interface Disk {
   /** The broker's data directory. */
   Path directory();
 
-  /** Why there cannot be such trouble, with what would help; empty if there can. */
+  /**
+   * The reason and remedy if this failure is unsupported; otherwise empty.
+   */
   Optional<String> missing(DiskTrouble trouble);
 
-  /** Begins trouble, whether or not the broker runs. Only where nothing is {@link #missing}. */
+  /**
+   * Injects a failure, whether or not the broker runs. Requires that nothing is {@link #missing}.
+   */
   void begin(DiskTrouble trouble);
 
-  /** Ends all trouble. What was lost or damaged stays so. */
+  /**
+   * Ends all failures. Lost or corrupt data is not restored.
+   */
   void heal();
 
-  /** Why its power cannot be cut, with what would help; empty if it can. */
+  /**
+   * The reason and remedy if power cuts are unsupported; otherwise empty.
+   */
   Optional<String> powerCutMissing();
 
   /**
-   * Forgets all that was written but not synced, also what a failed sync should have written and no
-   * process has written since. The broker must be down.
+   * Discards unsynced data, including pages of a failed sync that were not rewritten. The broker must be down.
    */
   void cutPower();
 
@@ -32,9 +41,8 @@ public interface Disk {
   void empty();
 
   /**
-   * Turns a bit of a file that is not empty. The broker must be down.
-   *
-   * @return what was hit, for people
+   * Flips a bit in a non-empty file. The broker must be down.
+   * @return a description of the location
    */
   String flipBit(SplittableRandom random);
 }

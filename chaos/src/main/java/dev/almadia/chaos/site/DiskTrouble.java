@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
-/** What can be wrong with the disk of a broker that runs, for as long as one likes. */
+/**
+ * Disk failures that can be switched on and off while a broker runs.
+ */
 public enum DiskTrouble {
   /** There is no space left. */
   FULL,

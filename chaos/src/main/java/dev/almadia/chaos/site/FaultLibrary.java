@@ -10,8 +10,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code faults.c}, compiled for this machine: brokers that are started with it can be given a bad
- * disk and a wrong clock.
+ * Compiles {@code faults.c} for this machine. Preloaded into a broker, it injects disk and clock faults.
  */
 final class FaultLibrary {
   private static final String SOURCE = "faults.c";

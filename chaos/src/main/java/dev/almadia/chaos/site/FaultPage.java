@@ -9,8 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * The numbers that {@code faults.c} looks at in a broker; a change takes effect at once. Any
- * thread.
+ * The shared control values that {@code faults.c} reads in a broker. Changes take effect immediately. Any thread.
  */
 final class FaultPage {
   /** What can be told; described in {@code faults.c}. */

@@ -7,8 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds addresses that this machine does not use yet: a /24 out of 198.18.0.0/15, which is set
- * aside for tests of networks (RFC 2544), so that nobody is cut off from something real.
+ * Finds an unused /24 in 198.18.0.0/15. That range is reserved for network tests (RFC 2544), so no real host becomes unreachable.
  */
 final class FreeSubnet {
   private static final int FIRST = (198 << 24) | (18 << 16);

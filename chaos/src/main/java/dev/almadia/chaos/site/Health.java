@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 
-/** Asks a broker how it is. */
+/**
+ * Queries a broker's health endpoint.
+ */
 final class Health {
   private static final int WAIT_MILLIS = 1_000;
 

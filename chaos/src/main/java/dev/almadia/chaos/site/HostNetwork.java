@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How brokers of this machine get addresses of their own, and what their processes need for that.
+ * Assigns addresses to local brokers and provides what their processes need to use them.
  */
 interface HostNetwork extends Network, AutoCloseable {
   /** Where the brokers are, to stand behind "3 brokers". */

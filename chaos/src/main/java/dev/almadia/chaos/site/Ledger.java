@@ -17,9 +17,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The list of all that a site makes on this machine, in a file that outlives the process. It is
- * written before the thing is made, and its file is locked while the process lives. So whoever
- * comes next finds a list that nobody holds, and takes away what a crash left. Any thread.
+ * A file that lists every resource that a site creates on this machine. Each resource is listed before it is created, and the file is locked while the process lives. After a crash, the next run finds the unlocked file and removes the resources. Any thread.
  */
 final class Ledger implements AutoCloseable {
   private static final String ENDING = ".ledger";

@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
-/** What a process has of this machine. */
+/**
+ * The clock and resource limits of a local broker process.
+ */
 record LocalMachine(FaultPage page, Optional<String> clockMissing, Optional<ControlGroup> group)
     implements Machine {
   private interface Change {

@@ -14,9 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Brokers on this machine. Where they have their addresses is the {@link HostNetwork}'s business.
- * All that is made stands in the {@link Ledger}, and {@link #close} does no more than to take away
- * what stands there; it also runs when the process is told to end.
+ * Runs brokers on this machine, with addresses from a {@link HostNetwork}. Every resource is listed in the {@link Ledger}. {@link #close} removes exactly those, and also runs at JVM shutdown.
  */
 final class LocalSite implements Site {
   private final SiteSpec spec;

@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** All brokers on 127.0.0.1. Whoever connects to one meets a {@link Proxy} first. */
+/**
+ * Runs all brokers on 127.0.0.1. Every connection goes through a {@link Proxy}.
+ */
 final class LoopbackNetwork implements HostNetwork {
   /**
    * Below the ports that systems give to outgoing connections: one of those could else take that of

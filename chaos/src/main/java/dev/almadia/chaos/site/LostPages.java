@@ -15,8 +15,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What a disk has, after failed syncs, in place of what the system shows: read from the notes of
- * {@code faults.c}.
+ * The real disk content under pages whose sync failed, as recorded by {@code faults.c}.
  */
 final class LostPages {
   private static final int PAGE_BYTES = 4096;

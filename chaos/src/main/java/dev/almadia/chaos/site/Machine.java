@@ -4,28 +4,37 @@ package dev.almadia.chaos.site;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The clock, processors and memory that a broker has, and what can be done to them. Any thread. */
+/**
+ * A broker's clock, CPU and memory, with fault injection. Any thread.
+ */
 public interface Machine {
-  /** Why its clock cannot be set, with what would help; empty if it can. */
+  /**
+   * The reason and remedy if the clock cannot be set; otherwise empty.
+   */
   Optional<String> clockMissing();
 
   /**
-   * Sets its clock so far ahead of that of this machine, or behind it. Time since its start goes on
-   * evenly.
+   * Offsets the wall clock from the host's. The monotonic clock is unaffected.
    */
   void setClock(Duration ahead);
 
   /**
-   * Why it cannot be kept short of processors and memory, with what would help; empty if it can.
+   * The reason and remedy if CPU and memory limits are unsupported; otherwise empty.
    */
   Optional<String> limitsMissing();
 
-  /** Leaves it so many hundredths of one processor. */
+  /**
+   * Limits the broker to this percentage of one CPU.
+   */
   void limitProcessor(int percent);
 
-  /** Leaves it only so much more memory than it has taken; the system may then kill it. */
+  /**
+   * Limits memory to the current usage plus this amount. The kernel may then kill the broker.
+   */
   void limitMemory(long moreBytes);
 
-  /** Its clock is right, and it has what it needs. */
+  /**
+   * Resets the clock and removes the limits.
+   */
   void heal();
 }

@@ -11,14 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Each broker in a network namespace of its own, with an address of its own. All of them, and this
- * machine, are joined by a bridge that stands in one more namespace, out of reach of the machine's
- * firewall.
- *
- * <p>A way is harmed where it begins: the sender is told another hardware address for the receiver.
- * Its own, and the bridge drops the packet; one of the {@link Detour}, and the packet comes late,
- * or not. So ways are apart from each other, it works on open connections, nobody is told, and
- * nothing but {@code ip} is needed. All else runs at full speed.
+ * Gives each broker its own network namespace and address. A bridge in a further namespace, outside the host's firewall, connects the brokers and the host.
+ * <p>A fault changes the sender's neighbour entry for the receiver. With the sender's own MAC address, the bridge drops the packets. With an address of the {@link Detour}, they are delayed or lost. This works per direction and on open connections, notifies neither end, and needs only {@code ip}. Other traffic runs at full speed.
  */
 final class NamespaceNetwork implements HostNetwork {
   /** Its device, in its namespace. */

@@ -2,38 +2,44 @@
 package dev.almadia.chaos.site;
 
 /**
- * The wires of a site. Client 0 is this process; every other number is a broker. What is set for a
- * way replaces what was set for it before. Any thread.
+ * A site's network, with fault injection. Host 0 is this process; all other numbers are brokers. A new setting for a direction replaces the previous one. Any thread.
  */
 public interface Network {
-  /** The place of this process's clients among the numbers of brokers. */
+  /**
+   * The host number of this process's clients.
+   */
   int CLIENTS = 0;
 
-  /** Whether ways can be cut. */
+  /**
+   * Whether directions can be cut.
+   */
   boolean canCut();
 
-  /** Whether ways can be slow, in order and without loss. */
+  /**
+   * Whether in-order delay without loss is supported.
+   */
   boolean canDelay();
 
-  /** Whether ways can be delayed and lose packets, not only be cut. */
+  /**
+   * Whether both delay and packet loss are supported.
+   */
   boolean canDegrade();
 
   /**
-   * Nothing that is sent from one to the other arrives, and nobody is told; the other way stays as
-   * it is.
+   * Silently blocks one direction. The reverse direction is unaffected.
    */
   void cut(int from, int to);
 
   /**
-   * Makes a way bad. Where {@link #canDegrade} says no, {@link #canDelay} may still allow it
-   * without loss.
-   *
+   * Impairs one direction. Loss requires {@link #canDegrade}; delay alone requires {@link #canDelay}.
    * @param loss share of packets that are lost, 0 to 1
-   * @param delayMillis that each takes longer
-   * @param jitterMillis up to so much more, by chance, so that packets overtake each other
+   * @param delayMillis added to every packet
+   * @param jitterMillis maximum random extra delay, which reorders packets
    */
   void degrade(int from, int to, double loss, int delayMillis, int jitterMillis);
 
-  /** All ways are sound again. */
+  /**
+   * Removes all network faults.
+   */
   void heal();
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
-/** Waiting for the machine. */
+/**
+ * Sleeps while waiting for the operating system.
+ */
 final class Pause {
   private Pause() {}
 

@@ -20,12 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stands before the ports of brokers on loopback and holds back what is sent on a way that is cut
- * or slow. A connection stays open then: neither end is told. One thread carries all; ways are set
- * from any thread.
- *
- * <p>A cut way differs from lost packets in two points: the system accepts new connections, which
- * then stay silent, and the other way goes on for good, as no acknowledgement is missing.
+ * A loopback proxy in front of the brokers' ports. It holds back bytes of cut or delayed directions; connections stay open and neither end is notified. One thread moves all bytes, and any thread may configure directions.
+ * <p>A cut differs from packet loss in two ways. New connections are accepted and then stay silent. The reverse direction keeps working, because no TCP acknowledgement is lost.
  */
 final class Proxy implements AutoCloseable {
   /** Says who has opened a connection, by its port. */

@@ -8,7 +8,7 @@ import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 
 /**
- * One end of a connection through the proxy: what it sends, and what is for it. Proxy thread only.
+ * One end of a proxied connection, with its inbound and outbound streams. Proxy thread only.
  */
 final class ProxyPort {
   private final SocketChannel channel;

@@ -5,10 +5,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * All that belongs to one broker.
- *
- * @param entry what comes before its command
- * @param environment that its faults need
+ * The resources of one broker.
+ * @param entry the prefix of its command line
+ * @param environment variables needed for fault injection
  */
 record Seat(
     BrokerProcess process,

@@ -7,7 +7,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Makes what brokers need, as good as this machine allows. */
+/**
+ * Creates each broker's resources, with the best isolation that this machine supports.
+ */
 final class Seats {
   private final SiteSpec spec;
   private final Ledger ledger;

@@ -6,28 +6,30 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Brokers that run as processes of their own on this machine, each with its own address and disk,
- * and what can be done to them. Any thread. Only processes that were started here are ever ended.
+ * A cluster of broker processes on this machine, each with its own address and disk, with fault injection. It only ever kills processes that it started. Any thread.
  */
 public interface Site extends AutoCloseable {
   /** Most brokers that a site can have. */
   int BROKERS_MAX = 100;
 
-  /** What kind of site it is, to be told to people: how many brokers there are, and where. */
+  /**
+   * Describes the number of brokers and where they run.
+   */
   String text();
 
   /** Ids of all brokers, running or not, ascending. */
   List<Integer> brokers();
 
-  /** Makes room for one more broker, which joins the cluster once it is started. Gives its id. */
+  /**
+   * Adds a broker that joins the cluster when started. Returns its id.
+   */
   int add();
 
   /** Where clients in this process reach a broker: {@code host:port}. It never changes. */
   String address(int broker);
 
   /**
-   * Starts a broker that does not run, on the directory that it had. Returns when the process is
-   * there, not when it is ready.
+   * Starts a stopped broker on its existing directory. Does not wait for readiness.
    */
   void start(int broker);
 
@@ -63,15 +65,16 @@ public interface Site extends AutoCloseable {
   boolean isRunning(int broker);
 
   /**
-   * Whether it says of itself that it serves clients, at {@code /health/ready}. Waits a second for
-   * an answer.
+   * Whether {@code /health/ready} reports ready within one second.
    */
   boolean isReady(int broker);
 
   /** What a broker writes to its standard output and error, over all of its starts. */
   Path log(int broker);
 
-  /** The wires between brokers, and between clients and brokers. */
+  /**
+   * The network between all brokers and clients.
+   */
   Network network();
 
   /** The disk of a broker. */
@@ -81,8 +84,7 @@ public interface Site extends AutoCloseable {
   Machine machine(int broker);
 
   /**
-   * Ends all brokers, and takes away what was made on this machine: namespaces, mounts, files.
-   * Never throws.
+   * Kills all brokers and removes the site's namespaces, mounts and files. Never throws.
    */
   @Override
   void close();

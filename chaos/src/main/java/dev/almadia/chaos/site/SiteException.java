@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
-/** The machine did not do what a site needs; the message is one line for people. */
+/**
+ * A system operation that a site needs has failed. The message is one line for users.
+ */
 public final class SiteException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -6,14 +6,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What brokers to run, and where.
- *
+ * The brokers to run and their directory.
  * @param brokers how many form the cluster; their ids begin at 1
  * @param directory gets their data and logs; made if it is not there. The logs stay
- * @param command starts a broker when flags follow: {@code almadia server}, with flags for all
- *     brokers if need be
- * @param environment of the brokers, beside that of this process
- * @param keepData whether their data stays too, for a look at what went wrong
+ * @param command the broker command, {@code almadia server} with any common flags
+ * @param environment additional environment variables for the brokers
+ * @param keepData whether to keep their data for diagnosis
  */
 public record SiteSpec(
     int brokers,

@@ -6,8 +6,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Makes sites. What earlier ones have left on this machine, because their process was killed, is
- * removed first.
+ * Creates sites. It first removes resources left behind by killed runs.
  */
 public final class Sites {
   private Sites() {}

@@ -10,8 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds out which process has opened a connection on loopback, where all have the same address.
- * From what Linux tells in {@code /proc}. Any thread.
+ * Finds the process that opened a loopback connection, using {@code /proc}, since all have the same address. Any thread.
  */
 final class SocketOwners {
   private static final Path PROC = Path.of("/proc");

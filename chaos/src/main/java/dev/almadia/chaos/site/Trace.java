@@ -14,9 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that a site made on this machine, and how it is taken away; also by a later process, if
- * this one ended badly. What is gone already is passed over. Any thread.
- *
+ * A resource that a site created on this machine. A later process can remove it after a crash. Removing a missing resource does nothing. Any thread.
  * @param what its name, or its path
  */
 record Trace(Kind kind, String what) {

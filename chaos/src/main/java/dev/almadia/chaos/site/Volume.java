@@ -10,12 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A file system of its own in a file, so that it can be full, or lose its power, without harm to
- * anybody else. Not for two threads at once.
- *
- * <p>Power: the system is told that the file system is broken, at which it writes nothing more of
- * it, neither data nor its own journal. Mounted again it is what its device had at that moment: all
- * that was synced, and of the rest what happened to be written.
+ * A file system in an image file, which can fill up or lose power without affecting the host. Not thread-safe.
+ * <p>A power loss aborts the file system, so the kernel writes neither data nor journal. After remounting, it has all synced data and whatever else had reached the device.
  */
 final class Volume {
   /** Taken from the disk below only as it is written to. */

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
-/** From a broker, or {@link Network#CLIENTS}, to another. */
+/**
+ * A direction between two hosts, each a broker or {@link Network#CLIENTS}.
+ */
 public record Way(int from, int to) {}

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Brokers as processes of this machine, with networks and disks that can be harmed. */
+/**
+ * Local broker processes, with fault injection for their networks and disks.
+ */
 @NullMarked
 package dev.almadia.chaos.site;
 

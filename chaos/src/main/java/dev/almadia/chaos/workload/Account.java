@@ -9,10 +9,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the clients of a workload did and saw.
- *
- * @param history all of it, to be judged
- * @param broken promises that a client saw broken at once
+ * The result of a workload.
+ * @param history all operations, to be checked
+ * @param broken violations that clients detected immediately
  * @param operations how many there were, by kind and outcome, such as {@code produce applied}
  */
 public record Account(History history, List<Anomaly> broken, SortedMap<String, Long> operations) {

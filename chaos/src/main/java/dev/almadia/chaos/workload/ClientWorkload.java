@@ -22,8 +22,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of module simulation on real brokers. They live on one thread of their own, as they
- * do there: events when they are due, and answers as they come.
+ * Runs the simulator's clients against real brokers. As in the simulator, one thread handles their timers and responses.
  */
 final class ClientWorkload implements Workload {
   private static final long TOPICS_MILLIS_MAX = 30_000;

@@ -8,9 +8,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How a load is served whose records are due at fixed times, whether or not earlier ones were
- * acknowledged. Latency counts from when a record was due. Any thread; times are those of
- * System.nanoTime.
+ * Measures an open-loop load: records are due at fixed times, regardless of earlier acknowledgements. Latency counts from the due time. Any thread; times come from System.nanoTime.
  */
 public final class Meter implements SteadyWriters.Listener {
   /** A record that takes longer does not count as served as usual. */

@@ -29,8 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Real brokers in real time: each client has connections of its own, whose answers come on the one
- * thread of {@link RealTime}, which all methods belong to.
+ * The client environment for real brokers. Each client has its own connections. All methods and responses run on the {@link RealTime} thread.
  */
 final class RealSurroundings implements Surroundings {
   /** A machine that is busy with brokers that start may keep a thread waiting for seconds. */

@@ -8,9 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Runs the events of a loop when they are due by the clock of this machine, and between them what
- * comes from brokers. All of it on the thread that calls {@link #runUntil}; any thread may hand
- * something in.
+ * Runs an event loop in real time, handling broker responses between events. Everything runs on the thread that calls {@link #runUntil}. Any thread may submit tasks.
  */
 final class RealTime implements Executor {
   /** After so many events the answers have their turn, and the other way round. */

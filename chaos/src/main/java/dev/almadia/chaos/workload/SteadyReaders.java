@@ -26,9 +26,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reading half of a steady load, recorded in a history: subscriptions that share the partitions
- * and read each from where it ended at the start, and a last reading of everything. {@link #start}
- * and the methods after it on one thread.
+ * The readers of the steady load, recorded in a history. Subscriptions share the partitions and start at their initial end; a final read covers everything. Call {@link #start} and later methods from one thread.
  */
 public final class SteadyReaders {
   private static final Duration POLL = Duration.ofMillis(200);

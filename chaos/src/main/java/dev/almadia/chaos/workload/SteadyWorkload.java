@@ -20,9 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records at a fixed rate, written by idempotent producers of the client library and read by its
- * subscriptions. Its {@link Meter} tells how the cluster serves. One thread calls, but {@link
- * #meter} any.
+ * A fixed-rate load from the Java client's idempotent producers and subscriptions. Its {@link Meter} measures availability and latency. One thread, except for {@link #meter}.
  */
 public final class SteadyWorkload implements Workload {
   private static final int STREAMS = 3;

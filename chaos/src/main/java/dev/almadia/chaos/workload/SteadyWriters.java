@@ -28,10 +28,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writing half of a steady load, recorded in a history. Streams share the load, each starting
- * at another broker and going elsewhere as the client library does. Besides, each broker gets a few
- * unary calls that are tried once and go nowhere else: they tell what a caller sees who knows just
- * that broker. One thread calls; answers come on others.
+ * The writers of the steady load, recorded in a history. Streams share the load, start at different brokers and fail over as the Java client does. Each broker also gets a few unary calls without retry or failover, which show what a client of only that broker sees. One thread calls; responses arrive on others.
  */
 public final class SteadyWriters implements AutoCloseable {
   /** Answers of unary calls that may be missing at one time, for each broker. */

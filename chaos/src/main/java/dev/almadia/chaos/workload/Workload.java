@@ -3,7 +3,9 @@ package dev.almadia.chaos.workload;
 
 import java.time.Duration;
 
-/** Clients that use a cluster. Begun once, finished once; one thread calls. */
+/**
+ * A set of clients. One thread starts and finishes it, once.
+ */
 public interface Workload extends AutoCloseable {
   /**
    * Makes its topics and begins; returns when the clients are at work. For a cluster in which

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.workload;
 
-/** A way to use a cluster, whose every request and answer is written down. */
+/**
+ * A kind of workload. It records every request and response.
+ */
 public interface WorkloadKind {
   /** Its name in plans: lower case, with hyphens. */
   String name();

@@ -6,11 +6,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Where a workload runs.
- *
+ * The context of a workload.
  * @param addresses all brokers by id, {@code host:port}
- * @param prefix of the names of its topics and groups, so that workloads do not meet
- * @param seed of all that is drawn
+ * @param prefix starts the names of its topics and groups, to keep workloads apart
+ * @param seed the source of all random choices
  * @param ratePerSecond operations that its clients begin in a second, while the cluster serves
  */
 public record WorkloadScene(

@@ -9,9 +9,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The workloads there are. A new one is one more entry; transactions will be one.
- *
- * <p>Beside them {@link SteadyWorkload} always runs: it is what is measured.
+ * The table of all workloads. {@link SteadyWorkload} always runs in addition and provides the measurements.
  */
 public final class Workloads {
   private static final long MINUTE_MILLIS = 60_000;

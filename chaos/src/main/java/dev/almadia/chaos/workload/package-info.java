@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Loads whose every request and answer is written down. */
+/**
+ * Workloads that record every request and response.
+ */
 @NullMarked
 package dev.almadia.chaos.workload;
 

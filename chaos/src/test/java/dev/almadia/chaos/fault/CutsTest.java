@@ -10,7 +10,9 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Each shape, for each size of a cluster, against what it promises about who sees whom. */
+/**
+ * Checks the connectivity of every partition shape at every cluster size.
+ */
 class CutsTest {
   private static List<Integer> brokers(int count) {
     return IntStream.rangeClosed(1, count).boxed().toList();

@@ -19,8 +19,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A process with the flags of a broker that does what it is told, one line for each order: so a
- * test sees what a site does to its brokers without waiting for a cluster.
+ * A stand-in process that accepts a broker's flags and executes one-line commands. Tests use it to observe faults without waiting for a cluster.
  */
 public final class EchoBroker {
   private static final String SILENCE = "silence";

@@ -20,8 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What a site does to processes, wires, disks and clocks, with {@link EchoBroker}s in place of
- * brokers.
+ * Tests process, network, disk and clock faults, with {@link EchoBroker}s in place of brokers.
  */
 @Order(1)
 class SiteTest {

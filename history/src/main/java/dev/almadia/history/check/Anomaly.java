@@ -4,10 +4,9 @@ package dev.almadia.history.check;
 import java.util.List;
 
 /**
- * Something that must not happen and did.
- *
+ * A violation of a rule.
  * @param name name of the rule, as in {@link Rule#title}
- * @param guarantee the promise it breaks, such as "G1"
+ * @param guarantee the violated guarantee, such as "G1"
  * @param text one line for people: what, where, who, when
  * @param operationIds the operations that prove it
  */

@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** What was sent after an answer told of an offset is stored behind that offset. */
+/**
+ * Checks that a record sent after an offset was reported is stored after that offset.
+ */
 final class AppendOrder implements Checker {
   private record Append(Produce produce, long offset) {}
 

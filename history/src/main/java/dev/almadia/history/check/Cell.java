@@ -6,7 +6,9 @@ import dev.almadia.history.Seen;
 import dev.almadia.history.Value;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of one offset of one partition. Filled by {@link PartitionEvidence} only. */
+/**
+ * All observations of one offset of one partition. Filled by {@link PartitionEvidence} only.
+ */
 final class Cell {
   final long offset;
   @Nullable Sighting acked;

@@ -4,7 +4,9 @@ package dev.almadia.history.check;
 import dev.almadia.history.History;
 import java.util.List;
 
-/** The rules as one. Immutable; any thread. */
+/**
+ * Runs all checkers on a history. Immutable; any thread.
+ */
 public final class Checks {
   private static final Checks ALL =
       new Checks(

@@ -6,9 +6,7 @@ import dev.almadia.history.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One offset, one value, for ever. Answers that differ among themselves are inconsistent offsets; a
- * read that the final read does not confirm was dirty. (An acknowledgement that the final read does
- * not confirm is a lost write.)
+ * Checks that an offset always has the same value. Responses that disagree are inconsistent offsets. If the final read disagrees, a read was dirty and an acknowledgement is a lost write.
  */
 final class Conflicts implements Checker {
   @Override

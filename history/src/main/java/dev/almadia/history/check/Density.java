@@ -8,7 +8,9 @@ import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Seen;
 import java.util.List;
 
-/** Offsets of one answer follow each other without a hole. */
+/**
+ * Checks that the offsets in a response are consecutive.
+ */
 final class Density implements Checker {
   @Override
   public void check(Evidence evidence, Findings findings) {

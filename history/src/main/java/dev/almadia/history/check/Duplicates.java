@@ -5,7 +5,9 @@ import dev.almadia.history.Value;
 import java.util.HashMap;
 import java.util.Map;
 
-/** No more copies of a value than its sender can have caused; one, if it names its producer. */
+/**
+ * Checks that a value is stored at most once per attempt, and only once for an idempotent producer.
+ */
 final class Duplicates implements Checker {
   private static final class Copies {
     private int count;

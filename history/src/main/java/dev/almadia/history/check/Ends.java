@@ -9,8 +9,7 @@ import dev.almadia.history.Resolve;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends of partitions: a linearizable one covers what any answer had told before the question, none
- * covers what was never there, and a drained subscription has come to all acknowledged records.
+ * Checks end offsets. A linearizable end covers everything reported before the request. No end covers records that never existed. A drained subscription has received all acknowledged records.
  */
 final class Ends implements Checker {
   @Override

@@ -26,8 +26,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A history, sorted so that each rule finds in O(1) what it asks for. Made once per check and not
- * changed afterwards. Nothing here is iterated in hash order.
+ * Indexes a history for O(1) lookups by the checkers. Built once per check, then read-only. Nothing is iterated in hash order.
  */
 final class Evidence {
   private final Map<PartitionId, PartitionEvidence> partitions = new TreeMap<>();

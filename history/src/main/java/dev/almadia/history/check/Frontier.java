@@ -8,8 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The highest offset that some answer had told before a moment. Facts are added first, then asked
- * for with moments that do not go back. One thread.
+ * Finds the highest offset reported before a given time. Add all facts first, then query with non-decreasing times. One thread.
  */
 final class Frontier {
   /** An answer that told of an offset. */

@@ -16,12 +16,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Committed offsets: accepted of one member at a time, never lost, and never more than somebody
- * asked for.
- *
- * <p>What is told must cover two things: what was told before the question began, and what any
- * earlier tenure of the partition was told at any time, because its commits were refused from the
- * moment in which the next one began. A reset between takes both back.
+ * Checks that commits are accepted from one member at a time, are never lost, and never exceed what was requested.
+ * <p>A reported offset must cover all offsets reported before the request. It must also cover all offsets ever reported to earlier owners, because their commits are refused once the next assignment begins. A reset in between lifts both requirements.
  */
 final class GroupCommits implements Checker {
   @Override

@@ -14,8 +14,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came to a group's members: each record at least once, or at most once, as promised.
- * Partitions whose offsets others set are not judged.
+ * Checks at-least-once and at-most-once delivery to a group. Partitions whose offsets were set externally are skipped.
  */
 final class GroupDeliveries implements Checker {
   @Override

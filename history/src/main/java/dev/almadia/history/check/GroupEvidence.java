@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** All that was said of a group in one partition. Filled by {@link Evidence}, then only read. */
+/**
+ * All operations of one group on one partition. Filled by {@link Evidence}, then read-only.
+ */
 final class GroupEvidence {
   /** A group in a partition. */
   record Key(String group, PartitionId partition) implements Comparable<Key> {

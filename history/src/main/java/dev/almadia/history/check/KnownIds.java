@@ -8,12 +8,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * On a topic that knows the ids of records, one that is sent again is there once in a window. Time
- * is that of the log, which never goes back: the highest at which something was appended so far.
- *
+ * Checks that a record id is stored once per deduplication window. The window uses log time, the highest append time so far.
  * <pre>
- * window 1000    offset 4, time 7000: id a    5, 9000: b    6, 7100: a    is right
- *                offset 4, time 7000: id a    5, 7900: b    6, 7950: a    is not
+ * window 1000   offset 4, time 7000: id a    5, 9000: b    6, 7100: a    is valid
+ *               offset 4, time 7000: id a    5, 7900: b    6, 7950: a    is a duplicate
  * </pre>
  */
 final class KnownIds implements Checker {

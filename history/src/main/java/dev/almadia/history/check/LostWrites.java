@@ -13,8 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Acknowledged before the final read began, and not in it. Below the log start it may only be
- * missing if somebody let it be trimmed.
+ * Checks that the final read has every record acknowledged before it began. Records below the log start may be missing only after a recorded trim or retention setting.
  */
 final class LostWrites implements Checker {
   @Override

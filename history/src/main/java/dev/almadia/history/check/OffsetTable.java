@@ -8,8 +8,7 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Things by offset, in pages: as fast as an array where offsets are dense, and safe if a broken
- * broker tells an offset far away. One thread.
+ * A paged map by offset. It is as fast as an array for dense offsets and tolerates a wild offset from a faulty broker. One thread.
  */
 final class OffsetTable<T> {
   private static final int PAGE_BITS = 8;

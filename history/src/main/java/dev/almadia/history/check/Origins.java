@@ -6,7 +6,9 @@ import dev.almadia.history.Outcome;
 import dev.almadia.history.Produce;
 import org.jspecify.annotations.Nullable;
 
-/** Where values come from: bytes that changed, values nobody sent, refused ones, old lives. */
+/**
+ * Detects values that are corrupt, were never sent, were refused, or belong to another incarnation of the topic.
+ */
 final class Origins implements Checker {
   @Override
   public void check(Evidence evidence, Findings findings) {

@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** All that was said of one partition. Filled by {@link Evidence}, then only read. */
+/**
+ * All operations on one partition. Filled by {@link Evidence}, then read-only.
+ */
 final class PartitionEvidence {
   /** Two answers that do not agree. */
   record Conflict(Sighting first, Sighting second) {}

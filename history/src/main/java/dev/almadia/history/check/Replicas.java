@@ -4,7 +4,9 @@ package dev.almadia.history.check;
 import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Seen;
 
-/** Every broker stores the same record at an offset; one may know fewer of them. */
+/**
+ * Checks that all brokers store the same record at an offset. A replica may be shorter.
+ */
 final class Replicas implements Checker {
   @Override
   public void check(Evidence evidence, Findings findings) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.history.check;
 
-/** Names of what can be wrong, each with the guarantee that it breaks. */
+/**
+ * The kinds of anomaly, each with the guarantee that it violates.
+ */
 public enum Rule {
   /** Acknowledged and not there in the end. */
   LOST_WRITE("lost write", "G1"),

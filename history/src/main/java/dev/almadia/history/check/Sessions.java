@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A session goes on where it stopped, is told what it lost, and its watermarks never fall. */
+/**
+ * Checks that a session continues at its position, is told about trimmed records, and never sees a watermark decrease.
+ */
 final class Sessions implements Checker {
   private static final class Session {
     private long nextOffset = -1;

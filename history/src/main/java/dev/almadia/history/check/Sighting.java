@@ -4,7 +4,9 @@ package dev.almadia.history.check;
 import dev.almadia.history.Call;
 import dev.almadia.history.Value;
 
-/** A value at an offset, and the call whose answer said so. */
+/**
+ * A value at an offset, and the call that observed it.
+ */
 record Sighting(long offset, Value value, Call call) {
   @Override
   public String toString() {

@@ -9,8 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records of one request to one partition are neighbours, in order, all or none. Each record of a
- * request is asked for its neighbours; a trim may have taken the first ones.
+ * Checks that a request's records in one partition are stored contiguously, in order and atomically. A trim may have removed the first ones.
  */
 final class SplitRequests implements Checker {
   @Override

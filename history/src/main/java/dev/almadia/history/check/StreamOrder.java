@@ -5,7 +5,9 @@ import dev.almadia.history.Produce;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Requests that a session sends in order are stored in that order, if sent at most once. */
+/**
+ * Checks that a session's ordered requests are stored in that order, unless they were resent.
+ */
 final class StreamOrder implements Checker {
   private record Last(Produce produce, long offset) {}
 

@@ -8,10 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A linearizable lookup by time gives the first record at or after it. Judged where reads told the
- * records' times, from the final log start on and from the one that the answer names (a replica may
- * have cut its log, and another that leads later may not yet), and only by records known before the
- * question.
+ * Checks that a linearizable lookup by time returns the first record at or after that time. It uses only records that were known before the request and whose timestamps were read. It ignores records below the final log start or the one in the response, since replicas trim at different times.
  */
 final class TimeLookups implements Checker {
   @Override

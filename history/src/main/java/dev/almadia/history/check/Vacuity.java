@@ -11,9 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * How much happened. A history in which nothing was asked of the brokers breaks no rule and proves
- * nothing. Immutable.
- *
+ * Counts operations to detect a history that is too small to prove anything. Immutable.
  * @param kinds counts by kind of operation ("Produce", "Read", ...), in the order of names
  */
 public record Vacuity(Map<String, Count> kinds) {

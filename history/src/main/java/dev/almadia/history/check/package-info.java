@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Rules that judge a history. One owner thread per check. */
+/**
+ * The checkers of a history. One owner thread per check.
+ */
 @NullMarked
 package dev.almadia.history.check;
 

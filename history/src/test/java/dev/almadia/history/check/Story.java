@@ -23,8 +23,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 
 /**
- * A history made by hand. Operations follow each other (10 ns apart, 5 ns long) unless {@link #at}
- * says otherwise for the next one.
+ * Builds a history for a test. Operations start 10 ns apart and last 5 ns, unless {@link #at} sets the times of the next one.
  */
 final class Story {
   static final PartitionId P0 = new PartitionId("orders", 17, 0);

@@ -7,7 +7,9 @@ import dev.almadia.raft.shard.GroupView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A broker as the checks see it: what it shows, and what its disk holds. */
+/**
+ * Gives the checks access to a broker's published views and to its disk.
+ */
 public interface BrokerWatch {
   /** Its id, from 1 to 31. */
   int id();

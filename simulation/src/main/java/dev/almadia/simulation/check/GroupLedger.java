@@ -15,9 +15,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that was ever true of one group: each payload by (term, index), who has it on disk,
- * which entries are committed, who led when, who voted for whom. Maps are only asked by key, so
- * their order decides nothing.
+ * The full history of one Raft group: each payload by (term, index), the replicas that store it, committed entries, leaders and votes. Maps are only read by key, so their order cannot affect a run.
  */
 final class GroupLedger {
   /** An entry that some broker made, and its fate. */

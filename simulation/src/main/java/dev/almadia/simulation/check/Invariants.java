@@ -21,18 +21,13 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must hold after every step, checked where it changes: views after a shard's turn, entries
- * when they reach a disk, promises when they leave in a message, acknowledgements when a client
- * hears them. The work per step is that of the step, not that of the cluster.
- *
- * <p>The numbers of the rules are those of the reliability page: one leader per term (I1), one
- * payload per (term, index) and log matching (I2), a committed prefix that never changes (I3),
- * commits and acknowledgements only of what a majority holds (I4, I5), order of indexes and terms
- * (I6), a leader has all that is committed (I7), dense offsets (I8), metadata images equal at equal
- * revision (I9).
+ * Checks the safety invariants after every step. Views are checked after a shard's turn, entries when they reach a disk, votes and acknowledgements when they are sent, and produce results when a client receives them. The cost depends on the step, not on the size of the cluster.
+ * <p>The invariants are: one leader per term (I1), one payload per (term, index) and log matching (I2), an immutable committed prefix (I3), commits and acknowledgements only for entries on a majority (I4, I5), monotonic indexes and terms (I6), leader completeness (I7), dense offsets (I8), and equal metadata images at equal revisions (I9).
  */
 public final class Invariants {
-  /** What a broker showed last of a group, in one life of its process. */
+  /**
+   * The last view of a Raft group that one broker process published.
+   */
   private static final class Seen {
     long term;
     long commitIndex;
@@ -41,7 +36,7 @@ public final class Invariants {
     GroupView view;
 
     /**
-     * In force since the oldest commit that is not checked, because its entry was not to be had.
+     * Configurations in force since the oldest commit that is unchecked because its entry was unavailable.
      */
     final Set<GroupConfig> configs = new LinkedHashSet<>();
 
@@ -50,7 +45,9 @@ public final class Invariants {
     }
   }
 
-  /** What a client was told, and no replica has shown yet. */
+  /**
+   * An acknowledgement whose entry no replica has exposed yet.
+   */
   private record Acknowledged(long groupId, String where, long nextOffset) {}
 
   private final Violations violations;
@@ -63,9 +60,8 @@ public final class Invariants {
   private final PromiseChecks promises;
 
   /**
-   * Checks of one run.
-   *
-   * @param mayLag caches are so small that a committed entry may be in no place that can be seen
+   * Creates the checks of one run.
+   * @param mayLag whether caches are so small that a committed entry may be temporarily unobservable
    */
   public Invariants(Violations violations, boolean mayLag) {
     this.violations = violations;
@@ -75,10 +71,9 @@ public final class Invariants {
   }
 
   /**
-   * A group exists.
-   *
+   * Registers a Raft group.
    * @param isPartition whether it holds records
-   * @param synced whether what it acknowledges is synced
+   * @param synced whether its acknowledgements require a sync
    */
   public void group(long groupId, boolean isPartition, boolean synced) {
     ledgers.put(groupId, new Ledgers.GroupFacts(isPartition, synced));
@@ -88,7 +83,9 @@ public final class Invariants {
     return ledgers.of(groupId);
   }
 
-  /** A broker's process begins: what it shows starts anew. */
+  /**
+   * Resets the remembered views of a broker whose process starts.
+   */
   public void started(int brokerId) {
     seen.put(brokerId, new TreeMap<>());
   }
@@ -222,8 +219,7 @@ public final class Invariants {
   }
 
   /**
-   * By which the commit may have been decided: the leader goes by the newest configuration of its
-   * log, which the broker that hears of the commit may not have yet.
+   * The configurations that may have decided a commit. The leader uses the newest one in its log, which a follower may not have yet.
    */
   private Set<GroupConfig> configsFor(long groupId, Seen of) {
     Set<GroupConfig> configs = new LinkedHashSet<>(of.configs);
@@ -332,7 +328,9 @@ public final class Invariants {
     promises.synced(replicaId, groupId, term, index);
   }
 
-  /** A broker cut an entry off its disk. */
+  /**
+   * A broker truncated an entry on its disk.
+   */
   public void truncated(int replicaId, long groupId, long term, long index) {
     promises.truncated(replicaId, groupId, term, index);
   }
@@ -342,12 +340,16 @@ public final class Invariants {
     promises.lost(replicaId, groupId, term, index);
   }
 
-  /** A replica is gone from its disk because it was told so. */
+  /**
+   * A replica was deliberately deleted from its disk.
+   */
   public void destroyed(long groupId, int replicaId) {
     members.destroyed(ledger(groupId), replicaId);
   }
 
-  /** A broker sends; what it promises has to be on its disk already. */
+  /**
+   * Checks that the votes and acknowledgements in an outgoing batch are durable.
+   */
   public void sent(BrokerWatch broker, PeerBatch batch) {
     promises.sent(broker, batch);
   }
@@ -355,9 +357,7 @@ public final class Invariants {
   // ---- clients and metadata
 
   /**
-   * A client was told that these records are in the log. If no replica has shown the entry yet (a
-   * tiny cache has dropped it, and the leader's own disk is slower than its followers'), it is
-   * checked again when the ledger has come so far, and at the end.
+   * Checks that acknowledged records are committed. The entry may be unobservable if a tiny cache evicted it and the leader's disk lags its followers'. The check then repeats when the ledger catches up, and at the end.
    */
   public void acknowledged(long groupId, String where, long firstOffset, int records) {
     GroupLedger ledger = ledger(groupId);
@@ -385,8 +385,7 @@ public final class Invariants {
   }
 
   /**
-   * The cluster rests: all that was acknowledged must be committed by now.
-   *
+   * Checks on a converged cluster that everything acknowledged is committed.
    * @param exists whether a group has not been deleted since
    */
   public void rests(LongPredicate exists) {
@@ -411,12 +410,16 @@ public final class Invariants {
     }
   }
 
-  /** A group was deleted: what becomes of it is nobody's loss. */
+  /**
+   * Marks a Raft group as deleted, so that removing its data is no violation.
+   */
   public void deleted(long groupId) {
     members.deleted(groupId);
   }
 
-  /** The metadata take it that a group has the members that they wanted at this revision. */
+  /**
+   * The metadata records that a Raft group reached the target membership of this revision.
+   */
   public void settled(long groupId, long targetRevision) {
     members.settled(ledger(groupId), targetRevision);
   }
@@ -426,7 +429,9 @@ public final class Invariants {
     members.removed(revision, brokerId, incarnation);
   }
 
-  /** The metadata of this revision know a broker that was not known before. */
+  /**
+   * This metadata revision registered a new broker.
+   */
   public void registered(long revision, int brokerId, String incarnation) {
     members.registered(revision, brokerId, incarnation);
   }
@@ -444,7 +449,9 @@ public final class Invariants {
     return ledger(groupId).committed();
   }
 
-  /** Record offset after it. */
+  /**
+   * The record offset after the last committed entry.
+   */
   public long committedOffset(long groupId) {
     GroupLedger ledger = ledger(groupId);
     return ledger.committedNextOffset(ledger.committed());

@@ -5,7 +5,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What the checks know of all groups. */
+/**
+ * The ledgers of all Raft groups.
+ */
 final class Ledgers {
   /** What the checks have to know of a group. */
   record GroupFacts(boolean isPartition, boolean synced) {}

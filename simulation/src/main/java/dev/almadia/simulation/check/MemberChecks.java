@@ -16,8 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What must hold while members of groups change: one change at a time, no replica goes that its
- * group may still need, no broker comes back by itself.
+ * Checks membership changes: a Raft group makes one change at a time, keeps every replica that it may still need, and a removed broker does not rejoin by itself.
  */
 final class MemberChecks {
   private final Violations violations;

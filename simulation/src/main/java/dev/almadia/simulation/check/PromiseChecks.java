@@ -11,8 +11,7 @@ import dev.almadia.simulation.check.GroupLedger.Ballot;
 import dev.almadia.simulation.check.GroupLedger.Known;
 
 /**
- * What disks hold, and what messages promise of them: a vote or an acknowledgement that leaves a
- * broker must be on its disk, and be of what the leader sent.
+ * Checks outgoing messages against the sender's disk. A vote or an acknowledgement must be durable before it is sent, and acknowledged entries must match the leader's.
  */
 final class PromiseChecks {
   private final Violations violations;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What must hold after every step of a simulation, whatever was broken: seen from outside the
- * brokers, with a memory that no broker has.
+ * Invariants that hold after every step, under any fault. The checks observe the brokers from outside and remember the whole run.
  */
 @NullMarked
 package dev.almadia.simulation.check;

@@ -9,9 +9,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does for an agent what its thread does: a turn when it is woken or its pause is over. A turn
- * takes no time itself; what it would take passes before it, so that work gathers meanwhile, as it
- * does while a disk syncs.
+ * Replaces an agent's thread: runs a turn when the agent is woken or its pause ends. A turn is instantaneous and its duration elapses before it, so work accumulates as it does during a disk sync.
  */
 final class AgentRunner {
   private final SimProcess process;

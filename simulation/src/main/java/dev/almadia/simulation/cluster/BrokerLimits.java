@@ -7,9 +7,7 @@ import dev.almadia.raft.shard.ShardLimits;
 import dev.almadia.simulation.kernel.SimRandom;
 
 /**
- * How much a broker may hold. Tiny limits make common what is rare in production: full windows, a
- * cache that has dropped what is asked for, refused loads.
- *
+ * A broker's buffer limits. Tiny limits make rare production events common: full windows, cache misses and refused loads.
  * @param inflightMessagesMax see {@link GroupLimits}
  * @param inflightBytesMax see {@link GroupLimits}
  * @param appendBytesMax see {@link GroupLimits}
@@ -18,7 +16,7 @@ import dev.almadia.simulation.kernel.SimRandom;
  * @param loadsMax see {@link ShardLimits}
  * @param mailboxMessagesMax see {@link ShardLimits}
  * @param checkpointBytes see {@link GroupLimits}
- * @param budgetBytes what batches may take that are not in a log yet
+ * @param budgetBytes memory for batches that are not in a log yet
  */
 public record BrokerLimits(
     int inflightMessagesMax,

@@ -19,10 +19,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the healthy part of a cluster has come to rest: all of it knows the same metadata, every
- * group with a majority of healthy replicas has one leader that may serve, and these replicas have
- * the same log. What is meant by healthy is said by who asks: all, or a core while a minority stays
- * broken for ever.
+ * Decides whether the healthy brokers have converged: they have the same metadata, every Raft group with a healthy majority has one serving leader, and its healthy replicas have the same log. The caller names the healthy brokers: all, or a majority while the rest stays broken.
  */
 public final class Convergence {
   private final SimCluster cluster;

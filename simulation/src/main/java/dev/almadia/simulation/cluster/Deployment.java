@@ -10,8 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What the broker on a machine is told of others. Immutable.
- *
+ * The peers that a broker is configured with. Immutable.
  * @param initialBrokers those that form the cluster, itself included; empty if it only joins
  * @param join brokers of the cluster to join; empty if it may form one
  */

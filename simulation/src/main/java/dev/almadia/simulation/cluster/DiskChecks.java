@@ -10,7 +10,9 @@ import dev.almadia.simulation.disk.StoredGroup;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Tells the checks what happens to a disk. */
+/**
+ * Reports disk changes to the invariant checks.
+ */
 final class DiskChecks implements DiskWatcher {
   /** An entry that was written and not synced. */
   private record Unsynced(long groupId, int replicaId, long term, long index) {}

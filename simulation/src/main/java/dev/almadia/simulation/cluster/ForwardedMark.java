@@ -10,8 +10,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Notes of each call to a broker's internal port whether another broker forwarded it, whatever the
- * broker itself makes of the mark.
+ * Records whether a call to the internal port was forwarded, independently of how the broker treats the mark.
  */
 final class ForwardedMark implements ServerInterceptor {
   private static final Context.Key<Boolean> FORWARDED =

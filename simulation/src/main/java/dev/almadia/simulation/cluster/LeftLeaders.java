@@ -12,9 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Looks several times a second whether a leader that no majority can be heard by steps down (G4: a
- * reader that asks it is behind for a bounded time only; bug class 22: it keeps those loyal who
- * hear it). Counted is what the network lets through and who runs, not what is delayed or lost.
+ * Checks several times a second that a leader steps down when it cannot hear a majority. Otherwise its readers stay stale without bound (G4) and its followers elect no successor (bug class 22). The check considers network cuts and stopped processes, not delay or packet loss.
  */
 final class LeftLeaders {
   private static final long LOOK_NANOS = 250_000_000L;

@@ -3,7 +3,9 @@ package dev.almadia.simulation.cluster;
 
 import dev.almadia.simulation.kernel.SimRandom;
 
-/** How long a machine's parts take at the moment; faults change it. */
+/**
+ * A machine's current disk and CPU delays. Faults change them.
+ */
 public final class MachineSpeed {
   private static final long NANOS_PER_MICRO = 1_000;
   private static final long NANOS_PER_MILLI = 1_000_000;

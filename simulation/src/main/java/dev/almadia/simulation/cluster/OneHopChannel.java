@@ -8,7 +8,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.TimeUnit;
 
-/** A broker's channel to another one, which sees whether a forwarded call is forwarded again. */
+/**
+ * A channel between brokers that detects a call being forwarded twice.
+ */
 final class OneHopChannel extends ManagedChannel {
   private final ManagedChannel channel;
   private final Violations violations;

@@ -41,8 +41,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One machine of the cluster: its disk and clock, and the process of a broker on it, if one runs.
- * The broker is the real one; only what it stands on is simulated.
+ * One machine of the cluster: its disk, its clock and, while one runs, a broker process. The broker is production code on a simulated platform.
  */
 public final class SimBroker implements BrokerWatch {
   private static final int CALLS_MAX = 10_000;
@@ -64,7 +63,9 @@ public final class SimBroker implements BrokerWatch {
   private @Nullable Life life;
   private @Nullable String refusal;
 
-  /** One life of the process. */
+  /**
+   * The state of one broker process.
+   */
   private record Life(
       SimProcess process,
       SimPlatform platform,
@@ -106,7 +107,9 @@ public final class SimBroker implements BrokerWatch {
     return speed;
   }
 
-  /** Whether a process runs, be it paused. */
+  /**
+   * Whether a process exists, even if paused.
+   */
   public boolean isUp() {
     return life != null;
   }
@@ -126,12 +129,16 @@ public final class SimBroker implements BrokerWatch {
     return life == null ? null : life.running();
   }
 
-  /** Whether there is a broker on the machine, be it down. */
+  /**
+   * Whether a broker is deployed on the machine, even if down.
+   */
   public boolean isDeployed() {
     return deployment.isThere();
   }
 
-  /** From its next start on the broker is told this. */
+  /**
+   * Sets the peers that the broker uses from its next start.
+   */
   void deploy(Deployment told) {
     deployment = told;
   }
@@ -283,7 +290,9 @@ public final class SimBroker implements BrokerWatch {
     defect(agent + " failed", cause);
   }
 
-  /** The broker wants an empty disk; its old one is kept by people. */
+  /**
+   * Gives the broker the empty disk that it asked for. In production the old data is set aside.
+   */
   private void beginAnew() {
     world.trace().add(id, "sets its data aside");
     world
@@ -297,7 +306,9 @@ public final class SimBroker implements BrokerWatch {
             });
   }
 
-  /** Everything in memory is gone; with a power loss, what was not synced may be too. */
+  /**
+   * Kills the process. A power loss may also discard unsynced writes.
+   */
   public void kill(boolean losesPower) {
     Life ending = life;
     if (ending == null) {
@@ -331,7 +342,9 @@ public final class SimBroker implements BrokerWatch {
     }
   }
 
-  /** It stands still, as by SIGSTOP. */
+  /**
+   * Pauses the process, like SIGSTOP.
+   */
   public void pause() {
     if (life != null && !life.process().isPaused()) {
       world.trace().add(id, "is paused");
@@ -339,7 +352,9 @@ public final class SimBroker implements BrokerWatch {
     }
   }
 
-  /** It goes on. */
+  /**
+   * Resumes a paused process.
+   */
   public void resume() {
     if (life != null && life.process().isPaused()) {
       world.trace().add(id, "goes on");
@@ -381,7 +396,9 @@ public final class SimBroker implements BrokerWatch {
         0);
   }
 
-  /** What a stop waits for, at most so long, and what it does then. */
+  /**
+   * One shutdown step: a condition, its timeout and the next action.
+   */
   private record Step(BooleanSupplier isDone, long millisMax, Runnable next) {}
 
   private void advance(Life stopping, List<Step> steps, long waitedMillis) {
@@ -414,7 +431,9 @@ public final class SimBroker implements BrokerWatch {
 
   // ---- for the checks
 
-  /** Bytes that it holds for callers whose writes have not ended; 0 while no process runs. */
+  /**
+   * Bytes reserved for writes in flight; 0 while no process runs.
+   */
   public long heldBytes() {
     Gauge gauge = life == null ? null : life.meters().find(HELD).gauge();
     return gauge == null ? 0 : (long) gauge.value();
@@ -507,7 +526,9 @@ public final class SimBroker implements BrokerWatch {
       }
     }
 
-    /** What was removed does not come back by itself. */
+    /**
+     * Reports added and removed brokers, to check that a removed one does not rejoin by itself.
+     */
     private void noteBrokers(MetadataImage before, MetadataImage after) {
       before
           .brokers()

@@ -28,7 +28,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Machines with brokers, a network between them, clients beside them; all in one thread. */
+/**
+ * A simulated cluster: broker machines, network and clients, all on one thread.
+ */
 public final class SimCluster {
   private static final int LINES_KEPT = 400;
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -41,9 +43,8 @@ public final class SimCluster {
   private MetadataImage newest = MetadataImage.EMPTY;
 
   /**
-   * Machines of a cluster, none of them started.
-   *
-   * @param random the seed's chance
+   * Creates the machines without starting them.
+   * @param random the seed's generator
    * @param traceReader gets each line of the trace; null for speed
    */
   public SimCluster(
@@ -86,7 +87,9 @@ public final class SimCluster {
     return loop;
   }
 
-  /** What all parts share. */
+  /**
+   * The shared state of the simulation.
+   */
   public SimWorld world() {
     return world;
   }
@@ -96,14 +99,15 @@ public final class SimCluster {
     return brokers;
   }
 
-  /** Ids of the machines that have a broker now, be it down; ascending. */
+  /**
+   * Ids of the machines with a deployed broker, running or not; ascending.
+   */
   public List<Integer> deployed() {
     return brokers.stream().filter(SimBroker::isDeployed).map(SimBroker::id).toList();
   }
 
   /**
-   * Puts a broker on a machine, to be told of all others that are there; it starts when somebody
-   * starts it. One that has a broker already is told of the others instead of what it was told.
+   * Deploys a broker, configured to join all other deployed brokers, without starting it. An existing broker only gets the new peer list.
    */
   public void deploy(int id) {
     List<Endpoint> others = new ArrayList<>();
@@ -115,14 +119,18 @@ public final class SimCluster {
     broker(id).deploy(Deployment.joining(others));
   }
 
-  /** Whether others are there, but none that this one was told of. */
+  /**
+   * Whether other brokers exist, but none of this broker's configured peers.
+   */
   public boolean isLeftAlone(int id) {
     List<Integer> there = deployed();
     return there.size() > 1
         && broker(id).toldOf().stream().noneMatch(other -> other != id && there.contains(other));
   }
 
-  /** One of them. */
+  /**
+   * The machine with this id.
+   */
   public SimBroker broker(int id) {
     return brokers.get(id - 1);
   }
@@ -155,7 +163,9 @@ public final class SimCluster {
     return new SimChannel(world.network(), client, brokerId, Hosts.PUBLIC);
   }
 
-  /** Lets time pass, until it is over or a promise is broken. */
+  /**
+   * Advances virtual time, stopping early at a violation.
+   */
   public void runFor(long millis) {
     long end = loop.nowNanos() + millis * NANOS_PER_MILLI;
     boolean more = true;
@@ -164,7 +174,9 @@ public final class SimCluster {
     }
   }
 
-  /** Lets time pass until it holds; looks every 10 ms. Returns whether it did in time. */
+  /**
+   * Advances virtual time until the condition holds, polling every 10 ms. Returns false on timeout.
+   */
   public boolean runUntil(long millisMax, BooleanSupplier holds) {
     long end = loop.nowNanos() + millisMax * NANOS_PER_MILLI;
     while (!holds.getAsBoolean()) {
@@ -187,7 +199,9 @@ public final class SimCluster {
     return newest;
   }
 
-  /** Asks whoever leads the metadata to leave leaders where they are; returns whether it is so. */
+  /**
+   * Asks the metadata leader to pause leader balancing. Returns whether it is paused.
+   */
   public boolean pauseBalancing() {
     if (!image().leaderBalancing()) {
       return true;

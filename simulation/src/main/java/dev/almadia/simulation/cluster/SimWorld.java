@@ -11,11 +11,10 @@ import dev.almadia.simulation.net.SimNetwork;
 import java.util.SortedMap;
 
 /**
- * What all parts of one simulation share.
- *
- * @param options what the cluster is made of
- * @param random the seed's chance, to split from
- * @param peers the running brokers, as they show themselves to each other
+ * State shared by all parts of one simulation.
+ * @param options the cluster's configuration
+ * @param random the root generator, to split from
+ * @param peers the running brokers, as their peers see them
  */
 public record SimWorld(
     EventLoop loop,

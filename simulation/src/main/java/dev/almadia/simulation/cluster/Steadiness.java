@@ -9,10 +9,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether leaders stay: a cluster that has come to rest has no reason for elections, whatever a
- * broken minority does beside it (rows B6 and B7 of the reliability page). Of a group whose members
- * change meanwhile nothing is said: an operation that waited for long may go on at any time, and a
- * leader that is to leave hands over.
+ * Checks that a converged cluster keeps its leaders, whatever a broken minority does. Raft groups whose membership changes meanwhile are exempt: a blocked operation may resume at any time, and a departing leader transfers leadership.
  */
 public final class Steadiness {
   private final SimCluster cluster;

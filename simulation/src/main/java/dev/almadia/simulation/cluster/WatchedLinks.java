@@ -10,7 +10,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Links that show what is sent to somebody else too. */
+/**
+ * Raft links that also pass every sent batch to an observer.
+ */
 final class WatchedLinks implements PeerNetwork {
   private final SimLinks links;
   private final Consumer<PeerBatch> watcher;

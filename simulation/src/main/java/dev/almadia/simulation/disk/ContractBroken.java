@@ -6,9 +6,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The user of a store did what no user may do, such as leaving a gap in a log. Always a defect of
- * the code above the store; never caused by a fault. An error and not an exception, so that nothing
- * takes it for a failure of the disk; {@link SimDisk#contractBroken} has it too.
+ * A caller violated the store's contract, for example by leaving a gap in a log. This is always a bug above the store, never the result of a fault. It is an error so that no code handles it as a disk failure; {@link SimDisk#contractBroken} reports it too.
  */
 public final class ContractBroken extends Error {
   private static final long serialVersionUID = 1L;

@@ -3,7 +3,9 @@ package dev.almadia.simulation.disk;
 
 import dev.almadia.simulation.kernel.SimRandom;
 
-/** How long writes take: the bytes, a sync, and now and then a stall as real devices have them. */
+/**
+ * The latency model for writes: transfer time, sync time and occasional stalls.
+ */
 final class DiskSpeed {
   private static final long MICROS = 1_000;
   private static final long MILLIS = 1_000_000;

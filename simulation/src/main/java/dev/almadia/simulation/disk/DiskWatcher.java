@@ -4,8 +4,7 @@ package dev.almadia.simulation.disk;
 import java.util.List;
 
 /**
- * Sees everything that happens to a disk's content, at once and in order. A watcher that applies
- * all of it to a copy of its own has the disk's content at any time.
+ * Observes every change of a disk, synchronously and in order. Applying the changes to a copy reproduces the disk's content.
  */
 public interface DiskWatcher {
   /**

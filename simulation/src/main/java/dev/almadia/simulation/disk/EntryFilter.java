@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.disk;
 
-/** Says which entries a fault may harm, so that enough replicas of each stay whole. */
+/**
+ * Selects the entries that a fault may corrupt, so that enough intact replicas remain.
+ */
 @FunctionalInterface
 public interface EntryFilter {
   /** Whether this entry on this disk may be harmed. */

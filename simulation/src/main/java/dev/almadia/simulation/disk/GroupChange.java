@@ -8,22 +8,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one round changed of one group, with what was there before, so that it can be checked and
- * undone. First the entries removed went, then the appended ones came, then those below the start
- * went.
- *
- * @param groupId the group
- * @param replicaId the replica of it
- * @param created the group began with this round, perhaps anew after a former life was destroyed
- * @param destroyed it ended with this round
+ * The changes of one write round to one Raft group, with the previous state for checks and undo. A round truncates first, then appends, then trims.
+ * @param groupId the Raft group
+ * @param replicaId its replica on this disk
+ * @param created the round created the replica, possibly after destroying an earlier one
+ * @param destroyed the round destroyed it
  * @param hardStateBefore term and vote before
  * @param hardState term and vote after
  * @param originBefore where its log began before
  * @param origin where it begins after
- * @param removedBelow entries that a new start cut off, ascending
- * @param removed entries cut from the end, or all of a group that was destroyed or whose log was
- *     reset, ascending
- * @param appended entries that came, ascending
+ * @param removedBelow trimmed entries, ascending
+ * @param removed truncated entries, or all entries after a destroy or reset, ascending
+ * @param appended appended entries, ascending
  * @param commitIndexBefore known to be committed before
  * @param commitIndex known to be committed after; 0 once destroyed
  * @param checkpointBefore checkpoint before, null if there was none

@@ -6,9 +6,8 @@ import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.log.LogStart;
 
 /**
- * Where a stored log begins, and who its members were there.
- *
- * @param start the last entry that is gone
+ * The start of a stored log and the configuration at that point.
+ * @param start the last trimmed entry
  * @param config newest configuration at or below it
  * @param configIndex index of its entry, 0 if the group was created with it, or it is not known
  */

@@ -22,15 +22,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk of a simulated machine: outlives the processes on it, and does to their data what real
- * disks do. It keeps the contract of {@link dev.almadia.raft.store.LogStore} and promises nothing
- * that the real store does not keep.
- *
- * <p>It holds one copy of each group, as readers see it, and for each round that was not synced the
- * changes that would have to be undone. A power loss undoes some of them, the newest first.
- *
- * <p>Time is not in it: a write happens when it is called, and {@link #writeNanos} says how long
- * the caller has to wait before it calls, or before it tells anybody. One thread.
+ * The disk of a simulated machine. It outlives processes and fails as real disks do. It keeps the contract of {@link dev.almadia.raft.store.LogStore} and guarantees no more than the real store.
+ * <p>The disk holds the readable state of each Raft group and an undo record for each unsynced round. A power loss undoes some of these rounds, newest first.
+ * <p>Writes take effect immediately. {@link #writeNanos} gives the time that the caller must wait before it writes, or before it reports the write. One thread.
  */
 public final class SimDisk {
   private static final long ROW_COST_BYTES = 128;

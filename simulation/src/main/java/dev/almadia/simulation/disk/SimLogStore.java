@@ -21,8 +21,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one process has of a {@link SimDisk}. It reads the same rows in the same order as the real
- * store does, so that damage is found by the same calls. One thread.
+ * One process's log store on a {@link SimDisk}. It reads the same rows in the same order as the real store, so the same calls detect corruption. One thread.
  */
 public final class SimLogStore implements LogStore {
   private final SimDisk disk;

@@ -21,8 +21,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group on a {@link SimDisk}, as its readers would see it, and how much of it is on stable
- * storage. To be looked at by checkers: nothing here fails because of damage.
+ * The readable state of one Raft group on a {@link SimDisk}, and how much of it is durable. Meant for checks: corruption never makes these methods fail.
  */
 public final class StoredGroup {
   private final long groupId;

@@ -3,18 +3,23 @@ package dev.almadia.simulation.fault;
 
 import java.util.function.Consumer;
 
-/** One thing that goes wrong, drawn beforehand. May begin once. */
+/**
+ * One fault, with its parameters drawn in advance. It begins at most once.
+ */
 public interface Fault {
-  /** What it does to whom, one line, such as {@code isolate b2}. */
+  /**
+   * A one-line description, such as {@code isolate b2}.
+   */
   String text();
 
   /**
-   * It begins. All that is done through the hold is taken back when the fault ends; steps of its
-   * own come by {@link Hold#later}. May come at any time: brokers may be down or held by others.
+   * Injects the fault. Effects made through the argument are reverted at the end; {@link Hold#later} schedules further steps. Brokers may already be down or affected by other faults.
    */
   void begin(Hold hold);
 
-  /** It ends; what the hold does not take back by itself. */
+  /**
+   * Reverts effects that are not reverted automatically.
+   */
   default void end(Hold hold) {}
 
   /** A fault that needs no end of its own. */

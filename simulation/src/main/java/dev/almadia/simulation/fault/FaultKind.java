@@ -4,14 +4,8 @@ package dev.almadia.simulation.fault;
 import dev.almadia.simulation.kernel.SimRandom;
 
 /**
- * A kind of fault. A new one is a line in a table of {@code kinds} with a name, a line of text and
- * a duration, and a method; draw there all that it needs to know (whom, how much) from the given
- * chance and nothing else; do it in {@link Fault#begin} through the {@link Hold}, which remembers
- * what the fault holds and takes it back at the end. The tests there try every kind on a real
- * cluster.
- *
- * <p>Who must be chosen late, such as a leader, is chosen at the begin, by {@link Hold#random}.
- * Immutable; any thread.
+ * A kind of fault. Immutable; any thread.
+ * <p>To add one, add a row (name, description, duration) to a table in {@code kinds} and a method that draws it. The method draws target and severity from the given generator only. {@link Fault#begin} acts through the {@link Hold}, which reverts the effects when the fault ends. A target that is only known then, such as a leader, is chosen with {@link Hold#random}. {@code EveryKindTest} runs every kind on a cluster.
  */
 public interface FaultKind {
   /** Name for the command line: small letters and hyphens. */
@@ -20,10 +14,14 @@ public interface FaultKind {
   /** What it is, one line. */
   String text();
 
-  /** How long one lasts. */
+  /**
+   * The range of durations.
+   */
   Span lasts();
 
-  /** Whether such a cluster can have it. */
+  /**
+   * Whether the cluster supports this kind.
+   */
   default boolean fits(FaultShape shape) {
     return true;
   }
@@ -33,12 +31,16 @@ public interface FaultKind {
     return false;
   }
 
-  /** Whether what was written and not synced may be gone after it. */
+  /**
+   * Whether it may discard unsynced writes.
+   */
   default boolean losesUnsynced() {
     return false;
   }
 
-  /** Whether brokers come or go by it. */
+  /**
+   * Whether it adds or removes brokers.
+   */
   default boolean changesMembers() {
     return false;
   }
@@ -49,10 +51,9 @@ public interface FaultKind {
   }
 
   /**
-   * One of it.
-   *
-   * @param random for this one alone
-   * @param shape fits
+   * Draws one fault.
+   * @param random a generator for this fault alone
+   * @param shape a cluster that {@link #fits}
    */
   Fault draw(SimRandom random, FaultShape shape);
 }

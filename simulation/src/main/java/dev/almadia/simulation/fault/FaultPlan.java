@@ -9,11 +9,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * All faults of a run, in the order of their begins. Swarm style: each seed first draws which few
- * kinds there are at all and how busy it is, because a run with everything in it hides what only a
- * part of it shows. Each fault has chance of its own, so that leaving one out changes no other.
- * Immutable.
- *
+ * All faults of a run, ordered by start time. Immutable.
+ * <p>As in swarm testing, each seed first draws a few kinds and a rate, because a run with all kinds hides bugs that a subset exposes. Each fault has its own generator, so dropping one changes no other.
  * @param faults all of them; a fault's number is its index
  * @param lengthNanos when the last one is over at the latest
  * @param atElections see {@link Intensity}

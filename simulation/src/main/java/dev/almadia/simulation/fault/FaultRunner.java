@@ -15,11 +15,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Makes a plan happen: begins and ends its faults in virtual time, and at the end of the plan heals
- * the cluster, or all of it but a minority. Faults may overlap in any way, see {@link Hold}. Also
- * the supervisor of the brokers: one that ended without a fault that keeps it down starts again.
- *
- * <p>The simulation's thread only.
+ * Executes a fault plan in virtual time, then heals the cluster or all but a minority of it. Faults may overlap freely, see {@link Hold}. The runner also acts as supervisor: it restarts a broker that exited unless a fault keeps it down. Simulation thread only.
  */
 public final class FaultRunner {
   private static final long NANOS_PER_MILLI = 1_000_000;

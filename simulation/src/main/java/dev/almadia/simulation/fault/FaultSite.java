@@ -20,9 +20,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as faults see it. What state it is to be in follows from all active holds together,
- * never from the order of begins and ends: whenever a hold changes, the state of what it touches is
- * worked out anew and made so. Also restarts what ended by itself, as a supervisor does.
+ * Applies active faults to the cluster. The cluster's state depends on the set of active faults, never on the order in which they began or ended: each change recomputes the affected state. Also restarts brokers that exited by themselves.
  */
 final class FaultSite {
   private final SimCluster cluster;

@@ -13,11 +13,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What one active fault does to the cluster. Faults overlap: a broker runs again only when no fault
- * keeps it down or paused any more, of slowness the worst counts, a way between hosts has all that
- * any fault wants of it. When the fault ends, its share is taken back.
- *
- * <p>Nothing here does anything once the fault has ended. The simulation's thread only.
+ * The effects of one active fault, which are reverted when it ends. Simulation thread only.
+ * <p>Faults may overlap. A broker runs only when no fault keeps it down or paused, the longest delay wins, and a link has the impairments of all faults. Calls after the end have no effect.
  */
 public final class Hold {
   /** Chooses directions between brokers. */
@@ -35,7 +32,9 @@ public final class Hold {
     STOPPING
   }
 
-  /** What a disk refuses. */
+  /**
+   * The disk operation that fails.
+   */
   enum Refusal {
     /** The next write. */
     WRITE,
@@ -64,17 +63,23 @@ public final class Hold {
     this.endNanos = endNanos;
   }
 
-  /** Chance for what is decided while the fault is active. */
+  /**
+   * The generator for choices made while the fault is active.
+   */
   public SimRandom random() {
     return random;
   }
 
-  /** What faults may happen to. */
+  /**
+   * The possible targets.
+   */
   public FaultShape shape() {
     return site.shape();
   }
 
-  /** The cluster, to look at. */
+  /**
+   * The cluster, for inspection only.
+   */
   public SimCluster cluster() {
     return site.cluster();
   }
@@ -84,7 +89,9 @@ public final class Hold {
     return Math.max(0, endNanos - site.loop().nowNanos()) / NANOS_PER_MILLI;
   }
 
-  /** Does something after so long, unless the fault has ended by then. */
+  /**
+   * Runs a step after a delay, unless the fault has ended by then.
+   */
   public void later(long millis, Runnable step) {
     var unused =
         site.loop()
@@ -97,13 +104,17 @@ public final class Hold {
                 });
   }
 
-  /** The broker that leads some group by its own word; any broker if nobody does. */
+  /**
+   * A broker that claims to lead a Raft group; any broker if none does.
+   */
   public int someLeader() {
     List<Integer> leaders = Leaders.of(cluster());
     return leaders.isEmpty() ? shape().one(random) : random.pick(leaders);
   }
 
-  /** As by kill -9, and down until {@link #letStart} or the end. */
+  /**
+   * Kills the broker and keeps it down until {@link #letStart} or the end.
+   */
   public void kill(int broker) {
     if (!ended) {
       down.put(broker, Down.DEAD);
@@ -135,7 +146,9 @@ public final class Hold {
     }
   }
 
-  /** As far as this fault is concerned the broker may run. */
+  /**
+   * Allows the broker to start, unless another fault keeps it down.
+   */
   public void letStart(int broker) {
     if (!ended) {
       down.remove(broker);
@@ -143,21 +156,27 @@ public final class Hold {
     }
   }
 
-  /** Stands still, as by SIGSTOP, until {@link #resume} or the end. */
+  /**
+   * Pauses the broker, like SIGSTOP, until {@link #resume} or the end.
+   */
   public void pause(int broker) {
     if (!ended && paused.add(broker)) {
       site.settle(broker);
     }
   }
 
-  /** As far as this fault is concerned the broker may go on. */
+  /**
+   * Resumes the broker, unless another fault pauses it.
+   */
   public void resume(int broker) {
     if (!ended && paused.remove(broker)) {
       site.settle(broker);
     }
   }
 
-  /** Each write and read of the disk takes so much longer. */
+  /**
+   * Adds a delay to each disk read and write.
+   */
   public void slowDisk(int broker, long pauseMillis) {
     if (!ended) {
       diskPauseMillis.put(broker, pauseMillis);
@@ -165,7 +184,9 @@ public final class Hold {
     }
   }
 
-  /** Each turn of a shard takes so much longer. */
+  /**
+   * Adds a delay to each turn of a shard.
+   */
   public void slowTurns(int broker, long pauseMillis) {
     if (!ended) {
       turnPauseMillis.put(broker, pauseMillis);
@@ -173,7 +194,9 @@ public final class Hold {
     }
   }
 
-  /** Something else takes the disk's room but for so many bytes. */
+  /**
+   * Fills the disk, leaving this many bytes free.
+   */
   public void fillDisk(int broker, long roomBytes) {
     if (!ended) {
       diskRoomBytes.put(broker, roomBytes);
@@ -191,7 +214,9 @@ public final class Hold {
     refuse(broker, Refusal.SYNC);
   }
 
-  /** The disk refuses nothing more as far as this fault is concerned, and the broker may run. */
+  /**
+   * Withdraws this fault's disk failure and allows the broker to start.
+   */
   public void acceptSyncs(int broker) {
     if (!ended && refusals.remove(broker) != null) {
       site.settleDisk(broker);
@@ -207,9 +232,7 @@ public final class Hold {
   }
 
   /**
-   * A bit flips in some stored entry of the broker, which is not to be healthy again: repair is not
-   * built yet. Only entries that a majority of other replicas has whole and synced are harmed.
-   *
+   * Flips a bit in a stored entry that a majority of other replicas has intact and synced. The broker counts as unhealthy for the rest of the run.
    * @param broker a victim of the shape
    * @return whether there was such an entry
    */
@@ -218,9 +241,7 @@ public final class Hold {
   }
 
   /**
-   * The broker's disk is replaced by an empty one, and a process starts on it. The others refuse
-   * it: a broker without its votes must not come back under its name.
-   *
+   * Restarts the broker on an empty disk. Its peers reject it, because a broker that lost its votes must not rejoin under the same identity.
    * @param broker a victim of the shape
    */
   public void loseDisk(int broker) {
@@ -229,7 +250,9 @@ public final class Hold {
     }
   }
 
-  /** A broker is put on a machine that has none, if there is one, and joins; it stays. */
+  /**
+   * Deploys a broker on a free machine, if any. The broker joins and stays after the fault.
+   */
   public void join() {
     int id = ended ? 0 : site.operator().deploy(random);
     if (id != 0) {
@@ -238,8 +261,7 @@ public final class Hold {
   }
 
   /**
-   * The broker ends, and its disk is replaced by an empty one, unless some group would lose its
-   * majority; it is down until {@link #letStart} or the end, and comes back by the same id.
+   * Kills the broker and wipes its disk, unless a Raft group would lose its majority. It returns with the same id after {@link #letStart} or the end.
    */
   public void replaceDisk(int broker) {
     if (!ended && site.operator().canLoseDisk(broker)) {
@@ -251,8 +273,7 @@ public final class Hold {
   }
 
   /**
-   * The broker ends, and its disk is put back to a backup, unless some group would lose its
-   * majority by that; it is down until {@link #letStart} or the end.
+   * Kills the broker and restores its disk from a backup, unless a Raft group would lose its majority. It is down until {@link #letStart} or the end.
    */
   public void putBackDisk(int broker, SimDisk.Backup backup) {
     if (!ended && site.operator().canLoseDisk(broker)) {
@@ -263,7 +284,9 @@ public final class Hold {
     }
   }
 
-  /** The broker is to leave; once it is forgotten, it is taken off its machine. */
+  /**
+   * Decommissions the broker and undeploys it once the cluster has removed it.
+   */
   public void decommission(int broker) {
     if (!ended) {
       site.operator().decommission(broker);
@@ -285,7 +308,9 @@ public final class Hold {
     }
   }
 
-  /** A direction stands still once, until the end of the fault. */
+  /**
+   * Stalls a direction once, until the end of the fault.
+   */
   public void clog(int from, int to) {
     if (!ended) {
       long nanos = Math.max(0, endNanos - site.loop().nowNanos());
@@ -293,7 +318,9 @@ public final class Hold {
     }
   }
 
-  /** This is wrong with a direction until the end; replaces what the fault said of it before. */
+  /**
+   * Impairs a direction until the end, replacing this fault's previous impairment of it.
+   */
   public void trouble(int from, int to, WayTrouble trouble) {
     if (!ended) {
       ways.put(new Way(from, to), trouble);

@@ -2,12 +2,11 @@
 package dev.almadia.simulation.fault;
 
 /**
- * How much goes wrong; each seed draws its own within these.
- *
- * @param kindsMax a seed has from one to so many kinds of fault
+ * Bounds for the number of faults. Each seed draws its values within them.
+ * @param kindsMax maximum number of fault kinds per seed
  * @param perMinuteMin faults per minute at least; 0 with no maximum: none
  * @param perMinuteMax faults per minute at most
- * @param atElections each fault waits from its time on for some group to get another leader
+ * @param atElections whether a due fault waits for the next leader change in any Raft group
  */
 public record Intensity(int kindsMax, int perMinuteMin, int perMinuteMax, boolean atElections) {
   /** A few kinds, from now and then to nearly always. */

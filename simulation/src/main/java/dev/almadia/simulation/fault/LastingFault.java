@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.fault;
 
-/** What may be wrong with a broker for ever, while the others have to go on without it. */
+/**
+ * A permanent failure of one broker, which the others must tolerate.
+ */
 enum LastingFault {
   DOWN("is down"),
   PAUSED("stands still"),

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Who leads which group by its own word; of two, the one with the higher term. */
+/**
+ * Finds the broker that claims to lead each Raft group. The higher term wins.
+ */
 final class Leaders {
   private record Lead(long term, int broker) {}
 

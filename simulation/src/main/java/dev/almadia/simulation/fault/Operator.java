@@ -17,7 +17,9 @@ import dev.almadia.v1.BrokerState;
 import java.util.List;
 import java.util.Set;
 
-/** Puts brokers on machines and takes them away, as people do it. */
+/**
+ * Deploys and removes brokers as an operator would.
+ */
 final class Operator {
   private final SimCluster cluster;
   private final QuorumGuard guard;

@@ -19,9 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Says whether a disk may be lost: every group must keep a majority of undamaged replicas in every
- * configuration that is or may come into force: the newest committed one, and all behind it that
- * anybody has. Two majorities of undamaged replicas meet, so nothing committed is lost.
+ * Decides whether a disk may be lost. Every Raft group must keep an undamaged majority in the newest committed configuration and in every later one that any replica has. Such majorities intersect, so no committed entry is lost.
  */
 final class QuorumGuard {
   private final SimCluster cluster;

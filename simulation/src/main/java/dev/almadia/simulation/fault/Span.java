@@ -4,8 +4,7 @@ package dev.almadia.simulation.fault;
 import dev.almadia.simulation.kernel.SimRandom;
 
 /**
- * A range of durations. Short ones are as likely as long ones: each doubling has the same share.
- *
+ * A range of durations, sampled log-uniformly: each doubling is equally likely.
  * @param minMillis at least 1
  * @param maxMillis not below the minimum
  */

@@ -4,13 +4,12 @@ package dev.almadia.simulation.fault;
 import dev.almadia.simulation.net.SimNetwork;
 
 /**
- * What is wrong with one direction between two hosts. Immutable.
- *
+ * The impairments of one direction between two hosts. Immutable.
  * @param cut nothing arrives
- * @param minNanos everything takes at least so long; 0 with no jitter: as ever
- * @param jitterNanos and so much more on average
- * @param clogs share that finds the way standing still
- * @param clogNanosMax for so long at most
+ * @param minNanos minimum delay; 0 without jitter keeps the default
+ * @param jitterNanos mean additional delay
+ * @param clogs share of messages that hit a stall
+ * @param clogNanosMax maximum length of a stall
  * @param loss share that is lost
  * @param duplicates share of datagrams that arrive twice
  * @param reorder share of datagrams that others overtake

@@ -11,9 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Allows harm to an entry of which a majority of the group's replicas, this broker not counted, has
- * a whole copy that no power loss takes. Entries of the metadata are spared: without them a broker
- * does not start.
+ * Allows corrupting an entry only if a majority of its replicas, not counting this broker, has an intact synced copy. Metadata entries are exempt because a broker cannot start without them.
  */
 final class WholeElsewhere implements EntryFilter {
   private final SimCluster cluster;

@@ -5,11 +5,12 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Virtual time, and everything that is going to happen in it, in the order of (time, number). The
- * one thread of the simulation runs it; nothing here or behind it may ask a real clock.
+ * Virtual time and its event queue, ordered by (time, sequence number). Simulation thread only. No event may read a real clock.
  */
 public final class EventLoop {
-  /** Something that is going to happen; may be called off. */
+  /**
+   * A scheduled event that can be cancelled.
+   */
   public static final class Event implements Comparable<Event> {
     private final long atNanos;
     private final long number;
@@ -21,7 +22,9 @@ public final class EventLoop {
       this.action = action;
     }
 
-    /** It will not happen. */
+    /**
+     * Prevents the event from running.
+     */
     public void cancel() {
       action = null;
     }
@@ -74,19 +77,25 @@ public final class EventLoop {
     return next == null ? Long.MAX_VALUE : next.atNanos;
   }
 
-  /** Something that happens at this time, or now if that is over. */
+  /**
+   * Schedules an action at this time, or now if the time has passed.
+   */
   public Event at(long nanos, Runnable action) {
     Event event = new Event(Math.max(nanos, nowNanos), made++, action);
     events.add(event);
     return event;
   }
 
-  /** Something that happens after so long. */
+  /**
+   * Schedules an action after a delay.
+   */
   public Event after(long delayNanos, Runnable action) {
     return at(nowNanos + Math.max(0, delayNanos), action);
   }
 
-  /** Runs the next event up to this time; if there is none, time is there at once. */
+  /**
+   * Runs the next event due by this time. If there is none, advances the clock to that time.
+   */
   public boolean runNext(long untilNanos) {
     Event next = events.peek();
     if (next == null || next.atNanos > untilNanos) {

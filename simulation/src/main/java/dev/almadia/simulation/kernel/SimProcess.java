@@ -5,9 +5,7 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 
 /**
- * A process of the simulated world: a broker or a client. It has clocks of its own, can be paused
- * (what becomes due waits, and happens at once and in order when it goes on, as after SIGSTOP), and
- * ends (what was due never happens). A restart is a new process.
+ * A simulated broker or client process with its own clocks. While it is paused, due events wait; they run in order when it resumes, as after SIGSTOP. When it ends, its events are dropped. A restart creates a new process.
  */
 public final class SimProcess {
   private static final long NANOS_PER_MILLI = 1_000_000;

@@ -4,9 +4,7 @@ package dev.almadia.simulation.kernel;
 import java.util.List;
 
 /**
- * Chance from a seed: SplitMix64 (Steele, Lea, Flood, OOPSLA 2014), written out here so that a seed
- * means the same on every JDK. Each purpose splits off its own, so that one more draw in the
- * network does not change what the disks do.
+ * A seeded generator: SplitMix64 (Steele, Lea, Flood, OOPSLA 2014), implemented here so that a seed gives the same run on every JDK. Each component splits off its own generator, so an extra draw in the network does not affect the disks.
  */
 public final class SimRandom {
   private static final long GAMMA = 0x9E3779B97F4A7C15L;

@@ -8,11 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happened, one event a line. All of it is hashed (two runs of a seed must agree); the last
- * lines are kept; text is made only when somebody wants to read it.
- *
- * <p>A template has a <code>{}</code> for each of up to four numbers, and an optional text in front
- * of them is given apart: {@code add(1, "group {} appends {}", groupId, index)}.
+ * The event trace of a run, one line per event. All events are hashed, since two runs of a seed must agree. The last ones are kept, and formatted only on demand.
+ * <p>A template has a <code>{}</code> for each of up to four numbers. An optional text before them is passed separately: {@code add(1, "group {} appends {}", groupId, index)}.
  */
 public final class Trace {
   private static final long PRIME = 0x100000001B3L;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Virtual time, chance, processes: what everything else of the simulator stands on. */
+/**
+ * The simulator's foundation: virtual time, random numbers and processes.
+ */
 @NullMarked
 package dev.almadia.simulation.kernel;
 

@@ -6,8 +6,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to connect. It goes on asking while the way is cut, is refused when nobody listens,
- * and hangs while the other process stands still, until it gives up.
+ * One connection attempt. Until its timeout it retries while the path is cut and hangs while the peer is paused. It is refused if no process listens.
  */
 final class Dial {
   private static final long ASK_AGAIN_NANOS = 1_000_000_000;

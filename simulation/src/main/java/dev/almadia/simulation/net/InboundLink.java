@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.net;
 
-/** A peer's own connection to here, from its hello on. */
+/**
+ * A connection that a peer opened to this broker, from its hello on.
+ */
 final class InboundLink {
   private static final int NOBODY = 0;
 

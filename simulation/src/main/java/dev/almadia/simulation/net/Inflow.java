@@ -8,9 +8,7 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages that one side of a call received: they are given out as they are asked for, and the end
- * comes behind the last one. What was given out is told to the sender now and then, whose window it
- * opens again.
+ * The receive buffer of one side of a call. It delivers messages on request and the end of the stream last. It periodically reports consumption, which reopens the sender's flow-control window.
  */
 final class Inflow {
   private final SimProcess process;

@@ -2,10 +2,9 @@
 package dev.almadia.simulation.net;
 
 /**
- * How one end of a connection notices that the other is silent.
- *
- * @param pingNanos a ping is sent when nothing was read for so long
- * @param timeoutNanos the connection ends when nothing was read for so long after that
+ * Keepalive settings of one end of a connection.
+ * @param pingNanos idle time before a ping
+ * @param timeoutNanos further silence before the connection is closed
  */
 public record KeepAlive(long pingNanos, long timeoutNanos) {
   private static final long NANOS_PER_SECOND = 1_000_000_000;

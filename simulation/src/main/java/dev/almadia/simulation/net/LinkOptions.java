@@ -2,10 +2,9 @@
 package dev.almadia.simulation.net;
 
 /**
- * How links carry frames.
- *
+ * Settings of the simulated Raft links.
  * @param mode ordered, as the real ones, or harsher
- * @param laneBytesMax what may be under way on one lane to one peer
+ * @param laneBytesMax limit of in-flight bytes per lane and peer
  * @param codecShare share of frames that are encoded and decoded as the real ones, 0 to 1
  */
 public record LinkOptions(Mode mode, long laneBytesMax, double codecShare) {

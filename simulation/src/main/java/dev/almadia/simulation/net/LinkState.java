@@ -3,7 +3,9 @@ package dev.almadia.simulation.net;
 
 import dev.almadia.raft.link.PeerInbox;
 
-/** Raft hears "connected" when both directions are up, "disconnected" when one no longer is. */
+/**
+ * Reports a peer to Raft as connected when both directions are up, and as disconnected when either fails.
+ */
 final class LinkState {
   private final int brokerId;
   private final PeerInbox inbox;

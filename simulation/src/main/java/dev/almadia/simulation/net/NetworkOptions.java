@@ -2,12 +2,11 @@
 package dev.almadia.simulation.net;
 
 /**
- * How the network is when nothing is wrong with it.
- *
+ * Settings of the network without faults.
  * @param way each direction between two hosts
- * @param connectTimeoutNanos an attempt to connect ends after so long
+ * @param connectTimeoutNanos timeout of a connection attempt
  * @param keepAlive of both ends of a connection that carries gRPC calls
- * @param windowBytes what a sender of a gRPC stream may send before the other side took it
+ * @param windowBytes flow-control window of a gRPC stream
  */
 public record NetworkOptions(
     WayState way, long connectTimeoutNanos, KeepAlive keepAlive, int windowBytes) {

@@ -8,8 +8,7 @@ import dev.almadia.simulation.kernel.SimProcess;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Our own connection to one peer, with its two lanes. Keeps trying: 50 ms after an end at first,
- * and 1 s at most.
+ * This broker's connection to one peer, with two lanes. It reconnects with a backoff from 50 ms to 1 s.
  */
 final class OutboundLink {
   private static final long BACKOFF_MIN_MILLIS = 50;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.net;
 
-/** What one side of a call sent and the other has not taken. */
+/**
+ * Counts the bytes that one side of a call has sent and the other has not consumed.
+ */
 final class Outflow {
   private final int windowBytes;
   private long outstandingBytes;

@@ -6,8 +6,7 @@ import dev.almadia.simulation.kernel.SimProcess;
 import java.util.ArrayDeque;
 
 /**
- * One direction of a connection: what is sent arrives in order, in the receiver's process. A cut
- * way holds it, as a sender that sends it again and again does; who gives up is the connection.
+ * One direction of a connection, delivering in order in the receiver's process. A cut path holds data back, as retransmission would. Timeouts belong to the connection.
  */
 final class Pipe {
   private final EventLoop loop;

@@ -16,9 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gRPC channel from a simulated process to a port of a host: the real stubs work with it. It has
- * one connection at most for new calls, made when a call needs one; when that fails, calls fail at
- * once until a back-off is over. In its process only.
+ * A gRPC channel from a simulated process to a host's port, usable with the generated stubs. It connects on demand and has at most one connection for new calls. After a failed connect, calls fail immediately until the backoff ends. Owning process only.
  */
 public final class SimChannel extends ManagedChannel {
   private static final long BACKOFF_MIN_NANOS = 1_000_000_000;

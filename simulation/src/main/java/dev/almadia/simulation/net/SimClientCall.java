@@ -21,9 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's side of a call. Life: made, started, attached to a connection (or never), ending
- * (its end is decided, nothing else is delivered), over. The listener is never called from within a
- * method of the call: always by an event of its own.
+ * The client's side of a call. Its states are created, started, attached to a connection (optional), ending (the status is decided and nothing more is delivered) and closed. The listener always runs in a separate event, never inside a method of the call.
  */
 final class SimClientCall<Q, R> extends ClientCall<Q, R> {
   private final SimChannel channel;

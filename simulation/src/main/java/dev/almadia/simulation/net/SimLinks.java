@@ -15,10 +15,7 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raft's links over the simulated network, with the ways of the real ones: each broker has a
- * connection of its own to each other one, with a control and a data lane that do not wait for each
- * other; both must be up; a process that ends is noticed at once, silence after a keepalive. In its
- * process only.
+ * Raft links over the simulated network, behaving like the real ones. Each broker opens a connection to every peer, with independent control and data lanes; both must be up. A process exit is detected immediately, silence by the keepalive. Owning process only.
  */
 public final class SimLinks implements PeerNetwork {
   static final String PORT = "links";

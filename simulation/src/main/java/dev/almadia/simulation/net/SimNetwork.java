@@ -12,9 +12,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hosts and the ways between them, one for each direction, each with faults of its own that can be
- * taken back. Brokers are positive numbers, clients negative ones. All deliveries run inside the
- * receiver's process, so a paused one gets them later and an ended one never.
+ * Hosts and the directed paths between them, each with its own reversible faults. Brokers have positive ids, clients negative ones. Deliveries run in the receiver's process, so a paused process gets them later and a dead one never.
  */
 public final class SimNetwork {
   private final EventLoop loop;

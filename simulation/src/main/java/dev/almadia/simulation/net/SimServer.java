@@ -14,8 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gRPC server in a simulated process: the real services, with the interceptors that they were
- * wrapped in, called as the transport would. In its process only.
+ * A gRPC server in a simulated process. It calls the real services and interceptors as the transport would. Owning process only.
  */
 public final class SimServer extends Server {
   private final SimHost host;

@@ -12,8 +12,7 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server's side of a call. Life: running, then ended once: completed when it was closed here,
- * else cancelled, because the client did, the connection broke, or the deadline passed.
+ * The server's side of a call. It ends once: completed if the server closed it, or cancelled by the client, a broken connection or the deadline.
  */
 final class SimServerCall<Q, R> extends ServerCall<Q, R> {
   private final ServerConnection connection;

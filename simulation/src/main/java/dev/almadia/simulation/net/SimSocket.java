@@ -7,12 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end of a connection between two processes, ordered and reliable while it lasts. What is sent
- * is a task that runs in the process at the other end; it finds what it works on with {@link
- * #app()} of that end.
- *
- * <p>Life: open, then ended, once: closed by its own side, or broken, which {@code onBroken} hears
- * in its process: the other side closed or reset it, its process ended, or it was silent too long.
+ * One end of an ordered, reliable connection between two processes. A message is a task that runs in the peer's process and gets its state from that end's {@link #app()}.
+ * <p>A socket ends once: its owner closes it, or it breaks and {@code onBroken} runs. It breaks when the peer closes it, resets it, exits or is silent for too long.
  */
 final class SimSocket {
   private final SimHost host;

@@ -5,8 +5,7 @@ import dev.almadia.simulation.kernel.SimProcess;
 import io.grpc.Deadline;
 
 /**
- * The clock of a process as deadlines want it. Deadlines of different tickers cannot be compared,
- * so there is one for each process: {@link SimHost#ticker()}.
+ * A process's clock for gRPC deadlines. Deadlines of different tickers are not comparable, so each process has exactly one: {@link SimHost#ticker()}.
  */
 public final class SimTicker extends Deadline.Ticker {
   private final SimProcess process;

@@ -5,8 +5,7 @@ import java.util.List;
 import java.util.function.BiPredicate;
 
 /**
- * Which brokers hear which: the awkward shapes in which Raft has failed elsewhere. Each replaces
- * the cuts among the given brokers and leaves those of others, of clients above all, alone.
+ * Network partitions that have broken other Raft implementations. Each method replaces the cuts among the given brokers and keeps all others, in particular those of clients.
  */
 public final class Topology {
   private final SimNetwork network;

@@ -8,8 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One direction between two hosts. Has chance of its own, so that a fault here does not change what
- * happens elsewhere.
+ * One direction between two hosts. It has its own generator, so a fault here does not affect other paths.
  */
 final class Way {
   private static final long RESEND_NANOS = 200_000_000;

@@ -11,7 +11,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** What calls carry, as bytes or as copies, so that no object is shared between processes. */
+/**
+ * Serializes or copies the content of calls, so that processes share no objects.
+ */
 final class Wire {
   private Wire() {}
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The network of the simulated world: ways between hosts with every fault, connections in order
- * over them, the links of Raft and gRPC calls over those. All of it runs in the one thread of the
- * simulation.
+ * The simulated network: faulty paths between hosts, ordered connections over them, and Raft links and gRPC calls on top. Everything runs on the simulation thread.
  */
 @NullMarked
 package dev.almadia.simulation.net;

@@ -5,7 +5,9 @@ import dev.almadia.simulation.fault.kinds.FaultKinds;
 import dev.almadia.simulation.scenario.Scenarios;
 import java.util.List;
 
-/** What people can choose by name. */
+/**
+ * The scenarios and faults that users can select by name.
+ */
 public final class Choices {
   private Choices() {}
 

@@ -7,12 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A seed that did not run as it should. Immutable.
- *
+ * A failed seed. Immutable.
  * @param kind what went wrong
  * @param spec what was run
  * @param result of the first run; null if there is none
- * @param details more about it, one line each; empty for a violation, which says all itself
+ * @param details additional lines; empty for a violation
  */
 public record Failure(Kind kind, RunSpec spec, @Nullable RunResult result, List<String> details) {
   /** What can go wrong. Only the first is about the product. */

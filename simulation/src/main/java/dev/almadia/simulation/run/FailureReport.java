@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Says what went wrong at a seed, what is behind it, and how to see it again. Lines for people. */
+/**
+ * Formats a failed seed for users: what failed, the cause, and the replay command.
+ */
 public final class FailureReport {
   private FailureReport() {}
 

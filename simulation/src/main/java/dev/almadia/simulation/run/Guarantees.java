@@ -5,7 +5,9 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** What the numbers of our promises mean, one line each. */
+/**
+ * One-line descriptions of the guarantees, by number.
+ */
 public final class Guarantees {
   private static final Map<String, Named> ALL = all();
 

@@ -7,7 +7,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Reads a trace and keeps its end. One thread. */
+/**
+ * Keeps the last lines of a trace. One thread.
+ */
 final class LastLines implements Consumer<String> {
   private final int linesMax;
   private final Deque<String> lines = new ArrayDeque<>();

@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
 
-/** Runs one spec and hands on all of its trace, then what came of it. */
+/**
+ * Runs one spec and prints its full trace, then its result.
+ */
 public final class Replay {
   private Replay() {}
 

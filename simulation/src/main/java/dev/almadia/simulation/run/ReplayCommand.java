@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.run;
 
-/** The one line that runs something again. */
+/**
+ * Builds the command line that replays a run.
+ */
 public final class ReplayCommand {
   private ReplayCommand() {}
 

@@ -7,14 +7,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What is to be run. All that happens follows from it, except that {@code keepsTrace} must change
- * nothing. Immutable.
- *
- * @param seed all chance comes from it
+ * The inputs that fully determine a run. {@code keepsTrace} must not affect the run. Immutable.
+ * @param seed the source of all randomness
  * @param scenario its name
- * @param faultKinds only these; empty: all that the scenario has. In the order of their names
- * @param droppedFaults numbers of the plan's faults that are left out; the others stay as they are
- *     and keep their numbers. Ascending
+ * @param faultKinds the allowed kinds, sorted by name; empty for all kinds of the scenario
+ * @param droppedFaults numbers of the plan's faults that are left out; the others stay as they are and keep their numbers. Ascending
  * @param keepsTrace whether {@link RunResult#lastLines} is wanted
  */
 public record RunSpec(

@@ -12,17 +12,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs seeds on several threads, one simulation each, until all are done, enough have failed, or
- * time is up.
- *
- * <p>Seeds are begun in ascending order, and a seed that was begun is run to its end even when a
- * higher one has failed meanwhile: so the failures that are reported are the lowest, whatever the
- * number of threads.
- *
- * <p>One seed in {@link SearchSpec#REPEAT_EACH}, and each that broke a promise, is run twice; if
- * the two differ, nothing that the simulator says can be trusted, and that is what is reported.
- *
- * <p>Use once. {@link #run} from one thread.
+ * Runs seeds in parallel until all are done, enough have failed, or time is up.
+ * <p>Seeds start in ascending order, and a started seed finishes even if a higher one fails. The reported failures are therefore the lowest, regardless of the number of threads.
+ * <p>One seed in {@link SearchSpec#REPEAT_EACH}, and every seed with a violation, runs twice. If the runs differ, the search reports non-determinism, since no other result can be trusted.
+ * <p>Call {@link #run} once, from one thread.
  */
 public final class Search {
   private static final long WATCH_MILLIS = 200;

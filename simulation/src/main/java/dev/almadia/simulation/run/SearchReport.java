@@ -7,7 +7,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 
-/** Says what a search came to. Lines for people. */
+/**
+ * Formats the result of a search for users.
+ */
 public final class SearchReport {
   private SearchReport() {}
 

@@ -6,12 +6,10 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * What came of a search. Immutable.
- *
+ * The result of a search. Immutable.
  * @param spec what was asked for
  * @param totals of all runs
- * @param failures by ascending seed. Which ones there are does not depend on the threads: they are
- *     the lowest seeds that fail, unless time was up
+ * @param failures ascending by seed; the lowest failing seeds regardless of threads, unless time ran out
  * @param isTimeUp whether seeds are left because of the time box
  */
 public record SearchResult(

@@ -7,8 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Seeds that follow each other. Immutable.
- *
+ * A range of consecutive seeds. Immutable.
  * @param first the first, not negative
  * @param last the last, included; not below the first
  */

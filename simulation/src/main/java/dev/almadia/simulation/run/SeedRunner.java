@@ -5,8 +5,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one simulation per call, on the calling thread. Any threads at once: calls share nothing
- * that could change a result.
+ * Runs one simulation per call, on the calling thread. Thread-safe: calls share no state that affects a result.
  */
 public interface SeedRunner {
   /**

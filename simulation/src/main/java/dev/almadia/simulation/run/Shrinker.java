@@ -7,13 +7,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Finds the shortest fault schedule with which a seed still breaks the same promise: drops all
- * faults, then halves, quarters and so on down to single ones, and keeps what is needed (delta
- * debugging: Zeller, Hildebrandt, IEEE TSE 2002). What is found cannot be shortened by one more
- * fault; a shorter one of quite other faults may exist.
- *
- * <p>Single ones are tried until a whole round of them drops nothing, because a fault may become
- * needless only when another is gone. Late faults go first: most of them come after the violation.
+ * Minimizes the fault schedule of a failing seed by delta debugging (Zeller, Hildebrandt, IEEE TSE 2002). It drops all faults, then halves, quarters and so on, as long as the same violation occurs. No single fault can be removed from the result, but a different, shorter schedule may exist.
+ * <p>Single faults are retried until a full pass drops none, because dropping one can make another unnecessary. Late faults are tried first, since most of them follow the violation.
  */
 public final class Shrinker {
   private final SeedRunner runner;

@@ -23,14 +23,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a seed: a cluster forms, clients use it while things go wrong, it is healed (or all of it
- * but a minority that stays broken), it must come to rest and serve, and the history is judged.
+ * Runs one seed. A cluster forms and clients use it under faults. Then the cluster, or a majority of it, is healed and must converge and serve. Finally the history is checked.
  */
 public final class Simulator implements SeedRunner {
   private static final long FORM_MILLIS_MAX = 30_000;
   private static final long REST_MILLIS_MAX = 30_000;
 
-  /** For replicas that are new: with tiny limits a copy takes a round trip for each entry. */
+  /**
+   * Time for new replicas to catch up. With tiny limits each entry takes a round trip.
+   */
   private static final long MOVE_MILLIS_MAX = 120_000;
 
   private static final long SETTLE_MILLIS = 8_000;
@@ -39,7 +40,9 @@ public final class Simulator implements SeedRunner {
   private static final long FRESH_MILLIS_MAX = 60_000;
   private static final int ASKED_MAX = 3;
 
-  /** So many that a group can do without one. */
+  /**
+   * The smallest replication factor that tolerates one failure.
+   */
   private static final int REPLICAS = 3;
 
   private static final int LINES_MAX = 400;
@@ -100,7 +103,9 @@ public final class Simulator implements SeedRunner {
           made + " " + load + (minorityStaysBroken ? " minority-stays-broken" : " all-healed");
     }
 
-    /** Clocks of a minority that nobody has set yet, as of machines without a battery. */
+    /**
+     * Starts a minority with wrong clocks, like machines without a clock battery.
+     */
     private void setWrong(List<Integer> brokers, SimRandom clocks) {
       for (int broker : brokers) {
         long hours = clocks.pick(List.of(0L, -2L, -200L, -2_000L, 200L));
@@ -185,7 +190,9 @@ public final class Simulator implements SeedRunner {
       return false;
     }
 
-    /** What was ordered is done, or waits for something that only people can change. */
+    /**
+     * Checks that every admin operation has finished or waits for an operator.
+     */
     private void settles() {
       boolean isAllDone =
           cluster.runUntil(REST_MILLIS_MAX, () -> cluster.image().runningOperations().isEmpty());
@@ -214,12 +221,16 @@ public final class Simulator implements SeedRunner {
       cluster.runUntil(FRESH_MILLIS_MAX, asked);
     }
 
-    /** Of the healthy brokers those that are asked; all would take too long. */
+    /**
+     * Selects the healthy brokers to probe; probing all would take too long.
+     */
     private static List<Integer> some(List<Integer> healthy) {
       return healthy.subList(0, Math.min(ASKED_MAX, healthy.size()));
     }
 
-    /** Nobody writes: nothing is held for anybody. */
+    /**
+     * Checks that idle brokers have released all write memory.
+     */
     private void givesBack(List<Integer> healthy) {
       // A client's last write may still be under way.
       boolean unused =

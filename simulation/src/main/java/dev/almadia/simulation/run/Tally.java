@@ -8,7 +8,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Adds runs up. Any thread. */
+/**
+ * Accumulates the totals of runs. Any thread.
+ */
 final class Tally {
   private static final int VACUOUS_SEEDS_MAX = 10;
 

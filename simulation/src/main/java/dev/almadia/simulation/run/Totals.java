@@ -5,8 +5,7 @@ import java.util.List;
 import java.util.SortedMap;
 
 /**
- * What many runs came to. Immutable.
- *
+ * The totals of many runs. Immutable.
  * @param done seeds that were run to their end or their violation
  * @param repeated seeds among them that were run twice, to see whether both are the same
  * @param vacuous seeds whose run had too little traffic to mean anything

@@ -12,8 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds where two runs of a spec part. The first trace goes to a temporary file, because it may be
- * longer than memory; the second is compared while it is made.
+ * Finds the first difference between two runs of a spec. The first trace goes to a temporary file because it may exceed memory. The second is compared as it is produced.
  */
 final class TraceComparison {
   private final BufferedReader first;

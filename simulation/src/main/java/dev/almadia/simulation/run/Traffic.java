@@ -4,7 +4,9 @@ package dev.almadia.simulation.run;
 import java.util.Map;
 import java.util.SortedMap;
 
-/** Counts operations by how they ended. */
+/**
+ * Counts operations by outcome.
+ */
 final class Traffic {
   private Traffic() {}
 

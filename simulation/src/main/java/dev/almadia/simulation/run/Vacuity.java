@@ -9,12 +9,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Whether a search without violation says anything at all.
- *
- * <p>A run is vacuous if it had fewer than {@link SearchSpec#OPERATIONS_MIN} operations or less
- * than half of them succeeded. A search is vacuous if nothing was run, if more than one in ten of
- * its runs is, or if one of the faults that should be there never was, in {@link #RUNS_EXPECTED}
- * runs and more.
+ * Decides whether a search without violations tested enough.
+ * <p>A run is vacuous if it had fewer than {@link SearchSpec#OPERATIONS_MIN} operations or less than half succeeded. A search is vacuous if nothing ran, if more than a tenth of its runs are vacuous, or if an expected fault never occurred in {@link #RUNS_EXPECTED} or more runs.
  */
 public final class Vacuity {
   /** After so many runs each kind of fault must have been there. */

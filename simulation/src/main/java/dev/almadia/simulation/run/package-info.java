@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Runs of seeds: one, a range of them on all cores, the shortest fault schedule of a failing one,
- * and what people get to read about it. Only what is behind a {@link
- * dev.almadia.simulation.run.SeedRunner} is virtual; the rest lives in real time, on real threads.
+ * Runs seeds, singly or in parallel, minimizes fault schedules and formats reports. Only code behind a {@link dev.almadia.simulation.run.SeedRunner} is simulated; the rest uses real time and threads.
  */
 @NullMarked
 package dev.almadia.simulation.run;

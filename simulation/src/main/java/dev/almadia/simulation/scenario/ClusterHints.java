@@ -7,13 +7,12 @@ import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
 /**
- * What a scenario wants of its cluster; the seed draws the rest.
- *
+ * A scenario's requirements on its cluster. The seed draws the rest.
  * @param sizes numbers of brokers to choose from; empty: as drawn
  * @param tiny always tiny limits
  * @param driftPpmMin clocks may run fast or slow by at least this
  * @param buffered topics do not wait for syncs
- * @param members brokers come and go, and somebody gives orders about them
+ * @param members brokers join and leave, and an administrator reassigns replicas
  */
 public record ClusterHints(
     List<Integer> sizes, boolean tiny, int driftPpmMin, boolean buffered, boolean members) {

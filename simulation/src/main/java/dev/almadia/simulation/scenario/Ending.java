@@ -3,7 +3,9 @@ package dev.almadia.simulation.scenario;
 
 import dev.almadia.simulation.kernel.SimRandom;
 
-/** What is healed after the faults, before the cluster has to come to rest. */
+/**
+ * Selects which brokers are healed before the cluster must converge.
+ */
 public enum Ending {
   /** Everything. */
   HEAL_ALL,

@@ -14,19 +14,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a simulation is about. Immutable. A new one is one entry in {@link Scenarios}.
- *
+ * The faults, cluster and clients of a simulation. Immutable. Add new ones to {@link Scenarios}.
  * @param name for the command line: small letters and hyphens
  * @param text what it is, one line
  * @param kinds of fault that may be in it
  * @param intensity how many faults
- * @param hints what it wants of its cluster
+ * @param hints requirements on the cluster
  * @param faultMillis how long there are faults, in virtual time
  * @param ending what is healed after them
- * @param cuts logs are cut
- * @param resendersMax clients that send again what must be there once, at most
+ * @param cuts whether logs are trimmed
+ * @param resendersMax maximum numbers of clients that rely on deduplication
  * @param consumersMax consumer groups and members of each, at most
- * @param retentionMillis how long topics keep their records; 0: as long as they do by default
+ * @param retentionMillis retention of topics; 0 for the default
  */
 public record Scenario(
     String name,

@@ -8,7 +8,9 @@ import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
 import java.util.List;
 
-/** The scenarios there are. A new one is one more entry. */
+/**
+ * The table of all scenarios.
+ */
 public final class Scenarios {
   /** Tests of what happens at a moment need many such moments. */
   private static final Intensity OFTEN = new Intensity(4, 10, 60, false);

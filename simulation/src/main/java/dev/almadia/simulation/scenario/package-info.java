@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a simulation is about: which faults, how many, on what cluster. */
+/**
+ * Scenarios: the kinds and rate of faults, and the cluster to run them on.
+ */
 @NullMarked
 package dev.almadia.simulation.scenario;
 

@@ -28,8 +28,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the topics, looks at them, changes their settings, deletes some and creates others by the
- * same name. Each topic name belongs to one administrator.
+ * Creates, describes, updates, deletes and recreates topics. Each topic name belongs to one administrator.
  */
 final class AdminClient implements WorkloadClient {
   private static final long DEADLINE_MILLIS = 6_000;

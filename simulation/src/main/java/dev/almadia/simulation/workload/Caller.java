@@ -28,8 +28,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of one client: a channel to each broker, deadlines on the client's own clock, and a
- * watch on what comes back.
+ * Makes one client's calls. It keeps a channel per broker, sets deadlines on the client's clock and checks responses.
  */
 final class Caller {
   private static final double STAYS = 0.9;

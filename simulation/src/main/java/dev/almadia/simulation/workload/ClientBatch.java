@@ -7,7 +7,9 @@ import dev.almadia.v1.RecordBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A batch of a client, from its first sending to what is finally known of it. */
+/**
+ * A client's batch, from the first attempt to its final outcome.
+ */
 interface ClientBatch {
   /** Where it goes. */
   KnownTopic topic();

@@ -6,7 +6,9 @@ import dev.almadia.history.Recorder;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What the clients of one run share. */
+/**
+ * State shared by the clients of one run.
+ */
 final class ClientWorld {
   private final Surroundings surroundings;
   private final Recorder recorder;

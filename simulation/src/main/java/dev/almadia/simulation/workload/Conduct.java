@@ -7,7 +7,9 @@ import dev.almadia.v1.WriteOutcome;
 import io.grpc.Status;
 import java.util.List;
 
-/** What a broker's answer must never be, whatever happens to the cluster. */
+/**
+ * Detects responses that a broker must never send, under any fault.
+ */
 final class Conduct {
   private static final List<String> PLACES = List.of("broker_ids", "to_broker_id", "moves");
 

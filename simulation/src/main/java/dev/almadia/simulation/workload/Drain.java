@@ -18,9 +18,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * After healing: follows all partitions of each topic from the start to the end as it is then, one
- * topic after the other. What was acknowledged must come. A stream that fails is begun anew, as
- * another session.
+ * After healing, subscribes to each topic in turn and reads all partitions up to their current end. Every acknowledged record must arrive. A failed stream restarts as a new session.
  */
 final class Drain implements SubscribeCall.Listener {
   private static final long STREAM_MILLIS_MAX = 10_000;

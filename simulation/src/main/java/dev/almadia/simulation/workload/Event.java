@@ -5,8 +5,7 @@ import dev.almadia.history.Value;
 import dev.almadia.v1.Record;
 
 /**
- * Something that happened, which may be sent again and again, and is known by its id. Immutable.
- *
- * @param partition where it belongs, by its key, by its id, or because its client says so
+ * An event with a record id, which may be sent repeatedly. Immutable.
+ * @param partition its partition, chosen by key, by id or explicitly
  */
 record Event(Value value, Record record, int partition) {}

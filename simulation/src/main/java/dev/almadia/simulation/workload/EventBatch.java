@@ -18,8 +18,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events on their way, once: what is sent again is another batch. The history has one operation for
- * each event, because some of a batch may be in the log since before, anywhere.
+ * One attempt to send events; a resend is a new batch. The history has one operation per event, because some of them may already be anywhere in the log.
  */
 final class EventBatch implements ClientBatch {
   private static final double TWIN_SHARE = 0.1;

@@ -13,9 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The events of one client. It does not number them: it sends the same ones again, as a front does
- * whose caller got no answer, also while the first sending is under way and long after it, and
- * among new ones, as two sources do that saw the same.
+ * Generates one client's events, without sequence numbers. It resends events while the first attempt is in flight, long afterwards, and mixed with new ones. This models a gateway whose caller retries, or two sources that saw the same event.
  */
 final class Events implements BatchSource {
   /** Their bytes must be the same on every JDK, and gzip is a matter of the JDK. */

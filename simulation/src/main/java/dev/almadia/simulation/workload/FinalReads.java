@@ -21,8 +21,7 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * After healing: asks each partition for its linearizable end and reads all of it, one partition
- * after the other. What fails is tried again until it is done.
+ * After healing, reads each partition in turn up to its linearizable end. Failed calls are retried until they succeed.
  */
 final class FinalReads {
   private static final long DEADLINE_MILLIS = 5_000;

@@ -31,8 +31,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends a record that Java reads and parsers of other languages do not: the length of its value
- * takes six bytes. It has to be refused, or it ends their readers for ever.
+ * Sends a record whose value length takes six bytes. Java parses it and other languages do not, so the broker must reject it: it would block their readers permanently.
  */
 final class FreshEncoding {
   private static final String TOPIC = "fresh-encoding";

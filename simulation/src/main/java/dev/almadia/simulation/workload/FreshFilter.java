@@ -27,9 +27,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member with a filter commits one more than the last record that it got, as clients do. What the
- * filter left out behind that record counts as processed too: some clients let a partition go only
- * when all of it is committed.
+ * Checks commits behind a filter. A member commits the offset after its last record, as clients do. The commit must also cover the filtered records that follow, because some clients release a partition only when all of it is committed.
  */
 final class FreshFilter implements ConsumeCall.Listener {
   private static final String TOPIC = "fresh-filter";

@@ -14,9 +14,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must hold of consumer groups when nothing breaks: one member gets all partitions, two share
- * them, nobody loses what he lets go, and who leaves hands over at once. A step that fails ends the
- * questions.
+ * Checks consumer groups on a healed cluster: one member gets all partitions, two share them, a handover loses nothing, and a leaving member hands over immediately. A failed step ends the probe.
  */
 final class FreshGroups {
   private static final String TOPIC = "fresh-groups";

@@ -18,9 +18,7 @@ import dev.almadia.v1.WriteOutcome;
 import java.util.List;
 
 /**
- * What must hold of record ids when nothing breaks: one is known while its window lasts, and free
- * when that is over. Judged as long as the same healthy broker leads, because clocks of others may
- * be wrong for good. A step that fails ends the questions.
+ * Checks on a healed cluster that a record id is deduplicated during its window and free afterwards. The check applies only while the same healthy broker leads, since other clocks may stay wrong. A failed step ends the probe.
  */
 final class FreshIds {
   private static final String TOPIC = "fresh-ids";

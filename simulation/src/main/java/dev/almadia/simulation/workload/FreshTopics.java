@@ -31,12 +31,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must hold at once when nothing breaks, asked of some healthy brokers at once: who created a
- * topic through a broker can see it there, one etag is good for one change, and a record reaches
- * who has waited for it long: a reader, after another one has given up, and a subscription.
- *
- * <p>A step that fails for a reason that may pass ends the questions to that broker: that a healed
- * cluster serves is the business of others.
+ * Checks topics on several healthy brokers concurrently. A topic is visible on the broker that created it. An etag allows one update. A new record wakes an idle subscription, and a long poll even after another one was cancelled.
+ * <p>A transient error ends the probe of that broker; other checks cover availability.
  */
 final class FreshTopics {
   private static final long DEADLINE_MILLIS = 5_000;

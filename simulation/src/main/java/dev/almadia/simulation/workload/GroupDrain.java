@@ -16,8 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * After healing: a member that does all that it should brings a group to the end of its topics. All
- * that was acknowledged must come to it and be committed.
+ * After healing, runs a well-behaved member until its group reaches the end of its topics. Every acknowledged record must be delivered and committed.
  */
 final class GroupDrain {
   private static final long DEADLINE_MILLIS = 5_000;

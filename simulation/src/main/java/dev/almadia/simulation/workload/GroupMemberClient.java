@@ -8,10 +8,7 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a consumer group: gets records, commits what it got sooner or later, lets partitions
- * go. It leaves or dies, and comes back in time or too late, as itself or as somebody else; or it
- * comes back while its old stream lives, which then goes on as a process does that was thought to
- * be dead.
+ * A consumer group member that receives records, commits them and releases partitions. It leaves or crashes, and returns in time or too late, with the same or a new id. It may also rejoin while its old stream continues as a zombie.
  */
 final class GroupMemberClient implements WorkloadClient, MemberStream.Owner {
   private static final long REOPEN_MILLIS_MAX = 500;

@@ -38,8 +38,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Somebody who looks after consumer groups while they run: asks what is committed, pauses them,
- * takes members out; and where the group allows it, sets offsets back and forth.
+ * Administers running consumer groups: reads committed offsets, pauses groups, removes members and, where the group allows it, resets offsets.
  */
 final class GroupOperator implements WorkloadClient {
   private static final long PAUSE_MILLIS = 700;

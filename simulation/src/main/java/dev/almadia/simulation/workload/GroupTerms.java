@@ -12,15 +12,13 @@ import dev.almadia.v1.Position;
 import java.util.List;
 
 /**
- * What all members of a group agree on.
- *
+ * The settings shared by all members of a group.
  * @param group its name
- * @param topics that it reads; empty: all that fit the pattern, also those that are still to come
- * @param pattern of the names of the workload's topics; those that ask questions at the end have
- *     other names
+ * @param topics the subscribed topics; empty for all that match the pattern, including future ones
+ * @param pattern matches the workload's topics but not those of the probes
  * @param atMostOnce the broker commits before it sends
- * @param fromEnd begins with what is new, else with what is there
- * @param isReset somebody sets its offsets now and then
+ * @param fromEnd whether the group starts at the end of the log
+ * @param isReset whether an operator occasionally resets its offsets
  */
 record GroupTerms(
     String group,

@@ -16,9 +16,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition that a member has on its stream: takes down what comes of it, each answer as an
- * operation of its own, and knows how far the member is. It is a session of the history: who gets
- * the partition next, or on the next stream, begins another one.
+ * A partition assigned to a member's stream. It tracks the position and records each response as an operation. Each assignment is one session of the history; the next owner or stream starts a new one.
  */
 final class HeldPartition {
   /**

@@ -6,11 +6,8 @@ import dev.almadia.v1.Durability;
 import dev.almadia.v1.Topic;
 
 /**
- * One incarnation of a topic, as the clients know it from the answer to its creation.
- *
- * <p>Calls name topics, not incarnations. So that it is known which one a call means, a name is
- * only used again when no write for the incarnation before can still be on its way: see {@link
- * TopicSlot#mayCreate}.
+ * One incarnation of a topic, as returned by its creation.
+ * <p>Calls carry the name, not the incarnation. To keep them unambiguous, a name is reused only when no write to the previous incarnation can be in flight: see {@link TopicSlot#mayCreate}.
  */
 final class KnownTopic {
   private final String name;

@@ -10,7 +10,9 @@ import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.disk.StoredGroup;
 
-/** Has leaders forget the beginning of logs, as retention does: whatever is applied may go. */
+/**
+ * Makes leaders trim their logs, as retention does. Any applied entry may be removed.
+ */
 final class LogCutter implements WorkloadClient {
   private final Caller caller;
   private final SimCluster cluster;

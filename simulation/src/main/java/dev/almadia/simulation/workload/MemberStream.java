@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One membership, from the opening of its stream to the end: what the member has, gets and commits.
+ * The assignments, records and commits of one membership, for the lifetime of its stream.
  */
 final class MemberStream implements ConsumeCall.Listener {
   private static final long PAUSE_MILLIS_MAX = 3_000;

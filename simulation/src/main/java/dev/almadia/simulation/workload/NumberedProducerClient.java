@@ -11,9 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A producer that names itself and numbers its records, with unary calls, one batch at a time: sent
- * again to any broker until it is known to be there, sometimes twice at once, and sometimes once
- * more after that. Each record must be there once, in the order of the numbers.
+ * An idempotent producer with unary calls and one batch in flight. It resends to any broker until the batch is acknowledged, sometimes twice concurrently, sometimes once more afterwards. Each record must be stored once, in sequence order.
  */
 final class NumberedProducerClient implements WorkloadClient {
   private static final List<Long> DEADLINES_MILLIS = List.of(50L, 300L, 2_000L, 10_000L);

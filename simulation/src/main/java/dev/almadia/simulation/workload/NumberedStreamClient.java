@@ -12,10 +12,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A producer that names itself and numbers its records, over ProduceStream: after a failure it
- * opens another stream, hears where it stands, and sends the rest again, or gives it up. Sometimes
- * it opens another one although the old one lives, which then writes on as a producer does that was
- * thought to be dead: nothing of that must ever be applied.
+ * An idempotent producer over ProduceStream. After a failure it opens a new stream, learns its sequences, and resends or abandons the rest. Sometimes the old stream stays open and writes as a zombie; none of those writes may be applied.
  */
 final class NumberedStreamClient implements WorkloadClient {
   private static final long REOPEN_MILLIS_MAX = 300;

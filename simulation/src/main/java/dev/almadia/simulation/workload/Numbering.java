@@ -10,9 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a producer that names itself knows of its records in one topic: their numbers, and what is
- * not acknowledged yet. What an opening tells is judged here: it ends all doubt about what was sent
- * before.
+ * An idempotent producer's sequence numbers and unacknowledged batches in one topic. It also checks the response to opening the producer, which settles the outcome of all earlier batches.
  */
 final class Numbering {
   private final Caller caller;

@@ -12,10 +12,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A producer that names itself and numbers its records, with unary calls, one batch at a time: sent
- * again to any broker until it is known to be there, and sometimes once more after that. It opens
- * itself first, or only when it has to, and now and then while it does not know what became of a
- * batch.
+ * An idempotent producer with unary calls that opens itself explicitly: at the start or on demand, and sometimes while a batch's outcome is unknown. It sends one batch at a time to any broker until it is acknowledged, and sometimes once more.
  */
 final class OpenedProducerClient implements WorkloadClient {
   private static final List<Long> DEADLINES_MILLIS = List.of(50L, 300L, 2_000L, 10_000L);

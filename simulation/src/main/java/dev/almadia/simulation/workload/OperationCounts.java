@@ -5,7 +5,9 @@ import dev.almadia.history.Outcome;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** How many operations there were, by kind and outcome, such as {@code produce applied}. */
+/**
+ * Counts operations by kind and outcome, such as {@code produce applied}.
+ */
 final class OperationCounts {
   private final SortedMap<String, Long> counts = new TreeMap<>();
 

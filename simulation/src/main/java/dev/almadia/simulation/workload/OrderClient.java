@@ -34,8 +34,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An administrator who gives orders about brokers and replicas, by what he has seen of the cluster
- * a moment ago. That an order is refused for a reason is fine.
+ * An administrator that requests broker and replica operations based on a slightly stale view. A refusal with a reason is acceptable.
  */
 final class OrderClient implements WorkloadClient {
   private static final long DEADLINE_MILLIS = 8_000;

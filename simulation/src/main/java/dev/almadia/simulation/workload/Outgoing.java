@@ -23,8 +23,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch on its way, from its first sending to what is finally known of it. The history has one
- * operation for each partition that gets a part: a part is atomic, the batch is not.
+ * A batch in flight, from the first attempt to its final outcome. The history has one operation per partition, because each partition's part is atomic and the batch is not.
  */
 final class Outgoing implements ClientBatch {
   /** Who chooses the partition. */

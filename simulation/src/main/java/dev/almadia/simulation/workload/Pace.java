@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload;
 
-/** Lets a client do something again and again, at random moments, until the workload stops. */
+/**
+ * Repeats a client's action at random intervals until the workload stops.
+ */
 final class Pace {
   private final Caller caller;
   private final long pauseMillis;

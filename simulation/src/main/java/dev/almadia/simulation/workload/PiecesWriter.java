@@ -22,8 +22,7 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes some batches in two pieces, as protobuf allows: a parser merges them. No generated stub
- * does that, but encoders by hand may.
+ * Encodes some batches as two occurrences of the field, which protobuf parsers merge. Generated stubs never do this, but custom encoders may.
  */
 final class PiecesWriter implements ClientInterceptor {
   private static final double SHARE = 0.1;

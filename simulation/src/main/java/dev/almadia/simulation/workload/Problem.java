@@ -18,13 +18,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a call or a part of one failed, read as any client reads it: from the status and its
- * ErrorInfo, with the meaning that errors.proto gives to the reason. Immutable.
- *
+ * The error of a call or of one of its parts, decoded from the status and ErrorInfo according to errors.proto. Immutable.
  * @param code gRPC status code
  * @param reason stable reason such as NO_LEADER; empty if the status carried none of ours
- * @param metadata every value that stands in the message, by name
- * @param outcome what is known of a write that failed so
+ * @param metadata the values in the message, by name
+ * @param outcome the outcome of a write with this error
  * @param message one line for people
  */
 record Problem(

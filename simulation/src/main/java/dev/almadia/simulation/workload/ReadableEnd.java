@@ -2,13 +2,8 @@
 package dev.almadia.simulation.workload;
 
 /**
- * How far a partition was readable, as one reader was told, and what a refusal may say after that.
- *
- * <p>An offset above the end is refused only when a majority has confirmed the end. So it covers
- * all that anybody was told before. An offset below the log start is gone whoever leads now, so
- * nobody is asked: the refusal names the end that the leader knows, as any Fetch does. A leader
- * that was replaced and has not heard of it names an old one, but no older than the same broker
- * told before.
+ * Tracks the end offset that one reader was told, and checks later out-of-range errors against it.
+ * <p>An offset above the end is refused only after a majority confirmed the end, so that end covers everything reported earlier. An offset below the log start needs no confirmation, and the error carries the leader's local end, as any Fetch does. A deposed leader may report a stale end, but none below what it reported before.
  */
 final class ReadableEnd {
   private long offset;

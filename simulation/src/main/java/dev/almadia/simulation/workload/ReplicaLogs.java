@@ -22,7 +22,9 @@ import dev.almadia.v1.RecordSet;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Looks at what the brokers store, past all their code: the committed part of each replica. */
+/**
+ * Reads the committed part of each replica directly from the disks, bypassing broker code.
+ */
 final class ReplicaLogs {
   private static final int NOBODY = 0;
 

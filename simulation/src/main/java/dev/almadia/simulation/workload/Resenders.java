@@ -4,10 +4,9 @@ package dev.almadia.simulation.workload;
 import dev.almadia.simulation.kernel.SimRandom;
 
 /**
- * Clients that send again, and whose records must be there once all the same.
- *
- * @param numbered producers that name themselves and number their records
- * @param identified clients whose records have ids; with them most topics know ids
+ * Numbers of clients that resend and rely on deduplication.
+ * @param numbered idempotent producers
+ * @param identified clients with record ids; if there are any, most topics have a deduplication window
  */
 public record Resenders(int numbered, int identified) {
   /** None. */

@@ -15,8 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Asks for offsets: mostly the linearizable end, sometimes the start or a time. Now and then it
- * asks every broker itself for the end: also one that only believes that it leads.
+ * Resolves offsets: mostly the linearizable end, sometimes the start or a timestamp. It occasionally asks every broker directly, including deposed leaders.
  */
 final class ResolveClient implements WorkloadClient {
   private static final List<Long> DEADLINES_MILLIS = List.of(200L, 2_000L, 10_000L);

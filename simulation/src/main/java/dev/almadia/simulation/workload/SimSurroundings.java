@@ -16,8 +16,7 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * The simulated cluster. What clients cannot know is looked up in its brokers: it costs no time,
- * and changes nothing.
+ * The client environment of a simulated cluster. It reads what clients cannot know directly from the brokers, which takes no virtual time and has no side effects.
  */
 final class SimSurroundings implements Surroundings {
   private static final long LATE_MILLIS_MAX = 1_000;

@@ -9,9 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends over ProduceStream: batches are sent without waiting, within a window, and acknowledged
- * in order. After a failure it opens another stream at another broker, and sends again what was not
- * acknowledged, or leaves it.
+ * Produces over ProduceStream, pipelining batches within a window; acknowledgements arrive in order. After a failure it connects to another broker and resends or abandons unacknowledged batches.
  */
 final class StreamProducerClient implements WorkloadClient {
   private static final long REOPEN_MILLIS_MAX = 300;

@@ -18,8 +18,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one partition or all of a topic with Subscribe. Of one partition it reads on, at another
- * broker, where a stream ended; several it begins anew. Each answer is an operation of its own.
+ * Subscribes to one partition or a whole topic. When a stream ends, a single partition resumes at another broker, and a whole topic starts over. Each response is one operation.
  */
 final class SubscribeClient implements WorkloadClient, SubscribeCall.Listener {
   private static final long REOPEN_MILLIS_MAX = 1_000;

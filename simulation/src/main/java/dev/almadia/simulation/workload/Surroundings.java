@@ -11,26 +11,29 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Where the clients of a workload live: brokers that they can call, time that passes, and somebody
- * who hears of broken promises. A simulated cluster is one; brokers that are real processes, in
- * real time, can be another.
- *
- * <p>One thread, that of the event loop. Answers of brokers come on it too.
+ * The environment of workload clients: brokers to call, a clock, and a sink for violations. It is either a simulated cluster or real broker processes in real time.
+ * <p>Event loop thread only. Responses arrive on that thread too.
  */
 public interface Surroundings {
   /** A process for one more client. Its id is the client's number in the history, negative. */
   SimProcess newClient();
 
-  /** A way of a client to a broker's public port. */
+  /**
+   * Opens a channel from a client to a broker's public port.
+   */
   ManagedChannel channel(SimProcess client, int broker);
 
-  /** The clock by which the deadlines of a client go. */
+  /**
+   * The clock for a client's deadlines.
+   */
   Deadline.Ticker ticker(SimProcess client);
 
   /** The clock of the history. */
   long nowNanos();
 
-  /** Brokers that there are now, be they down; ascending. */
+  /**
+   * Ids of the current brokers, running or not; ascending.
+   */
   List<Integer> brokers();
 
   /** Whether there is, or was, such a broker. */
@@ -39,27 +42,34 @@ public interface Surroundings {
   /** How many brokers may be given new replicas. */
   int activeBrokers();
 
-  /** How long after its deadline a call may end: until then it is the machine that is slow. */
+  /**
+   * How long a call may outlive its deadline, to allow for a slow machine.
+   */
   long lateMillisMax();
 
   /** The names of all topics and groups begin with it. */
   String prefix();
 
   /**
-   * The id of the topic with a name that was never used for another one. Empty if only the answer
-   * to its creation tells.
+   * The id of a topic whose name was never reused. Empty if only the creation response provides it.
    */
   OptionalLong topicId(String topic);
 
-  /** Whether every broker means this incarnation by the name; asked again and again until it is. */
+  /**
+   * Whether every broker resolves the name to this incarnation. Polled until true.
+   */
   boolean isKnownEverywhere(Topic made);
 
   /** A client was told that records are in a partition. */
   void acknowledged(PartitionId partition, long firstOffset, int records);
 
-  /** A promise is broken; see {@link dev.almadia.simulation.run.Violation}. */
+  /**
+   * Reports a {@link dev.almadia.simulation.run.Violation}.
+   */
   void broken(String guarantee, String rule, String text);
 
-  /** Lets time pass until it holds. Returns whether it did in time. */
+  /**
+   * Runs until the condition holds. Returns false on timeout.
+   */
   boolean runUntil(long millisMax, BooleanSupplier holds);
 }

@@ -13,8 +13,7 @@ import dev.almadia.v1.TopicServiceGrpc;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The creation of a topic, tried until it exists. What a try without answer did is found out by
- * looking: only its administrator uses the name, so what is there is his.
+ * Retries a topic's creation until the topic exists. An attempt without a response is resolved by a lookup, which is safe because only one administrator uses the name.
  */
 final class TopicCreation {
   private static final long DEADLINE_MILLIS = 5_000;

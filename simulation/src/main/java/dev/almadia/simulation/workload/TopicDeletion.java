@@ -9,8 +9,7 @@ import dev.almadia.v1.DeleteTopicResponse;
 import dev.almadia.v1.TopicServiceGrpc;
 
 /**
- * The deletion of a topic. If it was refused the topic stays; if nobody answered it is tried until
- * the topic is gone.
+ * Deletes a topic. After a refusal the topic stays. Without a response the call is retried until the topic is gone.
  */
 final class TopicDeletion {
   private static final long DEADLINE_MILLIS = 5_000;

@@ -3,7 +3,9 @@ package dev.almadia.simulation.workload;
 
 import org.jspecify.annotations.Nullable;
 
-/** A topic name of one administrator, through its incarnations. Only he changes what has it. */
+/**
+ * A topic name across its incarnations. Only the owning administrator changes the topic.
+ */
 final class TopicSlot {
   private final String name;
   private @Nullable KnownTopic topic;

@@ -12,11 +12,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of one run. They begin with {@link #start}; {@link #finish} stops them, waits for
- * what is under way, reads everything, and gives the history of it all.
- *
- * <p>Each client is a process of its own on a machine that never fails. All that a client does
- * follows from the cluster's chance; what breaks a promise at once goes to its violations.
+ * The clients of one run. {@link #start} starts them. {@link #finish} stops them, waits for calls in flight, reads all data and returns the history.
+ * <p>Each client is a process on a machine that never fails, and the seed determines its actions. Clients immediately report violations that they can detect alone.
  */
 public final class Workload {
   /**

@@ -5,23 +5,20 @@ import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
 /**
- * How much of what the clients do.
- *
+ * The size and mix of a workload.
  * @param topics topic names, at least 1
  * @param partitionsMax of a topic, at least 1
  * @param replicasWanted replicas of a topic at least, where there are so many brokers
  * @param bufferedShare share of the topics whose acknowledgements do not wait for a sync
  * @param recreates topics are deleted, and others created by the same name
  * @param clients how many of each kind
- * @param operations about so many in all, while the cluster serves
+ * @param operations approximate total while the cluster is available
  * @param millis time in which they are done
- * @param orderPauseMillis from one order about brokers and replicas to the next; 0 for none
- * @param cutPauseMillis from one cut of a log to the next; 0 for none
- * @param resenders clients whose records must be there once
- * @param consumers groups; names of topics are not used again then, because a group sees by itself
- *     what has a name
- * @param retentionMillis how long topics keep their records, far longer than a run lasts; 0: as
- *     long as topics do that do not say
+ * @param orderPauseMillis interval between broker and replica operations; 0 for none
+ * @param cutPauseMillis interval between log trims; 0 for none
+ * @param resenders clients that rely on deduplication
+ * @param consumers consumer groups; with them topic names are not reused, because groups resolve names themselves
+ * @param retentionMillis retention of topics, far longer than a run; 0 for the default
  */
 public record WorkloadOptions(
     int topics,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Clients of a cluster, simulated or real: they use the public API with the generated stubs, write
- * down what they did and saw, and report at once what no client may ever be told.
+ * Clients for simulated and real clusters. They call the public API through the generated stubs, record a history, and immediately report invalid responses.
  */
 @NullMarked
 package dev.almadia.simulation.workload;

@@ -16,9 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Wherever a real process ends, what its store holds then is something that the simulated disk may
- * hold too when a process ends in the same round. Points outside of rounds are in the tests of
- * module storage.
+ * Tests that a real store, killed anywhere in a round, leaves a state that the simulated disk can leave too. Module storage tests crashes outside rounds.
  */
 class SameCrashTest {
   private static final int TRIES = 20;

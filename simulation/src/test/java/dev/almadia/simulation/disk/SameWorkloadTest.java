@@ -24,7 +24,9 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The simulated store and the real one are given the same, and must say the same. */
+/**
+ * Tests that the simulated and the real store give the same results for the same input.
+ */
 class SameWorkloadTest {
   @TempDir Path temp;
 

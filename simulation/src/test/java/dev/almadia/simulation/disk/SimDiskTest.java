@@ -23,7 +23,9 @@ import java.util.TreeSet;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** What ends of processes, power losses, failures and damage leave of the data. */
+/**
+ * Tests which data survives crashes, power losses, I/O errors and corruption.
+ */
 class SimDiskTest {
   private static final long CAPACITY_BYTES = 1 << 20;
 

@@ -16,7 +16,9 @@ import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/** Clusters that run, have come to rest, and have a topic. */
+/**
+ * Creates converged clusters with one topic.
+ */
 final class Clusters {
   private static final long REST_MILLIS_MAX = 60_000;
 

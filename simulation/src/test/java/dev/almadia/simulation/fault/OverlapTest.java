@@ -11,7 +11,9 @@ import dev.almadia.simulation.net.SimNetwork;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Faults on the same thing: what is left when one of them ends. */
+/**
+ * Tests the state that remains when one of several overlapping faults ends.
+ */
 class OverlapTest {
   private static final long LATER = Long.MAX_VALUE / 2;
 

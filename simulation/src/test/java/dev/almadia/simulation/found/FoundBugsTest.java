@@ -51,7 +51,9 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What simulations have found, each as the shortest story that shows it. */
+/**
+ * Minimal regression tests for bugs that the simulator found.
+ */
 class FoundBugsTest {
   private static final String NAME = "orders";
 

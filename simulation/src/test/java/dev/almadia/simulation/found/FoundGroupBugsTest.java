@@ -45,7 +45,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What simulations have found in consumer groups, each as the shortest story that shows it. */
+/**
+ * Minimal regression tests for consumer group bugs that the simulator found.
+ */
 class FoundGroupBugsTest {
   private static final String TOPIC = "orders";
   private static final String GROUP = "readers";

@@ -41,10 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Calls of clients while one broker of three is cut off from the others, or stands still. They used
- * to wait for connections that stood and carried nothing, and then for the broker's patience. A cut
- * of one way is the same on TCP, where the other way stops for want of acknowledgements; here it
- * needs none.
+ * Tests client calls while one of three brokers is isolated or paused. Calls must not wait on silent connections and then exhaust the broker's retry budget. On TCP a one-way cut has the same effect, because missing acknowledgements stop the other direction; simulated connections need none.
  */
 class SilentBrokerTest {
   private static final String NAME = "orders";

@@ -7,8 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulator as one class loader has it. Only types of the JDK go in and out, because ours are
- * others on each side. Any thread.
+ * The simulator inside one class loader. Only JDK types cross the boundary, because project classes differ on each side. Any thread.
  */
 final class LoadedSimulator {
   /**

@@ -7,13 +7,10 @@ import java.util.List;
 
 /**
  * A bug that can be planted. Immutable.
- *
  * @param name of its file, without the ending
  * @param breaks what is wrong then, in one line
- * @param classes of bugs that it stands for, as numbered in the design: 1 to 43 those of replicated
- *     logs, B8 and the like those of the catalogue of failures (with "row" where a promise has the
- *     same name), "new" if none
- * @param guarantee the promise that it breaks in the end, such as {@code G1}
+ * @param classes its bug classes as listed in docs/planted-bugs.md, or "new"
+ * @param guarantee the guarantee that it violates, such as {@code G1}
  * @param changes of the sources, mostly one
  */
 record Mutant(

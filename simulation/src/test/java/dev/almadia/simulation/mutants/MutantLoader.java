@@ -7,8 +7,7 @@ import java.io.UncheckedIOException;
 import java.util.Map;
 
 /**
- * Loads our classes anew, some of them changed; those of libraries, and the generated ones of the
- * API, are shared. So a changed broker and a sound one can run in the same process.
+ * Reloads the project's classes, some of them mutated, and shares libraries and generated API classes. A mutated and a correct broker can thus run in one process.
  */
 final class MutantLoader extends ClassLoader {
   private static final String OURS = "dev.almadia.";

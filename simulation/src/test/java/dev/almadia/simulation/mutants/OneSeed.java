@@ -6,7 +6,9 @@ import dev.almadia.simulation.run.Simulator;
 import dev.almadia.simulation.run.Violation;
 import org.jspecify.annotations.Nullable;
 
-/** The way into the simulator for who cannot name our types. */
+/**
+ * The simulator's entry point for callers in another class loader.
+ */
 public final class OneSeed {
   private OneSeed() {}
 

@@ -6,9 +6,7 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Lines of a source file that are replaced by others. The place is found by the lines themselves:
- * where in the file they stand may change, but they must be there, and only once.
- *
+ * Replaces lines of a source file. The lines are located by content and must occur exactly once.
  * @param file path from the root of the repository
  * @param before lines as they are, those around the change included
  * @param after lines as they become

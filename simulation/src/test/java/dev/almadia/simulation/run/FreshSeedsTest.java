@@ -12,10 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A few hundred seeds that nobody has run, at each build; as many of them as there is time for.
- *
- * <p>{@code -Dalmadia.fresh.count=300 -Dalmadia.fresh.minutes=0.5 -Dalmadia.fresh.base=SEED}: how
- * many of each scenario, for how long at most, and where to begin, to run the same ones again.
+ * Runs new random seeds in every build, within a time limit.
+ * <p>{@code -Dalmadia.fresh.count=300 -Dalmadia.fresh.minutes=0.5 -Dalmadia.fresh.base=SEED} set the seeds per scenario, the time limit, and the first seed for repeating a run.
  */
 @Isolated("it takes all processors, and its time is limited")
 class FreshSeedsTest {

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What people read, against files. */
+/**
+ * Compares reports with expected files.
+ */
 class ReportTest {
   private static void assertLines(List<String> lines, String file) throws IOException {
     try (InputStream in = ReportTest.class.getResourceAsStream("/run/" + file)) {

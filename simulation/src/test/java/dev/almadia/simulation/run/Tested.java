@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.run;
 
-/** What the tests of fresh seeds and of several JVMs run. */
+/**
+ * The simulator used by the fresh-seed and cross-JVM tests.
+ */
 final class Tested {
   private Tested() {}
 

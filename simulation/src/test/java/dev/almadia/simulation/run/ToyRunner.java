@@ -12,8 +12,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulation of nothing: each seed draws a fault schedule, and every tenth fails as soon as three
- * faults of its schedule have been there.
+ * A fake simulator. Each seed draws a fault schedule, and every tenth seed fails once three of its faults have occurred.
  */
 final class ToyRunner implements SeedRunner {
   private static final long STEP_NANOS = 500_000_000;

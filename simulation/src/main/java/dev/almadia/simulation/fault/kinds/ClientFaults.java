@@ -9,7 +9,9 @@ import dev.almadia.simulation.fault.WayTrouble;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/** Clients that lose brokers. */
+/**
+ * Faults between clients and brokers.
+ */
 final class ClientFaults {
   private static final int EVERY_MILLIS_MAX = 2_000;
 

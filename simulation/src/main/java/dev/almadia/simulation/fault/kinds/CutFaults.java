@@ -9,7 +9,9 @@ import dev.almadia.simulation.fault.WayTrouble;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/** Brokers that do not hear each other. */
+/**
+ * Network partitions between brokers.
+ */
 final class CutFaults {
   private static final List<Integer> TURNS_MILLIS_MAX = List.of(20, 200, 2_000);
 

@@ -13,7 +13,9 @@ import dev.almadia.simulation.fault.WayTrouble;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/** Disks that are slow, fail, run full, or damage what they hold. */
+/**
+ * Slow, failing, full and corrupt disks.
+ */
 final class DiskFaults {
   private static final List<Long> PAUSES_MILLIS = List.of(5L, 30L, 200L, 1_000L);
   private static final int STEPS_MILLIS = 100;

@@ -6,7 +6,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The kinds of fault there are. */
+/**
+ * All kinds of fault.
+ */
 public final class FaultKinds {
   private static final List<FaultKind> ALL =
       Stream.of(

@@ -11,10 +11,9 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
 /**
- * A kind of fault as a line of a table.
- *
- * @param condition clusters that can have it
- * @param drawing draws one of it
+ * One row of a fault table.
+ * @param condition selects the clusters that support it
+ * @param drawing draws one fault of this kind
  */
 record Kind(
     String name,

@@ -9,7 +9,9 @@ import dev.almadia.simulation.fault.WayTrouble;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/** Connections between brokers that delay, lose, repeat or change what they carry. */
+/**
+ * Delay, loss, duplication and corruption on links between brokers.
+ */
 final class LinkFaults {
   private static final List<Long> DELAYS_MILLIS = List.of(60L, 200L, 700L, 2_000L);
   private static final long NANOS_PER_MILLI = 1_000_000;

@@ -8,7 +8,9 @@ import dev.almadia.simulation.fault.Hold;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/** Clocks that are wrong, and brokers that compute slowly. */
+/**
+ * Wrong clocks and slow CPUs.
+ */
 final class MachineFaults {
   private static final List<Long> JUMPS_MILLIS = List.of(50L, 2_000L, 60_000L, 3_600_000L);
   private static final List<Long> CLOCK_STROBE_JUMPS_MILLIS = List.of(5L, 200L, 10_000L);

@@ -13,7 +13,9 @@ import dev.almadia.simulation.fault.Hold;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/** Brokers that come, go, and come back with other disks. */
+/**
+ * Brokers that join, leave, or return with a different disk.
+ */
 final class MemberFaults {
   private MemberFaults() {}
 

@@ -11,7 +11,9 @@ import dev.almadia.simulation.fault.Hold;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/** Brokers that end, or stand still. */
+/**
+ * Broker crashes, restarts and pauses.
+ */
 final class ProcessFaults {
   private static final List<Integer> LIVES_MILLIS_MAX = List.of(1, 10, 200, 2_000);
   private static final int DOWN_MILLIS_MAX = 300;

@@ -6,8 +6,7 @@ import dev.almadia.simulation.fault.Hold;
 import dev.almadia.simulation.kernel.SimRandom;
 
 /**
- * Whom a fault happens to: a broker, or whoever leads some group when it begins.
- *
+ * The target of a fault: a given broker, or a broker that leads a Raft group when the fault begins.
  * @param broker its id; 0 for a leader
  */
 record Target(int broker) {
