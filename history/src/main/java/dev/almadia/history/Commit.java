@@ -14,7 +14,7 @@ package dev.almadia.history;
 public record Commit(
     Call call,
     PartitionId partition,
-    Tenure tenure,
+    AssignmentId tenure,
     Kind kind,
     long offset,
     Outcome outcome,
@@ -36,7 +36,7 @@ public record Commit(
 
   /** One that has begun. */
   public static Commit begun(
-      Call call, PartitionId partition, Tenure tenure, Kind kind, long offset) {
+      Call call, PartitionId partition, AssignmentId tenure, Kind kind, long offset) {
     return new Commit(call, partition, tenure, kind, offset, Outcome.UNKNOWN, NONE);
   }
 

@@ -94,11 +94,11 @@ final class OperationFromJson {
     return new Ownership(call(), partition, tenure(), number("joined"), number("start"), terms);
   }
 
-  private Tenure tenure() {
+  private AssignmentId tenure() {
     String group = text("group");
     return line.has("epoch")
-        ? new Tenure(group, number("partitionSession"), number("epoch"))
-        : Tenure.nobody(group);
+        ? new AssignmentId(group, number("partitionSession"), number("epoch"))
+        : AssignmentId.nobody(group);
   }
 
   private Call call() {

@@ -116,7 +116,7 @@ final class OperationToJson {
     line.addProperty("committed", commit.committedOffset());
   }
 
-  private static void tenure(JsonObject line, Tenure tenure) {
+  private static void tenure(JsonObject line, AssignmentId tenure) {
     line.addProperty("group", tenure.group());
     if (tenure.isOwned()) {
       line.addProperty("partitionSession", tenure.partitionSession());

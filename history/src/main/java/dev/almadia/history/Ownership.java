@@ -13,7 +13,7 @@ package dev.almadia.history;
 public record Ownership(
     Call call,
     PartitionId partition,
-    Tenure tenure,
+    AssignmentId tenure,
     long joinedNanos,
     long startOffset,
     Terms terms)

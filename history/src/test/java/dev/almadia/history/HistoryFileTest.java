@@ -16,7 +16,7 @@ class HistoryFileTest {
   private static final PartitionId BY_KEY = new PartitionId("a", 17, PartitionId.UNKNOWN);
   private static final Produce.Sending RETRIED =
       new Produce.Sending(Produce.Durability.BUFFERED, 3, true, Produce.Copies.ONE);
-  private static final Tenure TENURE = new Tenure("readers", 3, 17);
+  private static final AssignmentId TENURE = new AssignmentId("readers", 3, 17);
   private static final List<Value> VALUES = List.of(new Value(1, 5, 17), new Value(1, 6, 16));
   private static final List<Seen> SEEN =
       List.of(
@@ -75,7 +75,7 @@ class HistoryFileTest {
         ReplicaLog.begun(call(10), PARTITION, 3).answered(SEEN),
         new Ownership(call(12), PARTITION, TENURE, 7, 4, new Ownership.Terms(true, false)),
         Commit.begun(call(13), PARTITION, TENURE, Commit.Kind.COMMIT, 5).applied(6),
-        Commit.begun(open(14), PARTITION, Tenure.nobody("readers"), Commit.Kind.READ, Commit.NONE));
+        Commit.begun(open(14), PARTITION, AssignmentId.nobody("readers"), Commit.Kind.READ, Commit.NONE));
   }
 
   private static Call call(long id) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.fault;
 
-import dev.almadia.chaos.site.Way;
+import dev.almadia.chaos.site.Direction;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -13,7 +13,7 @@ import java.util.TreeSet;
 final class Cuts {
   private Cuts() {}
 
-  private static Set<Way> none() {
+  private static Set<Direction> none() {
     return new TreeSet<>(
         (a, b) ->
             a.from() == b.from()
@@ -22,12 +22,12 @@ final class Cuts {
   }
 
   /** Nothing passes from one side to the other. */
-  static Set<Way> oneWay(Collection<Integer> from, Collection<Integer> to) {
-    Set<Way> ways = none();
+  static Set<Direction> oneWay(Collection<Integer> from, Collection<Integer> to) {
+    Set<Direction> ways = none();
     for (int sender : from) {
       for (int receiver : to) {
         if (sender != receiver) {
-          ways.add(new Way(sender, receiver));
+          ways.add(new Direction(sender, receiver));
         }
       }
     }
@@ -35,8 +35,8 @@ final class Cuts {
   }
 
   /** Nothing passes between two sides. */
-  static Set<Way> between(Collection<Integer> side, Collection<Integer> other) {
-    Set<Way> ways = oneWay(side, other);
+  static Set<Direction> between(Collection<Integer> side, Collection<Integer> other) {
+    Set<Direction> ways = oneWay(side, other);
     ways.addAll(oneWay(other, side));
     return ways;
   }
@@ -45,7 +45,7 @@ final class Cuts {
    * The first stands on a bridge: it sees all, and the rest is two halves that see only it and
    * themselves.
    */
-  static Set<Way> bridge(List<Integer> brokers) {
+  static Set<Direction> bridge(List<Integer> brokers) {
     int half = 1 + (brokers.size() - 1) / 2;
     return between(brokers.subList(1, half), brokers.subList(half, brokers.size()));
   }
@@ -54,15 +54,15 @@ final class Cuts {
    * Each sees only those next to it, as many as it needs for a majority, so that each has another
    * one. With fewer than four everybody sees everybody.
    */
-  static Set<Way> ring(List<Integer> brokers) {
+  static Set<Direction> ring(List<Integer> brokers) {
     int count = brokers.size();
     int reach = (count / 2 + 1) / 2;
-    Set<Way> ways = none();
+    Set<Direction> ways = none();
     for (int i = 0; i < count; i++) {
       for (int j = 0; j < count; j++) {
         int steps = Math.floorMod(i - j, count);
         if (Math.min(steps, count - steps) > reach) {
-          ways.add(new Way(brokers.get(i), brokers.get(j)));
+          ways.add(new Direction(brokers.get(i), brokers.get(j)));
         }
       }
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.fault;
 
-import dev.almadia.chaos.site.DiskTrouble;
+import dev.almadia.chaos.site.DiskFailureMode;
 import dev.almadia.chaos.site.Site;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -19,17 +19,17 @@ final class DiskFaults {
   static List<FaultKind> all() {
     Kind.Need three = Kind.Need.brokers(3);
     return List.of(
-        trouble("disk-full", "no space is left on the disk of a broker", DiskTrouble.FULL),
-        trouble("disk-stall", "the disk of a broker answers no write", DiskTrouble.STALLED),
-        trouble("disk-slow", "writes of a broker take 20 ms longer", DiskTrouble.SLOW),
-        trouble("sync-failure", "syncs of a broker fail", DiskTrouble.SYNCS_FAIL),
+        trouble("disk-full", "no space is left on the disk of a broker", DiskFailureMode.FULL),
+        trouble("disk-stall", "the disk of a broker answers no write", DiskFailureMode.STALLED),
+        trouble("disk-slow", "writes of a broker take 20 ms longer", DiskFailureMode.SLOW),
+        trouble("sync-failure", "syncs of a broker fail", DiskFailureMode.SYNCS_FAIL),
         new Kind(
                 "sync-power",
                 "syncs of a broker fail, it starts again, and then loses power",
-                POWER.and(site -> site.disk(any(site)).missing(DiskTrouble.SYNCS_FAIL)),
+                POWER.and(site -> site.disk(any(site)).missing(DiskFailureMode.SYNCS_FAIL)),
                 DiskFaults::failedSyncAndPowerLoss)
             .withDiskAtRisk(),
-        trouble("wrong-reads", "the disk of a broker gives wrong bits", DiskTrouble.WRONG_READS),
+        trouble("wrong-reads", "the disk of a broker gives wrong bits", DiskFailureMode.WRONG_READS),
         new Kind(
                 "bit-flip",
                 "a bit changes on the disk of a broker while it is down",
@@ -53,19 +53,19 @@ final class DiskFaults {
     return site.brokers().get(0);
   }
 
-  private static Kind trouble(String name, String text, DiskTrouble trouble) {
+  private static Kind trouble(String name, String text, DiskFailureMode trouble) {
     return new Kind(
             name,
             text,
             site -> site.disk(any(site)).missing(trouble),
-            (random, scene) -> draw(scene, Victim.draw(random, scene), text, trouble))
+            (random, context) -> draw(context, Victim.draw(random, context), text, trouble))
         .withDiskAtRisk();
   }
 
-  private static Fault draw(FaultScene scene, Victim victim, String text, DiskTrouble trouble) {
-    Site site = scene.site();
+  private static Fault draw(FaultContext context, Victim victim, String text, DiskFailureMode trouble) {
+    Site site = context.site();
     int[] hit = {0};
-    return Case.of(
+    return ScriptedFault.of(
             site,
             text,
             () -> {
@@ -73,31 +73,31 @@ final class DiskFaults {
               site.disk(hit[0]).begin(trouble);
               return text + ": " + hit[0];
             })
-        .then(down -> "; it " + Care.revive(site, hit[0], down.contains(hit[0])));
+        .then(down -> "; it " + Recovery.revive(site, hit[0], down.contains(hit[0])));
   }
 
   /**
    * What a failed sync has not written is shown to the next process, and gone with the power. A
    * broker that does not start then is not helped: the run has to see it.
    */
-  private static Fault failedSyncAndPowerLoss(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
-    Victim victim = Victim.draw(random, scene);
+  private static Fault failedSyncAndPowerLoss(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
+    Victim victim = Victim.draw(random, context);
     String text = "syncs of a broker fail";
     int[] hit = {0};
-    return Case.of(
+    return ScriptedFault.of(
             site,
             text,
             () -> {
               hit[0] = victim.find();
-              site.disk(hit[0]).begin(DiskTrouble.SYNCS_FAIL);
+              site.disk(hit[0]).begin(DiskFailureMode.SYNCS_FAIL);
               return text + ": " + hit[0];
             })
         .then(
             down -> {
-              String became = Care.revive(site, hit[0], down.contains(hit[0]));
+              String became = Recovery.revive(site, hit[0], down.contains(hit[0]));
               // So that it acknowledges records behind what it found.
-              Steps.pause(SERVES_MILLIS);
+              RepeatingTask.pause(SERVES_MILLIS);
               site.kill(hit[0]);
               site.disk(hit[0]).cutPower();
               site.start(hit[0]);
@@ -105,12 +105,12 @@ final class DiskFaults {
             });
   }
 
-  private static Fault bitFlip(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
-    Victim victim = Victim.draw(random, scene);
+  private static Fault bitFlip(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
+    Victim victim = Victim.draw(random, context);
     SplittableRandom own = random.split();
     int[] hit = {0};
-    return Case.of(
+    return ScriptedFault.of(
             site,
             "a bit changes on the disk of a broker",
             () -> {
@@ -120,13 +120,13 @@ final class DiskFaults {
               site.start(hit[0]);
               return "broker " + hit[0] + " was killed, and its disk damaged: " + where;
             })
-        .then(down -> "; it " + Care.replaceDisk(site, hit[0], down.contains(hit[0])));
+        .then(down -> "; it " + Recovery.replaceDisk(site, hit[0], down.contains(hit[0])));
   }
 
-  private static Fault lostDisk(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
-    Victim victim = Victim.draw(random, scene);
-    return Case.of(
+  private static Fault lostDisk(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
+    Victim victim = Victim.draw(random, context);
+    return ScriptedFault.of(
         site,
         "a broker loses its disk",
         () -> {
@@ -137,9 +137,9 @@ final class DiskFaults {
         });
   }
 
-  private static Fault powerLoss(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
-    return Case.of(
+  private static Fault powerLoss(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
+    return ScriptedFault.of(
         site,
         "all brokers lose power",
         () -> {

@@ -29,5 +29,5 @@ public interface FaultKind {
    * Draws the target and severity.
    * @param random the only source of randomness, so that a seed gives the same plan
    */
-  Fault draw(SplittableRandom random, FaultScene scene);
+  Fault draw(SplittableRandom random, FaultContext context);
 }

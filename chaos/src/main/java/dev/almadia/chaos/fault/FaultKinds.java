@@ -13,7 +13,7 @@ public final class FaultKinds {
               NetworkFaults.all(),
               DiskFaults.all(),
               MachineFaults.all(),
-              Changes.all())
+              AdminOperations.all())
           .flatMap(List::stream)
           .toList();
 

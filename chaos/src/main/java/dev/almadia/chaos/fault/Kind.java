@@ -43,7 +43,7 @@ record Kind(String name, String text, Need need, Drawing drawing, boolean mayCos
 
   /** Makes a case. */
   interface Drawing {
-    Fault draw(SplittableRandom random, FaultScene scene);
+    Fault draw(SplittableRandom random, FaultContext context);
   }
 
   @Override
@@ -52,7 +52,7 @@ record Kind(String name, String text, Need need, Drawing drawing, boolean mayCos
   }
 
   @Override
-  public Fault draw(SplittableRandom random, FaultScene scene) {
-    return drawing.draw(random, scene);
+  public Fault draw(SplittableRandom random, FaultContext context) {
+    return drawing.draw(random, context);
   }
 }

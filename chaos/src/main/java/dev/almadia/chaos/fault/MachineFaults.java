@@ -39,10 +39,10 @@ final class MachineFaults {
             MachineFaults::flood));
   }
 
-  private static Fault clock(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
+  private static Fault clock(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
     SplittableRandom own = random.split();
-    return Case.of(
+    return ScriptedFault.of(
         site,
         "clocks jump by up to an hour",
         () -> {
@@ -54,41 +54,41 @@ final class MachineFaults {
         });
   }
 
-  private static Fault processor(SplittableRandom random, FaultScene scene) {
-    Victim victim = Victim.draw(random, scene);
+  private static Fault processor(SplittableRandom random, FaultContext context) {
+    Victim victim = Victim.draw(random, context);
     int percent = random.nextInt(5, 40);
-    return Case.of(
-        scene.site(),
+    return ScriptedFault.of(
+        context.site(),
         "a broker gets " + percent + "% of a processor",
         () -> {
           int broker = victim.find();
-          scene.site().machine(broker).limitProcessor(percent);
+          context.site().machine(broker).limitProcessor(percent);
           return "broker " + broker + " gets " + percent + "% of a processor";
         });
   }
 
-  private static Fault memory(SplittableRandom random, FaultScene scene) {
-    Victim victim = Victim.draw(random, scene);
+  private static Fault memory(SplittableRandom random, FaultContext context) {
+    Victim victim = Victim.draw(random, context);
     int megabytes = random.nextInt(1, 64);
-    return Case.of(
-        scene.site(),
+    return ScriptedFault.of(
+        context.site(),
         "a broker gets only " + megabytes + " MiB more memory",
         () -> {
           int broker = victim.find();
-          scene.site().machine(broker).limitMemory((long) megabytes << 20);
+          context.site().machine(broker).limitMemory((long) megabytes << 20);
           return "broker " + broker + " gets only " + megabytes + " MiB more memory";
         });
   }
 
-  private static Fault flood(SplittableRandom random, FaultScene scene) {
-    Victim victim = Victim.draw(random, scene);
+  private static Fault flood(SplittableRandom random, FaultContext context) {
+    Victim victim = Victim.draw(random, context);
     Flood[] flood = {Flood.NONE};
-    return Case.of(
-            scene.site(),
+    return ScriptedFault.of(
+            context.site(),
             "a thousand silent connections to a broker",
             () -> {
               int broker = victim.find();
-              flood[0] = Flood.begin(scene.site().address(broker));
+              flood[0] = Flood.begin(context.site().address(broker));
               return flood[0].count() + " silent connections to broker " + broker;
             })
         .then(

@@ -3,7 +3,7 @@ package dev.almadia.chaos.fault;
 
 import dev.almadia.chaos.site.Network;
 import dev.almadia.chaos.site.Site;
-import dev.almadia.chaos.site.Way;
+import dev.almadia.chaos.site.Direction;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -78,7 +78,7 @@ final class NetworkFaults {
     return all;
   }
 
-  private static void cut(Site site, Set<Way> ways) {
+  private static void cut(Site site, Set<Direction> ways) {
     ways.forEach(way -> site.network().cut(way.from(), way.to()));
   }
 
@@ -93,12 +93,12 @@ final class NetworkFaults {
     return brokers;
   }
 
-  private static Fault isolate(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
-    Victim victim = Victim.draw(random, scene);
+  private static Fault isolate(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
+    Victim victim = Victim.draw(random, context);
     boolean alsoClients = random.nextBoolean();
     String from = alsoClients ? " cut off from all" : " cut off from the other brokers";
-    return Case.of(
+    return ScriptedFault.of(
         site,
         "a broker" + from,
         () -> {
@@ -109,8 +109,8 @@ final class NetworkFaults {
         });
   }
 
-  private static Fault halves(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
+  private static Fault halves(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
     List<Integer> brokers = shuffled(random, site);
     int minority = (brokers.size() - 1) / 2;
     List<Integer> few = brokers.subList(0, Math.max(1, minority));
@@ -119,8 +119,8 @@ final class NetworkFaults {
     return cutting(site, text, Cuts.between(few, many));
   }
 
-  private static Case cutting(Site site, String text, Set<Way> ways) {
-    return Case.of(
+  private static ScriptedFault cutting(Site site, String text, Set<Direction> ways) {
+    return ScriptedFault.of(
         site,
         text,
         () -> {
@@ -129,24 +129,24 @@ final class NetworkFaults {
         });
   }
 
-  private static Fault bridge(SplittableRandom random, FaultScene scene) {
-    List<Integer> brokers = shuffled(random, scene.site());
+  private static Fault bridge(SplittableRandom random, FaultContext context) {
+    List<Integer> brokers = shuffled(random, context.site());
     String text = "of " + brokers + " only the first sees both halves of the others";
-    return cutting(scene.site(), text, Cuts.bridge(brokers));
+    return cutting(context.site(), text, Cuts.bridge(brokers));
   }
 
-  private static Fault ring(SplittableRandom random, FaultScene scene) {
-    List<Integer> brokers = shuffled(random, scene.site());
+  private static Fault ring(SplittableRandom random, FaultContext context) {
+    List<Integer> brokers = shuffled(random, context.site());
     String text = "in the ring " + brokers + " each sees only those next to it";
-    return cutting(scene.site(), text, Cuts.ring(brokers));
+    return cutting(context.site(), text, Cuts.ring(brokers));
   }
 
-  private static Fault oneWay(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
-    Victim victim = Victim.draw(random, scene);
+  private static Fault oneWay(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
+    Victim victim = Victim.draw(random, context);
     boolean isDeaf = random.nextBoolean();
     String what = isDeaf ? " hears no other broker" : " is heard by no other broker";
-    return Case.of(
+    return ScriptedFault.of(
         site,
         "a broker" + what,
         () -> {
@@ -158,12 +158,12 @@ final class NetworkFaults {
         });
   }
 
-  private static Fault flapping(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
-    Victim victim = Victim.draw(random, scene);
+  private static Fault flapping(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
+    Victim victim = Victim.draw(random, context);
     SplittableRandom own = random.split();
     boolean[] isCut = {false};
-    return Case.of(
+    return ScriptedFault.of(
         site,
         "a broker is cut off from the others for moments",
         () -> {
@@ -178,12 +178,12 @@ final class NetworkFaults {
         });
   }
 
-  private static Fault loss(SplittableRandom random, FaultScene scene) {
+  private static Fault loss(SplittableRandom random, FaultContext context) {
     int percent = random.nextInt(2, 25);
-    return degrading(scene.site(), percent + "% of packets are lost between all", percent, 0, 0);
+    return degrading(context.site(), percent + "% of packets are lost between all", percent, 0, 0);
   }
 
-  private static Fault delay(SplittableRandom random, FaultScene scene) {
+  private static Fault delay(SplittableRandom random, FaultContext context) {
     int delayMillis = random.nextInt(5, 150);
     int jitterMillis = random.nextInt(100);
     String text =
@@ -192,17 +192,17 @@ final class NetworkFaults {
             + " to "
             + (delayMillis + jitterMillis)
             + " ms late";
-    return degrading(scene.site(), text, 0, delayMillis, jitterMillis);
+    return degrading(context.site(), text, 0, delayMillis, jitterMillis);
   }
 
   private static Fault degrading(
       Site site, String text, int lossPercent, int delayMillis, int jitterMillis) {
-    return Case.of(
+    return ScriptedFault.of(
         site,
         text,
         () -> {
           List<Integer> all = withClients(site.brokers());
-          for (Way way : Cuts.oneWay(all, all)) {
+          for (Direction way : Cuts.oneWay(all, all)) {
             site.network()
                 .degrade(way.from(), way.to(), lossPercent / 100.0, delayMillis, jitterMillis);
           }

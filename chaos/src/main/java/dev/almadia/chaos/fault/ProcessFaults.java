@@ -41,34 +41,34 @@ final class ProcessFaults {
             ProcessFaults::rollingRestart));
   }
 
-  private static Fault killLeader(SplittableRandom random, FaultScene scene) {
-    Victim victim = Victim.leader(random, scene);
-    return Case.of(
-        scene.site(),
+  private static Fault killLeader(SplittableRandom random, FaultContext context) {
+    Victim victim = Victim.leader(random, context);
+    return ScriptedFault.of(
+        context.site(),
         "kill -9 of a leader",
         () -> {
           int broker = victim.find();
-          scene.site().kill(broker);
+          context.site().kill(broker);
           return "kill -9 of broker " + broker;
         });
   }
 
-  private static Fault killAll(SplittableRandom random, FaultScene scene) {
-    return Case.of(
-        scene.site(),
+  private static Fault killAll(SplittableRandom random, FaultContext context) {
+    return ScriptedFault.of(
+        context.site(),
         "kill -9 of all brokers",
         () -> {
-          scene.site().killAll();
+          context.site().killAll();
           return "kill -9 of all brokers";
         });
   }
 
-  private static Fault freeze(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
-    Victim victim = Victim.draw(random, scene);
+  private static Fault freeze(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
+    Victim victim = Victim.draw(random, context);
     int millis = random.nextInt(1_000, 30_000);
     int[] frozen = {0};
-    return Case.of(
+    return ScriptedFault.of(
         site,
         "a broker stands still for " + millis + " ms",
         () -> {
@@ -82,11 +82,11 @@ final class ProcessFaults {
         });
   }
 
-  private static Fault pauses(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
+  private static Fault pauses(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
     SplittableRandom own = random.split();
     int[] frozen = {0};
-    return Case.of(
+    return ScriptedFault.of(
         site,
         "brokers stand still for up to 3 s, again and again",
         () -> {
@@ -105,10 +105,10 @@ final class ProcessFaults {
     return brokers.get(random.nextInt(brokers.size()));
   }
 
-  private static Fault rollingRestart(SplittableRandom random, FaultScene scene) {
-    Site site = scene.site();
+  private static Fault rollingRestart(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
     Iterator<Integer> next = site.brokers().iterator();
-    return Case.of(
+    return ScriptedFault.of(
         site,
         "all brokers are restarted, one after the other",
         () -> {
@@ -118,7 +118,7 @@ final class ProcessFaults {
           int broker = next.next();
           boolean unusedStop = site.stop(broker, STOP_MAX);
           site.start(broker);
-          boolean unusedReady = Care.awaitReady(site, broker);
+          boolean unusedReady = Recovery.awaitReady(site, broker);
           return 0;
         });
   }

@@ -12,29 +12,29 @@ import java.util.TreeMap;
  * The target of a fault. It is drawn with the plan, but a leader is resolved only when the fault begins.
  */
 final class Victim {
-  private final FaultScene scene;
+  private final FaultContext context;
   private final boolean leads;
   private final int place;
 
-  private Victim(FaultScene scene, boolean leads, int place) {
-    this.scene = scene;
+  private Victim(FaultContext context, boolean leads, int place) {
+    this.context = context;
     this.leads = leads;
     this.place = place;
   }
 
   /** The one that leads most partitions, or in one case of four any. */
-  static Victim draw(SplittableRandom random, FaultScene scene) {
-    return new Victim(scene, random.nextInt(4) > 0, random.nextInt(Integer.MAX_VALUE));
+  static Victim draw(SplittableRandom random, FaultContext context) {
+    return new Victim(context, random.nextInt(4) > 0, random.nextInt(Integer.MAX_VALUE));
   }
 
   /** The one that leads most partitions. */
-  static Victim leader(SplittableRandom random, FaultScene scene) {
-    return new Victim(scene, true, random.nextInt(Integer.MAX_VALUE));
+  static Victim leader(SplittableRandom random, FaultContext context) {
+    return new Victim(context, true, random.nextInt(Integer.MAX_VALUE));
   }
 
   /** Its id. */
   int find() {
-    List<Integer> brokers = scene.site().brokers();
+    List<Integer> brokers = context.site().brokers();
     int any = brokers.get(place % brokers.size());
     return leads ? busiest(any) : any;
   }
@@ -42,7 +42,7 @@ final class Victim {
   private int busiest(int otherwise) {
     Map<Integer, Integer> led = new TreeMap<>();
     try {
-      for (Partition partition : scene.admin().listPartitions("")) {
+      for (Partition partition : context.admin().listPartitions("")) {
         led.merge(partition.getLeaderBrokerId(), 1, Integer::sum);
       }
     } catch (AlmadiaException e) {

@@ -147,9 +147,9 @@ public final class ChaosRun {
   }
 
   private void awaitWhole(AlmadiaClient client) throws InterruptedException {
-    Wholeness wholeness = new Wholeness(site, client.admin());
-    String notReady = wholeness.awaitReady();
-    String missing = notReady.isEmpty() ? wholeness.awaitWhole() : notReady;
+    RecoveryCheck recoveryCheck = new RecoveryCheck(site, client.admin());
+    String notReady = recoveryCheck.awaitReady();
+    String missing = notReady.isEmpty() ? recoveryCheck.awaitWhole() : notReady;
     if (!missing.isEmpty()) {
       throw new IllegalStateException("the cluster does not form: " + missing);
     }

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.run;
 
-import dev.almadia.chaos.fault.Care;
+import dev.almadia.chaos.fault.Recovery;
 import dev.almadia.chaos.fault.Fault;
 import dev.almadia.chaos.fault.FaultKind;
-import dev.almadia.chaos.fault.FaultScene;
+import dev.almadia.chaos.fault.FaultContext;
 import dev.almadia.chaos.site.Site;
 import dev.almadia.chaos.workload.Account;
 import dev.almadia.chaos.workload.Meter;
 import dev.almadia.chaos.workload.SteadyWorkload;
 import dev.almadia.chaos.workload.Workload;
 import dev.almadia.chaos.workload.WorkloadKind;
-import dev.almadia.chaos.workload.WorkloadScene;
+import dev.almadia.chaos.workload.WorkloadContext;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.history.check.Anomaly;
 import dev.almadia.history.check.Checks;
@@ -100,13 +100,13 @@ final class EpisodeRun {
                 prefix() + "steady", PARTITIONS, stage.plan().rate(), Long.MAX_VALUE, false));
     workloads.put("steady", steady);
     for (WorkloadKind kind : stage.workloads()) {
-      WorkloadScene scene =
-          new WorkloadScene(
+      WorkloadContext context =
+          new WorkloadContext(
               addresses,
               prefix() + kind.name() + "-",
               random.nextLong() >>> 1,
               stage.plan().clientRate());
-      workloads.put(kind.name(), kind.create(scene));
+      workloads.put(kind.name(), kind.create(context));
     }
   }
 
@@ -206,14 +206,14 @@ final class EpisodeRun {
     List<Attempt> backwards = new ArrayList<>(attempts);
     Collections.reverse(backwards);
     List<Fault> unhealed = new ArrayList<>();
-    Set<Integer> ended = Care.ended(stage.site());
+    Set<Integer> ended = Recovery.ended(stage.site());
     backwards.forEach(
         attempt -> heal(attempt.fault(), ended, failure -> unhealed.add(attempt.fault())));
     List<Attempt> begun = attempts.stream().filter(Attempt::hasBegun).toList();
     String text = String.join("; ", begun.stream().map(attempt -> attempt.fault().text()).toList());
     double healed = stage.seconds().getAsDouble();
-    Wholeness wholeness = new Wholeness(stage.site(), stage.client().admin());
-    String notReady = wholeness.awaitReady();
+    RecoveryCheck recoveryCheck = new RecoveryCheck(stage.site(), stage.client().admin());
+    String notReady = recoveryCheck.awaitReady();
     // What takes one back may need a broker, and the fault beside it may have taken them all.
     unhealed.forEach(
         fault ->
@@ -239,7 +239,7 @@ final class EpisodeRun {
                 ? "but not served as usual"
                 : String.format(Locale.ROOT, "full service after %.1f s more", seconds),
             disturbed));
-    String missing = notReady.isEmpty() ? wholeness.awaitWhole() : notReady;
+    String missing = notReady.isEmpty() ? recoveryCheck.awaitWhole() : notReady;
     if (recovery.isEmpty()) {
       missing = "not all records are served within " + Meter.USUAL_MILLIS + " ms; " + missing;
     }
@@ -255,10 +255,10 @@ final class EpisodeRun {
   private record Attempt(Fault fault, boolean hasBegun) {}
 
   private List<Attempt> begin() {
-    FaultScene scene = new FaultScene(stage.site(), stage.client().admin());
+    FaultContext context = new FaultContext(stage.site(), stage.client().admin());
     List<Attempt> attempts = new ArrayList<>();
     for (FaultKind kind : next.faults()) {
-      Fault fault = kind.draw(random.split(), scene);
+      Fault fault = kind.draw(random.split(), context);
       try {
         fault.begin();
         attempts.add(new Attempt(fault, true));

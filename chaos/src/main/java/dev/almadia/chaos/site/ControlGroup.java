@@ -29,7 +29,7 @@ final class ControlGroup {
   }
 
   /** Makes it, if this machine lets us. */
-  static Optional<ControlGroup> create(Ledger ledger, String name) {
+  static Optional<ControlGroup> create(CleanupLog cleanupLog, String name) {
     boolean unified = Files.exists(MOUNT.resolve("cgroup.controllers"));
     try {
       ControlGroup group =
@@ -41,7 +41,7 @@ final class ControlGroup {
         Files.writeString(MOUNT.resolve("cgroup.subtree_control"), "+cpu +memory");
       }
       for (Path directory : List.of(group.processor, group.memory)) {
-        ledger.note(new Trace(Trace.Kind.CGROUP, directory.toString()));
+        cleanupLog.note(new HostResource(HostResource.Kind.CGROUP, directory.toString()));
         Files.createDirectories(directory);
       }
       return Files.exists(group.processorFile()) && Files.exists(group.memoryFile())

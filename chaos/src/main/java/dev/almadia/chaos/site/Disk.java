@@ -15,12 +15,12 @@ public interface Disk {
   /**
    * The reason and remedy if this failure is unsupported; otherwise empty.
    */
-  Optional<String> missing(DiskTrouble trouble);
+  Optional<String> missing(DiskFailureMode trouble);
 
   /**
    * Injects a failure, whether or not the broker runs. Requires that nothing is {@link #missing}.
    */
-  void begin(DiskTrouble trouble);
+  void begin(DiskFailureMode trouble);
 
   /**
    * Ends all failures. Lost or corrupt data is not restored.

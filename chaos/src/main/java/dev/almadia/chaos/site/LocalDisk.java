@@ -44,12 +44,12 @@ final class LocalDisk implements Disk {
   }
 
   @Override
-  public Optional<String> missing(DiskTrouble trouble) {
-    return trouble == DiskTrouble.FULL ? volumeMissing : pageMissing;
+  public Optional<String> missing(DiskFailureMode trouble) {
+    return trouble == DiskFailureMode.FULL ? volumeMissing : pageMissing;
   }
 
   @Override
-  public synchronized void begin(DiskTrouble trouble) {
+  public synchronized void begin(DiskFailureMode trouble) {
     missing(trouble)
         .ifPresent(
             reason -> {
@@ -113,7 +113,7 @@ final class LocalDisk implements Disk {
 
   @Override
   public synchronized void empty() {
-    if (!new Trace(Trace.Kind.FILES, directory.toString()).remove()) {
+    if (!new HostResource(HostResource.Kind.FILES, directory.toString()).remove()) {
       throw new SiteException("cannot empty " + directory);
     }
     try {

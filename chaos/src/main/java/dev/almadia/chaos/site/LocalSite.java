@@ -14,24 +14,24 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Runs brokers on this machine, with addresses from a {@link HostNetwork}. Every resource is listed in the {@link Ledger}. {@link #close} removes exactly those, and also runs at JVM shutdown.
+ * Runs brokers on this machine, with addresses from a {@link HostNetwork}. Every resource is listed in the {@link CleanupLog}. {@link #close} removes exactly those, and also runs at JVM shutdown.
  */
 final class LocalSite implements Site {
   private final SiteSpec spec;
-  private final Ledger ledger;
+  private final CleanupLog cleanupLog;
   private final HostNetwork network;
-  private final Seats maker;
-  private final SortedMap<Integer, Seat> seats = new ConcurrentSkipListMap<>();
+  private final BrokerHosts maker;
+  private final SortedMap<Integer, BrokerHost> hosts = new ConcurrentSkipListMap<>();
 
   /** How each broker finds the cluster. */
   private final Map<Integer, List<String>> membership = new HashMap<>();
 
   private final Map<Integer, Long> processIds = new HashMap<>();
 
-  LocalSite(SiteSpec spec, Ledger ledger, HostNetwork network, Seats maker) {
+  LocalSite(SiteSpec spec, CleanupLog cleanupLog, HostNetwork network, BrokerHosts maker) {
     this.spec = spec;
     this.maker = maker;
-    this.ledger = ledger;
+    this.cleanupLog = cleanupLog;
     this.network = network;
   }
 
@@ -43,12 +43,12 @@ final class LocalSite implements Site {
         ids.stream()
             .map(id -> id + "=" + network.internalAddress(id))
             .collect(Collectors.joining(","));
-    ids.forEach(id -> seat(id, List.of("--initial-brokers", all)));
+    ids.forEach(id -> host(id, List.of("--initial-brokers", all)));
   }
 
-  private void seat(int broker, List<String> flags) {
+  private void host(int broker, List<String> flags) {
     try {
-      seats.put(broker, maker.make(broker));
+      hosts.put(broker, maker.make(broker));
       membership.put(broker, flags);
     } catch (IOException e) {
       throw new SiteException("cannot make the disk of broker " + broker, e);
@@ -57,25 +57,25 @@ final class LocalSite implements Site {
 
   @Override
   public synchronized int add() {
-    int broker = seats.lastKey() + 1;
+    int broker = hosts.lastKey() + 1;
     if (broker > BROKERS_MAX) {
       throw new SiteException("a site has room for " + BROKERS_MAX + " brokers");
     }
     String others =
-        seats.keySet().stream().map(network::internalAddress).collect(Collectors.joining(","));
+        hosts.keySet().stream().map(network::internalAddress).collect(Collectors.joining(","));
     network.add(broker);
-    seat(broker, List.of("--join", others));
+    host(broker, List.of("--join", others));
     return broker;
   }
 
   @Override
   public String text() {
-    return seats.size() + " brokers " + network.text();
+    return hosts.size() + " brokers " + network.text();
   }
 
   @Override
   public List<Integer> brokers() {
-    return List.copyOf(seats.keySet());
+    return List.copyOf(hosts.keySet());
   }
 
   @Override
@@ -90,51 +90,51 @@ final class LocalSite implements Site {
 
   @Override
   public synchronized void start(int broker) {
-    Seat seat = seat(broker);
-    List<String> command = new ArrayList<>(seat.entry());
+    BrokerHost host = host(broker);
+    List<String> command = new ArrayList<>(host.entry());
     command.addAll(network.entry(broker));
     command.addAll(spec.command());
     command.addAll(List.of("--broker-id", "" + broker));
-    command.addAll(List.of("--data", seat.disk().directory().toString()));
+    command.addAll(List.of("--data", host.disk().directory().toString()));
     command.addAll(network.flags(broker));
     command.addAll(membership.getOrDefault(broker, List.of()));
     Map<String, String> environment = new HashMap<>(spec.environment());
-    environment.putAll(seat.environment());
-    Process process = seat.process().start(command, environment);
-    ledger.note(Trace.of(process));
+    environment.putAll(host.environment());
+    Process process = host.process().start(command, environment);
+    cleanupLog.note(HostResource.of(process));
     processIds.put(broker, process.pid());
     network.running(Map.copyOf(processIds));
   }
 
   @Override
   public void kill(int broker) {
-    seat(broker).process().kill();
+    host(broker).process().kill();
   }
 
   @Override
   public void killAll() {
-    seats.values().forEach(seat -> seat.process().beginKill());
-    seats.values().forEach(seat -> seat.process().kill());
+    hosts.values().forEach(host -> host.process().beginKill());
+    hosts.values().forEach(host -> host.process().kill());
   }
 
   @Override
   public boolean stop(int broker, Duration atMost) {
-    return seat(broker).process().stop(atMost);
+    return host(broker).process().stop(atMost);
   }
 
   @Override
   public void freeze(int broker) {
-    seat(broker).process().signal("STOP");
+    host(broker).process().signal("STOP");
   }
 
   @Override
   public void thaw(int broker) {
-    seat(broker).process().signal("CONT");
+    host(broker).process().signal("CONT");
   }
 
   @Override
   public boolean isRunning(int broker) {
-    return seat(broker).process().isRunning();
+    return host(broker).process().isRunning();
   }
 
   @Override
@@ -144,7 +144,7 @@ final class LocalSite implements Site {
 
   @Override
   public Path log(int broker) {
-    return seat(broker).process().log();
+    return host(broker).process().log();
   }
 
   @Override
@@ -154,27 +154,27 @@ final class LocalSite implements Site {
 
   @Override
   public Disk disk(int broker) {
-    return seat(broker).disk();
+    return host(broker).disk();
   }
 
   @Override
   public Machine machine(int broker) {
-    return seat(broker).machine();
+    return host(broker).machine();
   }
 
-  private Seat seat(int broker) {
-    Seat seat = seats.get(broker);
-    if (seat == null) {
+  private BrokerHost host(int broker) {
+    BrokerHost host = hosts.get(broker);
+    if (host == null) {
       throw new IllegalArgumentException("no broker " + broker);
     }
-    return seat;
+    return host;
   }
 
   @Override
   public synchronized void close() {
     // All at once, before the ledger waits for each.
-    seats.values().forEach(seat -> seat.process().beginKill());
+    hosts.values().forEach(host -> host.process().beginKill());
     network.close();
-    ledger.close();
+    cleanupLog.close();
   }
 }

@@ -146,7 +146,7 @@ final class LoopbackNetwork implements HostNetwork {
 
   @Override
   public void cut(int from, int to) {
-    proxy.trouble(new Way(from, to), new ProxyStream.Trouble(true, 0, 0));
+    proxy.trouble(new Direction(from, to), new ProxyStream.Trouble(true, 0, 0));
   }
 
   @Override
@@ -154,7 +154,7 @@ final class LoopbackNetwork implements HostNetwork {
     if (loss > 0) {
       throw new IllegalArgumentException("a stream cannot lose packets");
     }
-    proxy.trouble(new Way(from, to), new ProxyStream.Trouble(false, delayMillis, jitterMillis));
+    proxy.trouble(new Direction(from, to), new ProxyStream.Trouble(false, delayMillis, jitterMillis));
   }
 
   @Override

@@ -12,7 +12,7 @@ import java.util.Set;
 
 /**
  * Gives each broker its own network namespace and address. A bridge in a further namespace, outside the host's firewall, connects the brokers and the host.
- * <p>A fault changes the sender's neighbour entry for the receiver. With the sender's own MAC address, the bridge drops the packets. With an address of the {@link Detour}, they are delayed or lost. This works per direction and on open connections, notifies neither end, and needs only {@code ip}. Other traffic runs at full speed.
+ * <p>A fault changes the sender's neighbour entry for the receiver. With the sender's own MAC address, the bridge drops the packets. With an address of the {@link PacketRelay}, they are delayed or lost. This works per direction and on open connections, notifies neither end, and needs only {@code ip}. Other traffic runs at full speed.
  */
 final class NamespaceNetwork implements HostNetwork {
   /** Its device, in its namespace. */
@@ -27,20 +27,20 @@ final class NamespaceNetwork implements HostNetwork {
 
   private static final int NAME_CHARS = 8;
 
-  private final Ledger ledger;
+  private final CleanupLog cleanupLog;
   private final String name;
   private final String subnet;
-  private final Optional<Detour> detour;
+  private final Optional<PacketRelay> relay;
 
   /** Ways whose receiver has not its true hardware address. */
-  private final Set<Way> harmed = new HashSet<>();
+  private final Set<Direction> harmed = new HashSet<>();
 
-  private NamespaceNetwork(Ledger ledger, String name, String subnet) {
-    this.ledger = ledger;
+  private NamespaceNetwork(CleanupLog cleanupLog, String name, String subnet) {
+    this.cleanupLog = cleanupLog;
     this.name = name;
     this.subnet = subnet;
     makeBridge();
-    detour = Detour.open(ledger, name, namespace("bridge"));
+    relay = PacketRelay.open(cleanupLog, name, namespace("bridge"));
   }
 
   /** Why this machine has none for us, and what would help. */
@@ -62,11 +62,11 @@ final class NamespaceNetwork implements HostNetwork {
     return Optional.empty();
   }
 
-  static NamespaceNetwork open(Ledger ledger) {
-    String name = ledger.name().substring(0, NAME_CHARS);
+  static NamespaceNetwork open(CleanupLog cleanupLog) {
+    String name = cleanupLog.name().substring(0, NAME_CHARS);
     List<String> routes = Shell.run("ip", "-4", "route", "show", "table", "all").lines().toList();
     String subnet = FreeSubnet.choose(routes, (int) ProcessHandle.current().pid());
-    return new NamespaceNetwork(ledger, name, subnet);
+    return new NamespaceNetwork(cleanupLog, name, subnet);
   }
 
   private void makeBridge() {
@@ -74,7 +74,7 @@ final class NamespaceNetwork implements HostNetwork {
     Shell.run("ip", "-n", bridge, "link", "add", BRIDGE, "type", "bridge", "forward_delay", "0");
     Shell.run("ip", "-n", bridge, "link", "set", BRIDGE, "up");
     String link = link(CLIENTS);
-    ledger.note(new Trace(Trace.Kind.LINK, link));
+    cleanupLog.note(new HostResource(HostResource.Kind.LINK, link));
     Shell.run(
         "ip",
         "link",
@@ -96,7 +96,7 @@ final class NamespaceNetwork implements HostNetwork {
 
   private String makeNamespace(String suffix) {
     String namespace = namespace(suffix);
-    ledger.note(new Trace(Trace.Kind.NAMESPACE, namespace));
+    cleanupLog.note(new HostResource(HostResource.Kind.NAMESPACE, namespace));
     Shell.run("ip", "netns", "add", namespace);
     return namespace;
   }
@@ -208,25 +208,25 @@ final class NamespaceNetwork implements HostNetwork {
 
   @Override
   public boolean canDegrade() {
-    return detour.isPresent();
+    return relay.isPresent();
   }
 
   @Override
   public synchronized void cut(int from, int to) {
     // Before it is told: a crash in between leaves it to heal().
-    harmed.add(new Way(from, to));
+    harmed.add(new Direction(from, to));
     lead(from, to, hardware(0, from, from));
   }
 
   @Override
   public synchronized void degrade(
       int from, int to, double loss, int delayMillis, int jitterMillis) {
-    Way way = new Way(from, to);
+    Direction way = new Direction(from, to);
     harmed.add(way);
-    detour
+    relay
         .orElseThrow(() -> new IllegalStateException("packets cannot be delayed here"))
-        .set(way, new Detour.Trouble(loss, delayMillis, jitterMillis));
-    lead(from, to, hardware(Detour.KIND, from, to));
+        .set(way, new PacketRelay.Trouble(loss, delayMillis, jitterMillis));
+    lead(from, to, hardware(PacketRelay.KIND, from, to));
   }
 
   /** Has a sender send to this hardware address what is for another. */
@@ -263,7 +263,7 @@ final class NamespaceNetwork implements HostNetwork {
 
   @Override
   public synchronized void heal() {
-    for (Way way : List.copyOf(harmed)) {
+    for (Direction way : List.copyOf(harmed)) {
       lead(way.from(), way.to(), hardware(0, way.to(), way.to()));
       harmed.remove(way);
     }
@@ -272,6 +272,6 @@ final class NamespaceNetwork implements HostNetwork {
   @Override
   public void close() {
     // The links and namespaces stand in the ledger.
-    detour.ifPresent(Detour::close);
+    relay.ifPresent(PacketRelay::close);
   }
 }

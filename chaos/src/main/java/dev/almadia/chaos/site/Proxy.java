@@ -36,7 +36,7 @@ final class Proxy implements AutoCloseable {
 
   private final Selector selector;
   private final Thread thread = new Thread(this::run, "chaos-proxy");
-  private final Map<Way, ProxyStream.Trouble> troubles = new ConcurrentHashMap<>();
+  private final Map<Direction, ProxyStream.Trouble> troubles = new ConcurrentHashMap<>();
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(READ_BYTES);
 
   /** The receiving ports of streams that hold something. Proxy thread only. */
@@ -60,7 +60,7 @@ final class Proxy implements AutoCloseable {
     selector.wakeup();
   }
 
-  void trouble(Way way, ProxyStream.Trouble trouble) {
+  void trouble(Direction way, ProxyStream.Trouble trouble) {
     troubles.put(way, trouble);
     selector.wakeup();
   }
@@ -121,7 +121,7 @@ final class Proxy implements AutoCloseable {
       SocketChannel target = SocketChannel.open();
       target.configureBlocking(false);
       target.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      ProxyPort port = ProxyPort.join(selector, opener, target, new Way(from, door.broker()));
+      ProxyPort port = ProxyPort.join(selector, opener, target, new Direction(from, door.broker()));
       connect(port, new InetSocketAddress(InetAddress.getLoopbackAddress(), door.brokerPort()));
     } catch (IOException e) {
       // The opener has gone again, or there are no more sockets: it will come back.

@@ -29,10 +29,10 @@ final class ProxyPort {
   }
 
   /** Joins two channels. Bytes flow once {@link #watch} is called on both. */
-  static ProxyPort join(Selector selector, SocketChannel opener, SocketChannel target, Way way)
+  static ProxyPort join(Selector selector, SocketChannel opener, SocketChannel target, Direction way)
       throws IOException {
     ProxyStream forth = new ProxyStream(way);
-    ProxyStream back = new ProxyStream(new Way(way.to(), way.from()));
+    ProxyStream back = new ProxyStream(new Direction(way.to(), way.from()));
     ProxyPort first = new ProxyPort(selector, opener, forth, back);
     ProxyPort second = new ProxyPort(selector, target, back, forth);
     first.other = second;

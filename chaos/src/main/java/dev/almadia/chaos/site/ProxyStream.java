@@ -22,18 +22,18 @@ final class ProxyStream {
 
   private record Chunk(ByteBuffer bytes, long dueNanos) {}
 
-  private final Way way;
+  private final Direction way;
   private final Deque<Chunk> chunks = new ArrayDeque<>();
   private int heldBytes;
   private long lastDueNanos = System.nanoTime();
   private boolean sourceEnded;
   private boolean sinkFull;
 
-  ProxyStream(Way way) {
+  ProxyStream(Direction way) {
     this.way = way;
   }
 
-  Way way() {
+  Direction way() {
     return way;
   }
 

@@ -25,7 +25,7 @@ public final class Sites {
    * On loopback, where every user may run brokers, but packets cannot be lost. No broker runs yet.
    */
   public static Site openOnLoopback(SiteSpec spec) {
-    return found(spec, ledger -> new LoopbackNetwork());
+    return found(spec, cleanupLog -> new LoopbackNetwork());
   }
 
   /**
@@ -36,17 +36,17 @@ public final class Sites {
     return NamespaceNetwork.missing();
   }
 
-  private static Site found(SiteSpec spec, Function<Ledger, HostNetwork> network) {
-    Ledger ledger = Ledger.open(Ledger.home());
+  private static Site found(SiteSpec spec, Function<CleanupLog, HostNetwork> network) {
+    CleanupLog cleanupLog = CleanupLog.open(CleanupLog.home());
     LocalSite site;
     try {
-      Seats seats = new Seats(spec, ledger);
-      site = new LocalSite(spec, ledger, network.apply(ledger), seats);
+      BrokerHosts hosts = new BrokerHosts(spec, cleanupLog);
+      site = new LocalSite(spec, cleanupLog, network.apply(cleanupLog), hosts);
     } catch (IOException e) {
-      ledger.close();
+      cleanupLog.close();
       throw new SiteException("cannot make a site in " + spec.directory(), e);
     } catch (RuntimeException e) {
-      ledger.close();
+      cleanupLog.close();
       throw e;
     }
     try {

@@ -27,12 +27,12 @@ final class Volume {
 
   private final Path image;
   private final Path directory;
-  private final Trace mount;
+  private final HostResource mount;
 
   private Volume(Path image, Path directory) {
     this.image = image;
     this.directory = directory;
-    this.mount = new Trace(Trace.Kind.MOUNT, directory.toString());
+    this.mount = new HostResource(HostResource.Kind.MOUNT, directory.toString());
   }
 
   /** Why this machine has none for us, and what would help. */
@@ -53,14 +53,14 @@ final class Volume {
   }
 
   /** Makes it and mounts it on an empty directory. */
-  static Volume create(Ledger ledger, Path image, Path directory) throws IOException {
+  static Volume create(CleanupLog cleanupLog, Path image, Path directory) throws IOException {
     try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
       file.setLength(BYTES);
     }
     // No blocks are kept for root: brokers may be root here.
     Shell.run("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
     Volume volume = new Volume(image, directory);
-    ledger.note(volume.mount);
+    cleanupLog.note(volume.mount);
     volume.mount();
     return volume;
   }

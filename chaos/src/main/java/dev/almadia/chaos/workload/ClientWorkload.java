@@ -34,7 +34,7 @@ final class ClientWorkload implements Workload {
   private static final long FOR_EVER_MILLIS = TimeUnit.DAYS.toMillis(365);
 
   private final String name;
-  private final WorkloadScene scene;
+  private final WorkloadContext context;
   private final WorkloadOptions options;
   private final Thread thread;
   private final CompletableFuture<Boolean> started = new CompletableFuture<>();
@@ -43,9 +43,9 @@ final class ClientWorkload implements Workload {
   private volatile @Nullable Duration finishing;
   private volatile boolean closing;
 
-  ClientWorkload(String name, WorkloadScene scene, WorkloadOptions options) {
+  ClientWorkload(String name, WorkloadContext context, WorkloadOptions options) {
     this.name = name;
-    this.scene = scene;
+    this.context = context;
     this.options = options;
     this.thread = new Thread(this::run, "almadia-chaos-" + name);
     thread.setDaemon(true);
@@ -81,9 +81,9 @@ final class ClientWorkload implements Workload {
 
   private void run() {
     RealTime time = new RealTime();
-    SimRandom random = new SimRandom(scene.seed());
-    RealSurroundings surroundings = new RealSurroundings(scene, time, random);
-    var clients = new dev.almadia.simulation.workload.Workload(surroundings, random, options);
+    SimRandom random = new SimRandom(context.seed());
+    RealEnvironment environment = new RealEnvironment(context, time, random);
+    var clients = new dev.almadia.simulation.workload.Workload(environment, random, options);
     try {
       boolean areTopicsThere = clients.startWithTopics(TOPICS_MILLIS_MAX);
       started.complete(areTopicsThere);
@@ -91,15 +91,15 @@ final class ClientWorkload implements Workload {
       Duration atMost = finishing;
       if (atMost != null) {
         // Groups, subscriptions and reads may each take so long.
-        History history = clients.finish(surroundings.brokers(), atMost.toMillis() / 3);
-        List<Anomaly> broken = surroundings.broken();
+        History history = clients.finish(environment.brokers(), atMost.toMillis() / 3);
+        List<Anomaly> broken = environment.broken();
         ended.complete(new Account(history, broken, clients.operations()));
       }
     } catch (RuntimeException | Error e) {
       started.completeExceptionally(e);
       ended.completeExceptionally(e);
     } finally {
-      surroundings.close();
+      environment.close();
     }
   }
 
@@ -116,13 +116,13 @@ final class ClientWorkload implements Workload {
 
   private void deleteAll() {
     List<HostAndPort> addresses = new ArrayList<>();
-    scene.addresses().values().forEach(address -> addresses.add(HostAndPort.parse(address)));
+    context.addresses().values().forEach(address -> addresses.add(HostAndPort.parse(address)));
     try (AlmadiaClient client = AlmadiaClient.connect(addresses, CALL)) {
       Admin admin = client.admin();
-      for (GroupSummary group : admin.groups().list(scene.prefix())) {
+      for (GroupSummary group : admin.groups().list(context.prefix())) {
         tryTo(() -> admin.groups().delete(group.getGroup()));
       }
-      for (Topic topic : admin.listTopics(scene.prefix())) {
+      for (Topic topic : admin.listTopics(context.prefix())) {
         tryTo(
             () ->
                 admin.deleteTopic(

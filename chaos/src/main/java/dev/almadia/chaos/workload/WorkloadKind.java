@@ -12,5 +12,5 @@ public interface WorkloadKind {
   String text();
 
   /** A load that has not begun. */
-  Workload create(WorkloadScene scene);
+  Workload create(WorkloadContext context);
 }

@@ -55,8 +55,8 @@ public final class Workloads {
   private record Kind(String name, String text, Function<Integer, WorkloadOptions> options)
       implements WorkloadKind {
     @Override
-    public Workload create(WorkloadScene scene) {
-      return new ClientWorkload(name, scene, options.apply(scene.ratePerSecond()));
+    public Workload create(WorkloadContext context) {
+      return new ClientWorkload(name, context, options.apply(context.ratePerSecond()));
     }
   }
 

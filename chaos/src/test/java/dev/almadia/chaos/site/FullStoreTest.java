@@ -19,8 +19,8 @@ class FullStoreTest {
   void aFullStoreOpensSoThatLogsCanBeDeletedAndThenGoesOnWriting() throws Exception {
     assumeTrue(Volume.missing().isEmpty(), () -> "a disk of its own " + Volume.missing().get());
     Path mounted = Files.createDirectory(temp.resolve("mounted"));
-    try (Ledger ledger = Ledger.open(temp.resolve("ledger"))) {
-      Volume volume = Volume.create(ledger, temp.resolve("image"), mounted);
+    try (CleanupLog cleanupLog = CleanupLog.open(temp.resolve("ledger"))) {
+      Volume volume = Volume.create(cleanupLog, temp.resolve("image"), mounted);
       FullDiskCycle.run(mounted.resolve("data"), () -> fill(volume));
     }
   }

@@ -30,8 +30,8 @@ class PowerLossTest {
     int rounds = Integer.getInteger("almadia.power.rounds", 3);
     Random random = new Random(Long.getLong("almadia.power.seed", 1));
     Path mounted = Files.createDirectory(temp.resolve("mounted"));
-    try (Ledger ledger = Ledger.open(temp.resolve("ledger"))) {
-      Volume volume = Volume.create(ledger, temp.resolve("image"), mounted);
+    try (CleanupLog cleanupLog = CleanupLog.open(temp.resolve("ledger"))) {
+      Volume volume = Volume.create(cleanupLog, temp.resolve("image"), mounted);
       for (int round = 0; round < rounds; round++) {
         Path data = mounted.resolve("data-" + round / ROUNDS_PER_DIRECTORY);
         keepLibraryElsewhere(data);

@@ -170,16 +170,16 @@ class SiteTest {
     open(false, 2);
     Disk disk = site.disk(1);
     assumeTrue(
-        disk.missing(DiskTrouble.SYNCS_FAIL).isEmpty(),
-        () -> disk.missing(DiskTrouble.SYNCS_FAIL).get());
+        disk.missing(DiskFailureMode.SYNCS_FAIL).isEmpty(),
+        () -> disk.missing(DiskFailureMode.SYNCS_FAIL).get());
 
-    disk.begin(DiskTrouble.SYNCS_FAIL);
+    disk.begin(DiskFailureMode.SYNCS_FAIL);
     assertThat(tell(1, "sync a 1")).startsWith("failed: Input/output error");
     assertThat(tell(2, "sync a 1")).isEqualTo("written");
     disk.heal();
     assertThat(tell(1, "sync a 1")).isEqualTo("written");
 
-    disk.begin(DiskTrouble.STALLED);
+    disk.begin(DiskFailureMode.STALLED);
     assertThat(EchoBroker.ask(site.address(1), "sync a 2", SHORT_MILLIS)).isEqualTo("silence");
     disk.heal();
     assertThat(tell(1, "sync a 2")).isEqualTo("written");
@@ -210,7 +210,7 @@ class SiteTest {
     assertThat(tell(1, "read kept")).isEqualTo("1");
     assertThat(tell(1, "read lost")).isIn("none", "");
 
-    disk.begin(DiskTrouble.FULL);
+    disk.begin(DiskFailureMode.FULL);
     assertThat(tell(1, "sync more " + "x".repeat(10_000))).contains("No space left");
     disk.heal();
     assertThat(tell(1, "sync more " + "x".repeat(10_000))).isEqualTo("written");
@@ -221,10 +221,10 @@ class SiteTest {
     open(false, 1);
     Disk disk = site.disk(1);
     assumeTrue(disk.powerCutMissing().isEmpty(), () -> disk.powerCutMissing().get());
-    assumeTrue(disk.missing(DiskTrouble.SYNCS_FAIL).isEmpty(), "needs a C compiler");
+    assumeTrue(disk.missing(DiskFailureMode.SYNCS_FAIL).isEmpty(), "needs a C compiler");
 
     assertThat(tell(1, "sync shown 1")).isEqualTo("written");
-    disk.begin(DiskTrouble.SYNCS_FAIL);
+    disk.begin(DiskFailureMode.SYNCS_FAIL);
     assertThat(tell(1, "sync shown 2")).startsWith("failed");
     assertThat(tell(1, "sync again 2")).startsWith("failed");
     disk.heal();

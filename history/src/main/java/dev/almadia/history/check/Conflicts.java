@@ -21,8 +21,8 @@ final class Conflicts implements Checker {
   }
 
   private static void check(
-      Cell cell, PartitionEvidence partition, @Nullable FinalRead last, Findings findings) {
-    Sighting read = cell.read;
+      OffsetEvidence cell, PartitionEvidence partition, @Nullable FinalRead last, Findings findings) {
+    Observation read = cell.read;
     if (read == null || read.value().damaged()) {
       return;
     }
@@ -45,7 +45,7 @@ final class Conflicts implements Checker {
   }
 
   private static void inconsistent(
-      PartitionEvidence partition, Sighting first, Sighting second, Findings findings) {
+      PartitionEvidence partition, Observation first, Observation second, Findings findings) {
     if (!first.value().damaged() && !second.value().damaged()) {
       String place = partition.id + " offset " + first.offset() + " has ";
       String text = place + first + " and " + second;

@@ -13,7 +13,7 @@ import dev.almadia.history.Produce;
 import dev.almadia.history.Read;
 import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Resolve;
-import dev.almadia.history.Tenure;
+import dev.almadia.history.AssignmentId;
 import dev.almadia.history.Value;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -111,7 +111,7 @@ final class Evidence {
     return there;
   }
 
-  private GroupEvidence of(Tenure tenure, PartitionId partition) {
+  private GroupEvidence of(AssignmentId tenure, PartitionId partition) {
     return groups.computeIfAbsent(
         new GroupEvidence.Key(tenure.group(), partition),
         key -> new GroupEvidence(tenure.group(), of(partition)));

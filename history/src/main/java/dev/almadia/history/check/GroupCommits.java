@@ -4,7 +4,7 @@ package dev.almadia.history.check;
 import dev.almadia.history.Commit;
 import dev.almadia.history.Outcome;
 import dev.almadia.history.Ownership;
-import dev.almadia.history.Tenure;
+import dev.almadia.history.AssignmentId;
 import dev.almadia.history.check.GroupEvidence.Told;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -71,7 +71,7 @@ final class GroupCommits implements Checker {
 
   /** A reset takes the partition from whoever has it: his commits are of another place. */
   private static void endsWithReset(GroupEvidence group, Findings findings) {
-    Map<Tenure, Ownership> byTenure = new HashMap<>();
+    Map<AssignmentId, Ownership> byTenure = new HashMap<>();
     group.ownerships.forEach(ownership -> byTenure.put(ownership.tenure(), ownership));
     for (Commit reset : group.resets) {
       for (Commit commit : group.commits) {
@@ -107,7 +107,7 @@ final class GroupCommits implements Checker {
     int taken = 0;
     Frontier.@Nullable Fact highest = null;
     for (Told told : sorted(answers, Comparator.comparing(Told::tenure))) {
-      Tenure tenure = told.tenure();
+      AssignmentId tenure = told.tenure();
       while (taken < facts.size() && facts.get(taken).tenure().compareTo(tenure) < 0) {
         Told fact = facts.get(taken++);
         if (fact.tenure().isOwned() && (highest == null || fact.offset() > highest.offset())) {

@@ -6,7 +6,7 @@ import dev.almadia.history.Commit;
 import dev.almadia.history.Outcome;
 import dev.almadia.history.Ownership;
 import dev.almadia.history.PartitionId;
-import dev.almadia.history.Tenure;
+import dev.almadia.history.AssignmentId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -33,7 +33,7 @@ final class GroupEvidence {
    * @param tenure whose answer it was; nobody's for a question
    * @param sinceNanos the answer is no older than that
    */
-  record Told(long offset, Tenure tenure, long sinceNanos, Call call) {}
+  record Told(long offset, AssignmentId tenure, long sinceNanos, Call call) {}
 
   final String group;
   final PartitionEvidence partition;

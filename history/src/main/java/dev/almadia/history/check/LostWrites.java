@@ -53,8 +53,8 @@ final class LostWrites implements Checker {
       boolean trimmed = offset < partition.trimmableBefore;
       return trimmed ? "" : "the log starts at " + last.logStartOffset() + " and none trimmed it";
     }
-    Cell cell = partition.cells.get(offset);
-    Sighting kept = cell == null ? null : cell.kept;
+    OffsetEvidence cell = partition.cells.get(offset);
+    Observation kept = cell == null ? null : cell.kept;
     if (kept == null) {
       return "in the end there is nothing";
     }

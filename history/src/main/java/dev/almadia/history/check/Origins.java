@@ -13,14 +13,14 @@ final class Origins implements Checker {
   @Override
   public void check(Evidence evidence, Findings findings) {
     for (PartitionEvidence partition : evidence.partitions()) {
-      for (Sighting sighting : partition.sightings) {
+      for (Observation sighting : partition.sightings) {
         check(sighting, partition, evidence, findings);
       }
     }
   }
 
   private static void check(
-      Sighting seen, PartitionEvidence partition, Evidence evidence, Findings findings) {
+      Observation seen, PartitionEvidence partition, Evidence evidence, Findings findings) {
     String place = partition.id + " offset " + seen.offset() + " gave " + seen;
     if (seen.value().damaged()) {
       findings.add(Rule.CHANGED_BYTES, place, seen.call().id());

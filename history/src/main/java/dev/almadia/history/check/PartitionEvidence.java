@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionEvidence {
   /** Two answers that do not agree. */
-  record Conflict(Sighting first, Sighting second) {}
+  record Conflict(Observation first, Observation second) {}
 
   final PartitionId id;
 
@@ -36,10 +36,10 @@ final class PartitionEvidence {
   final List<FinalRead> finals = new ArrayList<>();
 
   final List<ReplicaLog> replicas = new ArrayList<>();
-  final OffsetTable<Cell> cells = new OffsetTable<>();
+  final OffsetTable<OffsetEvidence> cells = new OffsetTable<>();
 
   /** What was seen, without mere repetitions. */
-  final List<Sighting> sightings = new ArrayList<>();
+  final List<Observation> sightings = new ArrayList<>();
 
   /** Acknowledgements and reads that contradict an earlier one of their kind. */
   final List<Conflict> conflicts = new ArrayList<>();
@@ -70,8 +70,8 @@ final class PartitionEvidence {
     acks.add(produce);
     long offset = produce.written().firstOffset();
     for (Value value : produce.values()) {
-      Sighting sighting = new Sighting(offset, value, produce.call());
-      Cell cell = known(offset, produce.call());
+      Observation sighting = new Observation(offset, value, produce.call());
+      OffsetEvidence cell = known(offset, produce.call());
       if (cell.acked == null) {
         cell.acked = sighting;
       } else if (!cell.acked.value().equals(value)) {
@@ -139,7 +139,7 @@ final class PartitionEvidence {
   }
 
   private void read(Seen seen, Call call) {
-    Cell cell = known(seen, call);
+    OffsetEvidence cell = known(seen, call);
     if (seen.value().damaged()) {
       sighted(seen, call);
     } else if (cell.read == null) {
@@ -150,23 +150,23 @@ final class PartitionEvidence {
   }
 
   private void keep(Seen seen, Call call) {
-    Cell cell = known(seen, call);
+    OffsetEvidence cell = known(seen, call);
     if (cell.kept != null) {
       // The same offset twice in one answer: density says so; a different value is a conflict.
       if (!cell.kept.value().equals(seen.value())) {
         conflicts.add(new Conflict(cell.kept, sighted(seen, call)));
       }
     } else if (cell.read != null && cell.read.value().equals(seen.value())) {
-      cell.kept = new Sighting(seen.offset(), seen.value(), call);
+      cell.kept = new Observation(seen.offset(), seen.value(), call);
     } else {
       cell.kept = sighted(seen, call);
     }
   }
 
   private void stored(Seen seen, Call call) {
-    Cell cell = cells.computeIfAbsent(seen.offset(), Cell::new);
+    OffsetEvidence cell = cells.computeIfAbsent(seen.offset(), OffsetEvidence::new);
     if (cell.replica == null) {
-      cell.replica = new Sighting(seen.offset(), seen.value(), call);
+      cell.replica = new Observation(seen.offset(), seen.value(), call);
     }
     Value settled = cell.settled();
     if (settled == null || !settled.equals(seen.value())) {
@@ -174,22 +174,22 @@ final class PartitionEvidence {
     }
   }
 
-  private Sighting sighted(Seen seen, Call call) {
-    Sighting sighting = new Sighting(seen.offset(), seen.value(), call);
+  private Observation sighted(Seen seen, Call call) {
+    Observation sighting = new Observation(seen.offset(), seen.value(), call);
     sightings.add(sighting);
     return sighting;
   }
 
-  private Cell known(Seen seen, Call call) {
-    Cell cell = known(seen.offset(), call);
+  private OffsetEvidence known(Seen seen, Call call) {
+    OffsetEvidence cell = known(seen.offset(), call);
     if (seen.timestampMillis() != Seen.NO_TIME && cell.timestampMillis == Seen.NO_TIME) {
       cell.timestampMillis = seen.timestampMillis();
     }
     return cell;
   }
 
-  private Cell known(long offset, Call call) {
-    Cell cell = cells.computeIfAbsent(offset, Cell::new);
+  private OffsetEvidence known(long offset, Call call) {
+    OffsetEvidence cell = cells.computeIfAbsent(offset, OffsetEvidence::new);
     cell.knownNanos = Math.min(cell.knownNanos, call.completedNanos());
     return cell;
   }

@@ -21,8 +21,8 @@ final class Replicas implements Checker {
 
   private static void check(
       Seen seen, ReplicaLog log, PartitionEvidence partition, Findings findings) {
-    Cell cell = partition.cells.get(seen.offset());
-    Sighting other = cell == null ? null : cell.kept != null ? cell.kept : cell.replica;
+    OffsetEvidence cell = partition.cells.get(seen.offset());
+    Observation other = cell == null ? null : cell.kept != null ? cell.kept : cell.replica;
     if (other == null || other.value().damaged() || seen.value().damaged()) {
       return;
     }

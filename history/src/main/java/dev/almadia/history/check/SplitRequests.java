@@ -34,7 +34,7 @@ final class SplitRequests implements Checker {
   }
 
   private static String problem(
-      Cell cell, Sent sent, PartitionEvidence partition, @Nullable FinalRead last) {
+      OffsetEvidence cell, Sent sent, PartitionEvidence partition, @Nullable FinalRead last) {
     Produce produce = sent.produce();
     if (sent.index() > 0) {
       Value before = produce.values().get(sent.index() - 1);
@@ -56,7 +56,7 @@ final class SplitRequests implements Checker {
     return "";
   }
 
-  private static String problem(@Nullable Cell neighbour, Cell cell, Value expected) {
+  private static String problem(@Nullable OffsetEvidence neighbour, OffsetEvidence cell, Value expected) {
     Value there = neighbour == null ? null : neighbour.settled();
     if (there == null || there.damaged() || there.equals(expected)) {
       return "";

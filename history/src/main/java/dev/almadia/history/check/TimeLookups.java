@@ -34,7 +34,7 @@ final class TimeLookups implements Checker {
         last != null
             ? last.logStartOffset()
             : Math.max(partition.logStartMax, partition.trimmableBefore);
-    List<Cell> cells = new ArrayList<>();
+    List<OffsetEvidence> cells = new ArrayList<>();
     partition.cells.forEach(
         cell -> {
           if (cell.offset >= start && cell.timestampMillis != Seen.NO_TIME) {
@@ -63,7 +63,7 @@ final class TimeLookups implements Checker {
   }
 
   private record Report(PartitionEvidence partition, Findings findings) {
-    void wrong(Resolve lookup, Cell cell) {
+    void wrong(Resolve lookup, OffsetEvidence cell) {
       long millis = lookup.question().timestampMillis();
       String said = partition.id + ": first at or after " + millis + " ms was said to be ";
       String fact = "; offset " + cell.offset + " is of " + cell.timestampMillis + " ms";
@@ -73,7 +73,7 @@ final class TimeLookups implements Checker {
   }
 
   private static void check(
-      Resolve lookup, List<Cell> cells, long[] knownNanos, int first, Report report) {
+      Resolve lookup, List<OffsetEvidence> cells, long[] knownNanos, int first, Report report) {
     long invoked = lookup.call().invokedNanos();
     if (first < cells.size()
         && knownNanos[first] < invoked
@@ -104,7 +104,7 @@ final class TimeLookups implements Checker {
   }
 
   /** Index of the cell with this offset; if there is none, -1 less that of the next one. */
-  private static int indexOf(List<Cell> cells, long offset) {
+  private static int indexOf(List<OffsetEvidence> cells, long offset) {
     int low = 0;
     int high = cells.size() - 1;
     while (low <= high) {

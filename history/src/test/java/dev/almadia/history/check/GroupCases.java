@@ -3,7 +3,7 @@ package dev.almadia.history.check;
 
 import static dev.almadia.history.check.HandMadeTest.bad;
 import static dev.almadia.history.check.HandMadeTest.ok;
-import static dev.almadia.history.check.Story.same;
+import static dev.almadia.history.check.HistoryBuilder.same;
 
 import dev.almadia.history.check.HandMadeTest.Case;
 import java.util.stream.Stream;
@@ -16,8 +16,8 @@ final class GroupCases {
     return Stream.of(owners(), lost(), unfounded(), leftOut(), again()).flatMap(stream -> stream);
   }
 
-  private static Story member() {
-    return new Story().client(2).owns(1, 0);
+  private static HistoryBuilder member() {
+    return new HistoryBuilder().client(2).owns(1, 0);
   }
 
   private static Stream<Case> owners() {
@@ -36,7 +36,7 @@ final class GroupCases {
 
   private static Stream<Case> lost() {
     Rule rule = Rule.LOST_COMMIT;
-    Story early =
+    HistoryBuilder early =
         member().at(100, 200).commits(1, 5).client(3).at(110, 120).owns(2, 0).commits(2, 5);
     return Stream.of(
         bad(rule, "it went back", member().commits(1, 5).committedIs(4)),
@@ -66,18 +66,18 @@ final class GroupCases {
         bad(rule, "nobody committed", member().committedIs(3)),
         bad(rule, "more than was committed", member().commits(1, 3).client(3).owns(2, 4)),
         ok(rule, "without an answer", member().never().triesToCommit(1, 3).client(3).owns(2, 3)),
-        ok(rule, "the group begins there", new Story().client(2).owns(1, 7).committedIs(7)),
+        ok(rule, "the group begins there", new HistoryBuilder().client(2).owns(1, 7).committedIs(7)),
         ok(rule, "it was reset", member().resets(9).committedIs(9)),
         ok(
             rule,
             "the broker commits by itself",
-            new Story().atMostOnce().client(2).owns(1, 0).committedIs(3)));
+            new HistoryBuilder().atMostOnce().client(2).owns(1, 0).committedIs(3)));
   }
 
   private static Stream<Case> leftOut() {
     Rule rule = Rule.LEFT_OUT;
-    Story between =
-        new Story()
+    HistoryBuilder between =
+        new HistoryBuilder()
             .acks(0, 3)
             .client(2)
             .owns(1, 0)
@@ -86,9 +86,9 @@ final class GroupCases {
             .client(3)
             .owns(2, 2)
             .poll(2, same(2, 3));
-    Story before = new Story().acks(0, 3).client(2).owns(1, 2).poll(2, same(2, 3)).commits(1, 3);
-    Story reset = new Story().acks(0, 3).client(2).owns(1, 0).resets(3).committedIs(3);
-    Story open = new Story().acks(0, 3).client(2).owns(1, 0).poll(0, same(0, 1)).commits(1, 1);
+    HistoryBuilder before = new HistoryBuilder().acks(0, 3).client(2).owns(1, 2).poll(2, same(2, 3)).commits(1, 3);
+    HistoryBuilder reset = new HistoryBuilder().acks(0, 3).client(2).owns(1, 0).resets(3).committedIs(3);
+    HistoryBuilder open = new HistoryBuilder().acks(0, 3).client(2).owns(1, 0).poll(0, same(0, 1)).commits(1, 1);
     return Stream.of(
         bad(rule, "between two members", between.end(same(0, 3))),
         bad(rule, "the group began too late", before.end(same(0, 3))),
@@ -97,7 +97,7 @@ final class GroupCases {
         ok(
             rule,
             "it was removed before",
-            new Story()
+            new HistoryBuilder()
                 .acks(0, 3)
                 .trim(2)
                 .client(2)
@@ -110,12 +110,12 @@ final class GroupCases {
   private static Stream<Case> again() {
     Rule rule = Rule.DELIVERED_AGAIN;
     return Stream.of(
-        bad(rule, "to the next member", twice(new Story().atMostOnce(), 1)),
-        ok(rule, "the next one goes on", twice(new Story().atMostOnce(), 2)),
-        ok(rule, "at least once", twice(new Story(), 1)));
+        bad(rule, "to the next member", twice(new HistoryBuilder().atMostOnce(), 1)),
+        ok(rule, "the next one goes on", twice(new HistoryBuilder().atMostOnce(), 2)),
+        ok(rule, "at least once", twice(new HistoryBuilder(), 1)));
   }
 
-  private static Story twice(Story story, long secondStart) {
+  private static HistoryBuilder twice(HistoryBuilder story, long secondStart) {
     return story
         .acks(0, 3)
         .client(2)

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.history.check;
 
-import static dev.almadia.history.check.Story.BY_KEY;
-import static dev.almadia.history.check.Story.NEW_LIFE;
-import static dev.almadia.history.check.Story.P0;
-import static dev.almadia.history.check.Story.P1;
-import static dev.almadia.history.check.Story.answer;
-import static dev.almadia.history.check.Story.same;
-import static dev.almadia.history.check.Story.seen;
-import static dev.almadia.history.check.Story.v;
+import static dev.almadia.history.check.HistoryBuilder.BY_KEY;
+import static dev.almadia.history.check.HistoryBuilder.NEW_LIFE;
+import static dev.almadia.history.check.HistoryBuilder.P0;
+import static dev.almadia.history.check.HistoryBuilder.P1;
+import static dev.almadia.history.check.HistoryBuilder.answer;
+import static dev.almadia.history.check.HistoryBuilder.same;
+import static dev.almadia.history.check.HistoryBuilder.seen;
+import static dev.almadia.history.check.HistoryBuilder.v;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.history.Admin;
@@ -38,7 +38,7 @@ class HandMadeTest {
       sending(Produce.Durability.SYNCED, 1, Produce.Copies.ONE_IN_WINDOW);
 
   /** A history with the only rule that it breaks, or with none. */
-  record Case(Rule rule, boolean broken, String about, Story story) {
+  record Case(Rule rule, boolean broken, String about, HistoryBuilder story) {
     @Override
     public String toString() {
       return rule.title() + (broken ? ": " : ", near miss: ") + about;
@@ -109,7 +109,7 @@ class HandMadeTest {
         ok(rule, "only buffered", story().ack(WEAK, 0, v(0)).end(same(0, 0))));
   }
 
-  private static Story late(List<Seen> end) {
+  private static HistoryBuilder late(List<Seen> end) {
     return story().acks(0, 2).at(100, 200).ack(2, v(2)).at(150, 180).end(end);
   }
 
@@ -168,8 +168,8 @@ class HandMadeTest {
 
   private static Stream<Case> splits() {
     Rule rule = Rule.SPLIT_REQUEST;
-    Story between = story().unknown(v(0), v(2)).unknown(v(1)).end(same(0, 3));
-    Story cut = story().trim(1).unknown(v(0), v(1), v(2)).end(same(1, 3));
+    HistoryBuilder between = story().unknown(v(0), v(2)).unknown(v(1)).end(same(0, 3));
+    HistoryBuilder cut = story().trim(1).unknown(v(0), v(1), v(2)).end(same(1, 3));
     return Stream.of(
         bad(rule, "another one is between", between),
         bad(rule, "the order is wrong", story().unknown(v(1), v(0)).end(same(0, 2))),
@@ -184,8 +184,8 @@ class HandMadeTest {
   private static Stream<Case> order() {
     Rule rule = Rule.NON_MONOTONIC_APPEND;
     Produce.Sending stream = Produce.Sending.STREAMED;
-    Story streamed = story().at(10, 50).ack(stream, 1, v(1)).at(20, 60).ack(stream, 0, v(0));
-    Story two = story().at(10, 50).ack(stream, 1, v(1)).client(2).at(20, 60).ack(stream, 0, v(0));
+    HistoryBuilder streamed = story().at(10, 50).ack(stream, 1, v(1)).at(20, 60).ack(stream, 0, v(0));
+    HistoryBuilder two = story().at(10, 50).ack(stream, 1, v(1)).client(2).at(20, 60).ack(stream, 0, v(0));
     return Stream.of(
         bad(rule, "sent later, stored earlier", story().ack(1, v(1)).ack(0, v(0))),
         ok(
@@ -219,9 +219,9 @@ class HandMadeTest {
   private static Stream<Case> oldLives() {
     Rule rule = Rule.OLD_LIFE;
     List<Seen> old = List.of(seen(0, v(0)));
-    Story born = story().ack(0, v(0)).admin(Admin.Action.CREATE, 18).end(NEW_LIFE, 0, 1, old);
-    Story open = story().unknown(v(0)).admin(Admin.Action.CREATE, 18).end(NEW_LIFE, 0, 1, old);
-    Story fresh =
+    HistoryBuilder born = story().ack(0, v(0)).admin(Admin.Action.CREATE, 18).end(NEW_LIFE, 0, 1, old);
+    HistoryBuilder open = story().unknown(v(0)).admin(Admin.Action.CREATE, 18).end(NEW_LIFE, 0, 1, old);
+    HistoryBuilder fresh =
         story()
             .ack(0, v(0))
             .admin(Admin.Action.CREATE, 18)
@@ -235,8 +235,8 @@ class HandMadeTest {
   }
 
   private static Stream<Case> density() {
-    Story sent = story().unknown(v(0)).unknown(v(1)).unknown(v(2));
-    Story more = story().unknown(v(0)).unknown(v(1)).unknown(v(2));
+    HistoryBuilder sent = story().unknown(v(0)).unknown(v(1)).unknown(v(2));
+    HistoryBuilder more = story().unknown(v(0)).unknown(v(1)).unknown(v(2));
     List<Seen> hole = List.of(seen(0, v(0)), seen(2, v(2)));
     return Stream.of(
         bad(Rule.GAP, "in a read", sent.fetch(0, hole)),
@@ -283,9 +283,9 @@ class HandMadeTest {
   }
 
   private static Stream<Case> sessions() {
-    Story again = story().acks(0, 4).poll(0, same(0, 2)).poll(Read.ON, same(1, 4));
-    Story skip = story().acks(0, 4).poll(0, same(0, 2)).poll(Read.ON, same(3, 4));
-    Story emptySkip =
+    HistoryBuilder again = story().acks(0, 4).poll(0, same(0, 2)).poll(Read.ON, same(1, 4));
+    HistoryBuilder skip = story().acks(0, 4).poll(0, same(0, 2)).poll(Read.ON, same(3, 4));
+    HistoryBuilder emptySkip =
         story().acks(0, 4).poll(0, same(0, 2)).read(Read.Kind.SUBSCRIBE, Read.ON, next(3));
     return Stream.of(
         bad(Rule.NON_MONOTONIC_POLL, "one again", again),
@@ -330,7 +330,7 @@ class HandMadeTest {
         ok(rule, "told", trimmed().fetch(0, told).end(same(2, 4))));
   }
 
-  private static Story trimmed() {
+  private static HistoryBuilder trimmed() {
     return story().acks(0, 4).trim(2);
   }
 
@@ -415,7 +415,7 @@ class HandMadeTest {
                 .fetch(0, List.of(new Seen(0, v(0), 10)))));
   }
 
-  private static Story timed() {
+  private static HistoryBuilder timed() {
     List<Seen> records =
         List.of(new Seen(0, v(0), 10), new Seen(1, v(1), 20), new Seen(2, v(2), 30));
     return story().acks(0, 3).fetch(0, records);
@@ -463,7 +463,7 @@ class HandMadeTest {
   }
 
   /** The first record is sent again with its id, and appended again behind the second one. */
-  private static Story twiceById(long windowMillis) {
+  private static HistoryBuilder twiceById(long windowMillis) {
     return story().window(windowMillis).ack(BY_ID, 0, v(0)).ack(1, v(1)).ack(BY_ID, 2, v(0));
   }
 
@@ -476,15 +476,15 @@ class HandMadeTest {
     return new Produce.Sending(durability, attempts, false, copies);
   }
 
-  private static Story story() {
-    return new Story();
+  private static HistoryBuilder story() {
+    return new HistoryBuilder();
   }
 
-  static Case bad(Rule rule, String about, Story story) {
+  static Case bad(Rule rule, String about, HistoryBuilder story) {
     return new Case(rule, true, about, story);
   }
 
-  static Case ok(Rule rule, String about, Story story) {
+  static Case ok(Rule rule, String about, HistoryBuilder story) {
     return new Case(rule, false, about, story);
   }
 }

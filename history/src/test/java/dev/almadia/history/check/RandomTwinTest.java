@@ -70,7 +70,7 @@ class RandomTwinTest {
 
   @Test
   void sayWhyARunProvesTooLittle() {
-    History empty = new Story().unknown(Story.v(0)).history();
+    History empty = new HistoryBuilder().unknown(HistoryBuilder.v(0)).history();
 
     assertThat(Vacuity.of(empty).tooLittle(1, 0.5))
         .containsExactly(

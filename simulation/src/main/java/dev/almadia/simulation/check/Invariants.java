@@ -57,7 +57,7 @@ public final class Invariants {
   private final Map<Integer, Map<Long, Seen>> seen = new TreeMap<>();
   private final Map<Long, String> images = new TreeMap<>();
   private final MemberChecks members;
-  private final PromiseChecks promises;
+  private final DurabilityChecks promises;
 
   /**
    * Creates the checks of one run.
@@ -67,7 +67,7 @@ public final class Invariants {
     this.violations = violations;
     this.mayLag = mayLag;
     this.members = new MemberChecks(violations);
-    this.promises = new PromiseChecks(violations, ledgers);
+    this.promises = new DurabilityChecks(violations, ledgers);
   }
 
   /**
@@ -316,7 +316,7 @@ public final class Invariants {
     return ledger.replicasIn(mask(ledger, known)).toString();
   }
 
-  // ---- disks and messages, see PromiseChecks
+  // ---- disks and messages, see DurabilityChecks
 
   /** An entry was written to a broker's disk. */
   public void wrote(int replicaId, long groupId, Entry entry, long prevTerm) {

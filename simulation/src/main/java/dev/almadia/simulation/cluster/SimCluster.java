@@ -74,7 +74,7 @@ public final class SimCluster {
           id <= options.brokers() ? Deployment.forming(addresses) : Deployment.NONE;
       brokers.add(new SimBroker(world, id, deployment, disk));
     }
-    new LeftLeaders(this).watch();
+    new StepDownCheck(this).watch();
   }
 
   private static NetworkOptions networkOptions(ClusterOptions options) {

@@ -13,17 +13,17 @@ public interface Fault {
   String text();
 
   /**
-   * Injects the fault. Effects made through the argument are reverted at the end; {@link Hold#later} schedules further steps. Brokers may already be down or affected by other faults.
+   * Injects the fault. Effects made through the argument are reverted at the end; {@link ActiveFault#later} schedules further steps. Brokers may already be down or affected by other faults.
    */
-  void begin(Hold hold);
+  void begin(ActiveFault active);
 
   /**
    * Reverts effects that are not reverted automatically.
    */
-  default void end(Hold hold) {}
+  default void end(ActiveFault active) {}
 
   /** A fault that needs no end of its own. */
-  static Fault of(String text, Consumer<Hold> begin) {
+  static Fault of(String text, Consumer<ActiveFault> begin) {
     return new Fault() {
       @Override
       public String text() {
@@ -31,8 +31,8 @@ public interface Fault {
       }
 
       @Override
-      public void begin(Hold hold) {
-        begin.accept(hold);
+      public void begin(ActiveFault active) {
+        begin.accept(active);
       }
     };
   }

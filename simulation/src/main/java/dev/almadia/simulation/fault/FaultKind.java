@@ -5,7 +5,7 @@ import dev.almadia.simulation.kernel.SimRandom;
 
 /**
  * A kind of fault. Immutable; any thread.
- * <p>To add one, add a row (name, description, duration) to a table in {@code kinds} and a method that draws it. The method draws target and severity from the given generator only. {@link Fault#begin} acts through the {@link Hold}, which reverts the effects when the fault ends. A target that is only known then, such as a leader, is chosen with {@link Hold#random}. {@code EveryKindTest} runs every kind on a cluster.
+ * <p>To add one, add a row (name, description, duration) to a table in {@code kinds} and a method that draws it. The method draws target and severity from the given generator only. {@link Fault#begin} acts through the {@link ActiveFault}, which reverts the effects when the fault ends. A target that is only known then, such as a leader, is chosen with {@link ActiveFault#random}. {@code EveryKindTest} runs every kind on a cluster.
  */
 public interface FaultKind {
   /** Name for the command line: small letters and hyphens. */
@@ -17,7 +17,7 @@ public interface FaultKind {
   /**
    * The range of durations.
    */
-  Span lasts();
+  DurationRange lasts();
 
   /**
    * Whether the cluster supports this kind.

@@ -62,7 +62,7 @@ public record FaultPlan(List<PlannedFault> faults, long lengthNanos, boolean atE
       return none(lengthNanos);
     }
     SimRandom pace = random.split("pace");
-    long perMinute = Span.draw(pace, intensity.perMinuteMin(), intensity.perMinuteMax());
+    long perMinute = DurationRange.draw(pace, intensity.perMinuteMin(), intensity.perMinuteMax());
     int count = (int) Math.max(1, perMinute * lengthNanos / NANOS_PER_MINUTE);
     List<Long> times = new ArrayList<>();
     for (int i = 0; i < count; i++) {

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Executes a fault plan in virtual time, then heals the cluster or all but a minority of it. Faults may overlap freely, see {@link Hold}. The runner also acts as supervisor: it restarts a broker that exited unless a fault keeps it down. Simulation thread only.
+ * Executes a fault plan in virtual time, then heals the cluster or all but a minority of it. Faults may overlap freely, see {@link ActiveFault}. The runner also acts as supervisor: it restarts a broker that exited unless a fault keeps it down. Simulation thread only.
  */
 public final class FaultRunner {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -27,12 +27,12 @@ public final class FaultRunner {
 
   private static final long FOR_EVER = Long.MAX_VALUE / 2;
 
-  private record Active(PlannedFault planned, Hold hold) {}
+  private record Active(PlannedFault planned, ActiveFault effects) {}
 
   private final SimCluster cluster;
   private final EventLoop loop;
   private final SimRandom random;
-  private final FaultSite site;
+  private final FaultInjector injector;
   private final FaultPlan plan;
   private final Set<Integer> dropped;
   private final List<Active> active = new ArrayList<>();
@@ -57,7 +57,7 @@ public final class FaultRunner {
     this.cluster = cluster;
     this.loop = cluster.world().loop();
     this.random = random;
-    this.site = new FaultSite(cluster, shape);
+    this.injector = new FaultInjector(cluster, shape);
     this.plan = plan;
     this.dropped = dropped;
   }
@@ -110,7 +110,7 @@ public final class FaultRunner {
   }
 
   private void supervise() {
-    site.supervise();
+    injector.supervise();
     var unused = loop.after(SUPERVISE_NANOS, this::supervise);
   }
 
@@ -118,19 +118,19 @@ public final class FaultRunner {
     cluster.world().trace().note(0, "fault begins:", planned.kind() + " " + planned.fault().text());
     injected.merge(planned.kind(), 1L, Long::sum);
     long endNanos = loop.nowNanos() + planned.lastsNanos();
-    Hold hold = site.open(random.split("hold", planned.number()), endNanos);
-    Active one = new Active(planned, hold);
+    ActiveFault effects = injector.open(random.split("hold", planned.number()), endNanos);
+    Active one = new Active(planned, effects);
     active.add(one);
     var unused = loop.at(endNanos, () -> end(one));
-    planned.fault().begin(hold);
+    planned.fault().begin(effects);
   }
 
   private void end(Active one) {
     if (active.remove(one)) {
       PlannedFault planned = one.planned();
       cluster.world().trace().note(0, "fault ends:", planned.kind() + " " + planned.fault().text());
-      planned.fault().end(one.hold());
-      site.release(one.hold());
+      planned.fault().end(one.effects());
+      injector.release(one.effects());
     }
   }
 
@@ -141,7 +141,7 @@ public final class FaultRunner {
 
   /** The same, but each of the shape's victims is broken for ever, in a way of its own. */
   public void healAllButVictims() {
-    heal(site.shape().victims());
+    heal(injector.shape().victims());
   }
 
   private void heal(List<Integer> broken) {
@@ -151,8 +151,8 @@ public final class FaultRunner {
       end(one);
     }
     cluster.world().network().heal();
-    for (int id : site.shape().all()) {
-      boolean harmed = site.writtenOff().contains(id);
+    for (int id : injector.shape().all()) {
+      boolean harmed = injector.writtenOff().contains(id);
       if (harmed || broken.contains(id)) {
         SimRandom own = random.split("for ever", id);
         LastingFault lasting =
@@ -160,14 +160,14 @@ public final class FaultRunner {
         brokenForEver.add(id);
         Fault fault = lasting.of(id);
         cluster.world().trace().note(0, "broken:", fault.text());
-        fault.begin(site.open(own.split("hold"), FOR_EVER));
+        fault.begin(injector.open(own.split("hold"), FOR_EVER));
       }
     }
   }
 
   /** Brokers that have to be healthy after the heal; ascending. */
   public List<Integer> healthy() {
-    return site.shape().all().stream()
+    return injector.shape().all().stream()
         .filter(id -> !brokenForEver.contains(id) && cluster.broker(id).isDeployed())
         .toList();
   }

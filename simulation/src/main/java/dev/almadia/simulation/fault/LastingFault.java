@@ -22,29 +22,29 @@ enum LastingFault {
 
   Fault of(int broker) {
     return Fault.of(
-        FaultShape.text(broker) + " " + text + " for ever", hold -> begin(hold, broker));
+        FaultShape.text(broker) + " " + text + " for ever", active -> begin(active, broker));
   }
 
-  private void begin(Hold hold, int broker) {
+  private void begin(ActiveFault active, int broker) {
     switch (this) {
-      case DOWN -> hold.kill(broker);
-      case PAUSED -> hold.pause(broker);
-      case ISOLATED -> hold.shapeNetwork((from, to) -> from != broker && to != broker);
-      case DEAF -> hold.shapeNetwork((from, to) -> to != broker);
-      case MUTE -> hold.shapeNetwork((from, to) -> from != broker);
-      case FLAPPING -> flap(hold, broker, WayTrouble.CUT);
+      case DOWN -> active.kill(broker);
+      case PAUSED -> active.pause(broker);
+      case ISOLATED -> active.shapeNetwork((from, to) -> from != broker && to != broker);
+      case DEAF -> active.shapeNetwork((from, to) -> to != broker);
+      case MUTE -> active.shapeNetwork((from, to) -> from != broker);
+      case FLAPPING -> flap(active, broker, LinkImpairment.CUT);
     }
   }
 
-  private static void flap(Hold hold, int broker, WayTrouble trouble) {
-    for (int other : hold.shape().all()) {
+  private static void flap(ActiveFault active, int broker, LinkImpairment trouble) {
+    for (int other : active.shape().all()) {
       if (other != broker) {
-        hold.troubleBoth(broker, other, trouble);
+        active.troubleBoth(broker, other, trouble);
       }
     }
-    WayTrouble next = trouble.cut() ? WayTrouble.NONE : WayTrouble.CUT;
+    LinkImpairment next = trouble.cut() ? LinkImpairment.NONE : LinkImpairment.CUT;
     // Cut so long that it loses what it leads: the others have to do without it.
     long least = trouble.cut() ? FLAP_MILLIS_MAX : 1;
-    hold.later(least + hold.random().below(FLAP_MILLIS_MAX), () -> flap(hold, broker, next));
+    active.later(least + active.random().below(FLAP_MILLIS_MAX), () -> flap(active, broker, next));
   }
 }

@@ -52,7 +52,7 @@ final class Dial {
     if (done || !from.process().isAlive()) {
       return;
     }
-    Way way = way();
+    NetworkPath way = way();
     if (way.isOpen()) {
       loop.after(way.streamDelayNanos(), this::asked);
     } else {
@@ -69,7 +69,7 @@ final class Dial {
     if (done) {
       return;
     }
-    Way back = from.network().way(target.hostId(), from.id());
+    NetworkPath back = from.network().way(target.hostId(), from.id());
     if (!way().isOpen()) {
       askLater();
       return;
@@ -123,7 +123,7 @@ final class Dial {
     }
   }
 
-  private Way way() {
+  private NetworkPath way() {
     return from.network().way(from.id(), target.hostId());
   }
 }

@@ -209,7 +209,7 @@ final class OutboundLink {
     }
 
     private void throwInto(SimSocket made, Frame frame) {
-      Way way = links.host().network().way(links.host().id(), brokerId);
+      NetworkPath way = links.host().network().way(links.host().id(), brokerId);
       NetworkOptions.WayState now = way.state();
       long delayNanos = way.delayNanos();
       if (now.reorder() > 0 && way.random.chance(now.reorder())) {
@@ -224,7 +224,7 @@ final class OutboundLink {
       process.loop().after(delayNanos, () -> arrive(way, made, frame, lost));
     }
 
-    private void arrive(Way way, SimSocket made, Frame frame, boolean lost) {
+    private void arrive(NetworkPath way, SimSocket made, Frame frame, boolean lost) {
       if (lost || !way.isOpen()) {
         underWay(frame).remove(frame.bytes());
         links.trace("frame to {} is lost", brokerId);
@@ -240,7 +240,7 @@ final class OutboundLink {
     }
 
     /** A second arrival of a frame, maybe long after the link that carried it has ended. */
-    private void ghost(Way way, SimSocket made, Frame frame) {
+    private void ghost(NetworkPath way, SimSocket made, Frame frame) {
       if (way.isOpen() && made.peer().app() instanceof InboundLink inbound) {
         made.peer().process().run(() -> inbound.ghost(links.host().id(), frame));
       }

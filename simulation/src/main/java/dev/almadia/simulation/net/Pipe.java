@@ -10,7 +10,7 @@ import java.util.ArrayDeque;
  */
 final class Pipe {
   private final EventLoop loop;
-  private final Way way;
+  private final NetworkPath way;
   private final SimProcess receiver;
   private final Runnable nobody;
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
@@ -21,7 +21,7 @@ final class Pipe {
    *
    * @param nobody runs when something arrives and the receiver has ended
    */
-  Pipe(Way way, SimProcess receiver, Runnable nobody) {
+  Pipe(NetworkPath way, SimProcess receiver, Runnable nobody) {
     this.loop = receiver.loop();
     this.way = way;
     this.receiver = receiver;

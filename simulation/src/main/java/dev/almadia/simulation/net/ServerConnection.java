@@ -46,7 +46,7 @@ final class ServerConnection {
   }
 
   /** To the client. */
-  Way way() {
+  NetworkPath way() {
     return socket.host().network().way(socket.host().id(), socket.peerId());
   }
 

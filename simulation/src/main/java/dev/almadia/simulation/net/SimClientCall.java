@@ -31,8 +31,8 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
   private final Context context = Context.current();
   private final Context.CancellationListener contextEnds = this::contextEnded;
   private final Exchange exchange;
-  private final Inflow in;
-  private final Outflow out;
+  private final ReceiveBuffer in;
+  private final SendWindow out;
   private final List<ClientStreamTracer> tracers = new ArrayList<>();
   private final List<Runnable> unsent = new ArrayList<>();
   private ClientCall.@Nullable Listener<R> listener;
@@ -51,8 +51,8 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
     SimNetwork network = channel.host().network();
     exchange = new Exchange(network.nextCall(), this);
     int windowBytes = network.options().windowBytes();
-    out = new Outflow(windowBytes);
-    in = new Inflow(process, windowBytes, this::take, this::sendCredit);
+    out = new SendWindow(windowBytes);
+    in = new ReceiveBuffer(process, windowBytes, this::take, this::sendCredit);
   }
 
   @Override
@@ -129,7 +129,7 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
         });
   }
 
-  private Way way() {
+  private NetworkPath way() {
     return channel.host().network().way(channel.host().id(), channel.toHost());
   }
 

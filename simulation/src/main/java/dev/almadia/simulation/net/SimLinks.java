@@ -175,7 +175,7 @@ public final class SimLinks implements PeerNetwork {
     if (closed) {
       return true;
     }
-    Way way = host.network().way(from, host.id());
+    NetworkPath way = host.network().way(from, host.id());
     double flips = way.state().flips();
     List<PeerBatch> batches = List.of(frame.batch());
     if (flips > 0 && way.random.chance(flips)) {

@@ -20,7 +20,7 @@ public final class SimNetwork {
   private final Trace trace;
   private final NetworkOptions options;
   private final Map<Integer, SimHost> hosts = new TreeMap<>();
-  private final Map<Long, Way> ways = new LinkedHashMap<>();
+  private final Map<Long, NetworkPath> ways = new LinkedHashMap<>();
   private long hostsStarted;
   private long calls;
 
@@ -93,11 +93,11 @@ public final class SimNetwork {
     return loop;
   }
 
-  Way way(int from, int to) {
+  NetworkPath way(int from, int to) {
     long key = ((long) from << Integer.SIZE) | (to & 0xFFFFFFFFL);
-    Way way = ways.get(key);
+    NetworkPath way = ways.get(key);
     if (way == null) {
-      way = new Way(loop, random.split("way", key), options.way());
+      way = new NetworkPath(loop, random.split("way", key), options.way());
       ways.put(key, way);
     }
     return way;
@@ -190,7 +190,7 @@ public final class SimNetwork {
   /** Opens and calms everything. */
   public void heal() {
     trace.add(0, "net heals");
-    for (Way way : ways.values()) {
+    for (NetworkPath way : ways.values()) {
       way.unclog();
       way.set(options.way());
       way.open();

@@ -20,8 +20,8 @@ final class SimServerCall<Q, R> extends ServerCall<Q, R> {
   private final Exchange exchange;
   private final Context.CancellableContext context;
   private final SimProcess process;
-  private final Inflow in;
-  private final Outflow out;
+  private final ReceiveBuffer in;
+  private final SendWindow out;
   private ServerCall.@Nullable Listener<Q> listener;
   private boolean headersSent;
   private boolean closed;
@@ -39,9 +39,9 @@ final class SimServerCall<Q, R> extends ServerCall<Q, R> {
     this.context = context;
     process = connection.socket().process();
     int windowBytes = connection.windowBytes();
-    out = new Outflow(windowBytes);
+    out = new SendWindow(windowBytes);
     in =
-        new Inflow(
+        new ReceiveBuffer(
             process,
             windowBytes,
             this::take,

@@ -8,7 +8,7 @@ import dev.almadia.simulation.cluster.ClusterOptions;
 import dev.almadia.simulation.cluster.Convergence;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
-import dev.almadia.simulation.cluster.Steadiness;
+import dev.almadia.simulation.cluster.LeaderStability;
 import dev.almadia.simulation.fault.FaultPlan;
 import dev.almadia.simulation.fault.FaultRunner;
 import dev.almadia.simulation.fault.FaultShape;
@@ -211,10 +211,10 @@ public final class Simulator implements SeedRunner {
       boolean unused = cluster.runUntil(REST_MILLIS_MAX, cluster::pauseBalancing);
       // What the last faults left behind: connections that nobody knows yet to be gone, votes.
       cluster.runFor(SETTLE_MILLIS);
-      Steadiness steadiness = new Steadiness(cluster, healthy);
+      LeaderStability stability = new LeaderStability(cluster, healthy);
       BooleanSupplier asked = workload.askFreshTopics(some(healthy));
       cluster.runFor(QUIET_MILLIS);
-      String changed = steadiness.changed(minorityStaysBroken ? 1 : 0);
+      String changed = stability.changed(minorityStaysBroken ? 1 : 0);
       if (changed != null) {
         cluster.world().violations().add("G11", "leaders stay when nothing breaks", changed);
       }

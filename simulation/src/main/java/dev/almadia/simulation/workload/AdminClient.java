@@ -170,7 +170,7 @@ final class AdminClient implements WorkloadClient {
           if (!found.getTopic().equals(topic.name()) || !same) {
             caller
                 .world()
-                .conduct()
+                .responseChecks()
                 .wrong(
                     "a topic is as it was made",
                     caller.where(ask.method(), ask.broker()) + ": " + topic + " is " + found);
@@ -196,7 +196,7 @@ final class AdminClient implements WorkloadClient {
           if (others) {
             caller
                 .world()
-                .conduct()
+                .responseChecks()
                 .wrong(
                     "only the topic that was asked for",
                     caller.where(ask.method(), ask.broker()) + ": asked for " + topic);
@@ -263,7 +263,7 @@ final class AdminClient implements WorkloadClient {
       Topic.Builder changed,
       String path,
       Function<Call, Admin> operation,
-      Consumer<@Nullable Problem> ended) {
+      Consumer<@Nullable CallError> ended) {
     UpdateTopicRequest request =
         UpdateTopicRequest.newBuilder()
             .setTopic(changed)

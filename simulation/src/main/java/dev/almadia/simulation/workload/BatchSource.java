@@ -5,5 +5,5 @@ package dev.almadia.simulation.workload;
 @FunctionalInterface
 interface BatchSource {
   /** A batch that begins now. */
-  ClientBatch next(KnownTopic topic, Outgoing.Plan plan);
+  ClientBatch next(KnownTopic topic, InFlightBatch.Plan plan);
 }

@@ -49,7 +49,7 @@ final class Caller {
   Caller(ClientWorld world, SimProcess process) {
     this.world = world;
     this.process = process;
-    this.ticker = world.surroundings().ticker(process);
+    this.ticker = world.environment().ticker(process);
     this.pieces = new PiecesWriter(process.random().split("pieces", process.id()));
     this.broker = anyBroker();
   }
@@ -90,7 +90,7 @@ final class Caller {
   }
 
   int anyBroker() {
-    return random().pick(world.surroundings().brokers());
+    return random().pick(world.environment().brokers());
   }
 
   /** A broker did not serve: the next calls go elsewhere. */
@@ -104,7 +104,7 @@ final class Caller {
   Channel channel(int brokerId) {
     ManagedChannel known = channels.get(brokerId);
     if (known == null) {
-      known = world.surroundings().channel(process, brokerId);
+      known = world.environment().channel(process, brokerId);
       channels.put(brokerId, known);
     } else if (known.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       // gRPC pauses for up to two minutes; a good client has a back-off of its own.
@@ -131,7 +131,7 @@ final class Caller {
       Function<Channel, S> stub,
       BiConsumer<S, StreamObserver<R>> invoke,
       Consumer<R> got,
-      Consumer<Problem> failed) {
+      Consumer<CallError> failed) {
     Sent sent = new Sent();
     S ready =
         stub.apply(ClientInterceptors.intercept(channel(ask.broker()), sent))
@@ -149,22 +149,22 @@ final class Caller {
     private final Ask ask;
     private final Sent sent;
     private final Consumer<R> got;
-    private final Consumer<Problem> failed;
+    private final Consumer<CallError> failed;
     private final EventLoop.Event watch;
     private final long begunNanos = process.nanoTime();
     private @Nullable R message;
 
-    private Answer(Ask ask, Sent sent, Consumer<R> got, Consumer<Problem> failed) {
+    private Answer(Ask ask, Sent sent, Consumer<R> got, Consumer<CallError> failed) {
       this.ask = ask;
       this.sent = sent;
       this.got = got;
       this.failed = failed;
       this.watch =
           process.afterMillis(
-              ask.deadlineMillis() + world.surroundings().lateMillisMax(),
+              ask.deadlineMillis() + world.environment().lateMillisMax(),
               () ->
                   world
-                      .conduct()
+                      .responseChecks()
                       .wrong(
                           "a call ends at its deadline",
                           where() + ": nothing after " + ask.deadlineMillis() + " ms and more"));
@@ -177,7 +177,7 @@ final class Caller {
     @Override
     public void onNext(R received) {
       if (message != null) {
-        world.conduct().wrong("a unary call has one answer", where());
+        world.responseChecks().wrong("a unary call has one answer", where());
       }
       message = received;
     }
@@ -185,10 +185,10 @@ final class Caller {
     @Override
     public void onError(Throwable error) {
       watch.cancel();
-      Problem problem = Problem.ofCall(error, sent.happened);
+      CallError problem = CallError.ofCall(error, sent.happened);
       long lastedMillis = TimeUnit.NANOSECONDS.toMillis(process.nanoTime() - begunNanos);
       boolean nearlyOver = lastedMillis >= ask.deadlineMillis() * NEARLY_OVER;
-      world.conduct().check(where(), problem, nearlyOver);
+      world.responseChecks().check(where(), problem, nearlyOver);
       if (problem.mayPass()) {
         Caller.this.failed(ask.broker());
       }
@@ -200,7 +200,7 @@ final class Caller {
       watch.cancel();
       R received = message;
       if (received == null) {
-        world.conduct().wrong("a unary call has one answer", where() + " has none");
+        world.responseChecks().wrong("a unary call has one answer", where() + " has none");
       } else {
         got.accept(received);
       }

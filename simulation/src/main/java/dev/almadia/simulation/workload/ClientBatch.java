@@ -28,10 +28,10 @@ interface ClientBatch {
    *
    * @return why some of it failed, null if nothing did
    */
-  @Nullable Problem answered(List<PartitionResult> results, String where);
+  @Nullable CallError answered(List<PartitionResult> results, String where);
 
   /** All that was sent last failed so, and this is known of it. */
-  void failed(Problem problem, Outcome outcome);
+  void failed(CallError problem, Outcome outcome);
 
   /** The same, to be sent beside this one over another broker; null if it is sent once only. */
   @Nullable ClientBatch twin();

@@ -10,23 +10,23 @@ import java.util.TreeMap;
  * State shared by the clients of one run.
  */
 final class ClientWorld {
-  private final Surroundings surroundings;
+  private final ClientEnvironment environment;
   private final Recorder recorder;
-  private final TopicBook topics = new TopicBook();
+  private final TopicRegistry topics = new TopicRegistry();
   private final OperationCounts counts = new OperationCounts();
-  private final Conduct conduct;
+  private final ResponseChecks responseChecks;
   private final SortedMap<PartitionId, Long> acknowledgedEnds = new TreeMap<>();
   private long sessions;
   private boolean stopping;
 
-  ClientWorld(Surroundings surroundings) {
-    this.surroundings = surroundings;
-    this.recorder = new Recorder(surroundings::nowNanos);
-    this.conduct = new Conduct(surroundings::broken);
+  ClientWorld(ClientEnvironment environment) {
+    this.environment = environment;
+    this.recorder = new Recorder(environment::nowNanos);
+    this.responseChecks = new ResponseChecks(environment::broken);
   }
 
-  Surroundings surroundings() {
-    return surroundings;
+  ClientEnvironment environment() {
+    return environment;
   }
 
   Recorder recorder() {
@@ -35,10 +35,10 @@ final class ClientWorld {
 
   /** The clock of the history. */
   long nowNanos() {
-    return surroundings.nowNanos();
+    return environment.nowNanos();
   }
 
-  TopicBook topics() {
+  TopicRegistry topics() {
     return topics;
   }
 
@@ -46,13 +46,13 @@ final class ClientWorld {
     return counts;
   }
 
-  Conduct conduct() {
-    return conduct;
+  ResponseChecks responseChecks() {
+    return responseChecks;
   }
 
   /** How many brokers may be given new replicas; at least 1. */
   int activeBrokers() {
-    return Math.max(1, surroundings.activeBrokers());
+    return Math.max(1, environment.activeBrokers());
   }
 
   /** Number of a new session of some client. */
@@ -77,11 +77,11 @@ final class ClientWorld {
   /** A client was told that records are in a partition. */
   void acknowledged(PartitionId partition, long firstOffset, int records) {
     acknowledgedEnds.merge(partition, firstOffset + records, Math::max);
-    surroundings.acknowledged(partition, firstOffset, records);
+    environment.acknowledged(partition, firstOffset, records);
   }
 
   /** Of a name that was never used for another topic. */
   long topicId(String topic) {
-    return surroundings.topicId(topic).orElseGet(() -> topics.idOf(topic));
+    return environment.topicId(topic).orElseGet(() -> topics.idOf(topic));
   }
 }

@@ -32,7 +32,7 @@ final class ConsumeCall implements ClientResponseObserver<ConsumeRequest, Consum
     void received(ConsumeResponse message, String where);
 
     /** Nothing more comes; null if the member ended it, or left. */
-    void ended(@Nullable Problem problem);
+    void ended(@Nullable CallError problem);
   }
 
   private final Caller caller;
@@ -152,13 +152,13 @@ final class ConsumeCall implements ClientResponseObserver<ConsumeRequest, Consum
     if (message.hasOpened() == opened) {
       caller
           .world()
-          .conduct()
+          .responseChecks()
           .wrong("a stream is opened first, and once", where() + ": " + message);
     }
     opened = true;
     switch (message.getMessageCase()) {
       case GOING_AWAY -> goingAway(message.getGoingAway().getGraceMs());
-      case MESSAGE_NOT_SET -> caller.world().conduct().wrong("a message says something", where());
+      case MESSAGE_NOT_SET -> caller.world().responseChecks().wrong("a message says something", where());
       default -> listener.received(message, where());
     }
     if (dawdles()) {
@@ -203,8 +203,8 @@ final class ConsumeCall implements ClientResponseObserver<ConsumeRequest, Consum
 
   @Override
   public void onError(Throwable error) {
-    Problem problem = Problem.ofCall(error, sent.happened());
-    caller.world().conduct().check(where(), problem, cancelled);
+    CallError problem = CallError.ofCall(error, sent.happened());
+    caller.world().responseChecks().check(where(), problem, cancelled);
     if (problem.mayPass() && !cancelled) {
       caller.failed(broker);
     }
@@ -214,12 +214,12 @@ final class ConsumeCall implements ClientResponseObserver<ConsumeRequest, Consum
   @Override
   public void onCompleted() {
     if (!leaving) {
-      caller.world().conduct().wrong("a membership has no end of its own", where());
+      caller.world().responseChecks().wrong("a membership has no end of its own", where());
     }
     end(null);
   }
 
-  private void end(@Nullable Problem problem) {
+  private void end(@Nullable CallError problem) {
     over = true;
     deaf();
     listener.ended(problem);

@@ -25,7 +25,7 @@ final class EventBatch implements ClientBatch {
 
   private final Caller caller;
   private final KnownTopic topic;
-  private final Outgoing.Plan plan;
+  private final InFlightBatch.Plan plan;
   private final List<Event> events;
   private final Codec codec;
 
@@ -33,7 +33,7 @@ final class EventBatch implements ClientBatch {
   private final List<Recorder.@Nullable Begun<Produce>> open = new ArrayList<>();
 
   private EventBatch(
-      Caller caller, KnownTopic topic, Outgoing.Plan plan, List<Event> events, Codec codec) {
+      Caller caller, KnownTopic topic, InFlightBatch.Plan plan, List<Event> events, Codec codec) {
     this.caller = caller;
     this.topic = topic;
     this.plan = plan;
@@ -48,7 +48,7 @@ final class EventBatch implements ClientBatch {
    * @param codec how they are compressed, CODEC_UNSPECIFIED if they are not
    */
   static EventBatch begin(
-      Caller caller, KnownTopic topic, Outgoing.Plan plan, List<Event> events, Codec codec) {
+      Caller caller, KnownTopic topic, InFlightBatch.Plan plan, List<Event> events, Codec codec) {
     EventBatch made = new EventBatch(caller, topic, plan, events, codec);
     events.forEach(event -> made.open.add(made.record(event)));
     topic.writeBegins();
@@ -81,7 +81,7 @@ final class EventBatch implements ClientBatch {
 
   @Override
   public @Nullable Integer namedPartition() {
-    return plan.choice() == Outgoing.Choice.NAMED ? events.get(0).partition() : null;
+    return plan.choice() == InFlightBatch.Choice.NAMED ? events.get(0).partition() : null;
   }
 
   @Override
@@ -110,19 +110,19 @@ final class EventBatch implements ClientBatch {
   }
 
   @Override
-  public @Nullable Problem answered(List<PartitionResult> results, String where) {
-    Problem problem = null;
+  public @Nullable CallError answered(List<PartitionResult> results, String where) {
+    CallError problem = null;
     for (PartitionResult result : results) {
       List<Integer> numbers = numbersOf(result);
       if (!fits(result, numbers)) {
         caller
             .world()
-            .conduct()
+            .responseChecks()
             .wrong("a result is of records that were sent", where + ": " + result + " of " + this);
         return problem;
       }
       if (result.hasFailure()) {
-        Problem failure = caller.world().conduct().failureOf(result, where);
+        CallError failure = caller.world().responseChecks().failureOf(result, where);
         numbers.forEach(number -> failed(number, failure, failure.outcome()));
         problem = failure;
       } else {
@@ -130,7 +130,7 @@ final class EventBatch implements ClientBatch {
       }
     }
     if (open.stream().anyMatch(begun -> begun != null)) {
-      caller.world().conduct().wrong("each record has a result", where + ": not all of " + this);
+      caller.world().responseChecks().wrong("each record has a result", where + ": not all of " + this);
     }
     return problem;
   }
@@ -168,7 +168,7 @@ final class EventBatch implements ClientBatch {
           result.getRecordOffsetsCount() == 0
               ? result.getFirstOffset() + i
               : result.getRecordOffsets(i);
-      Produce.Sending sending = sending(Outgoing.durabilityOf(result));
+      Produce.Sending sending = sending(InFlightBatch.durabilityOf(result));
       complete(
           numbers.get(i),
           sent ->
@@ -191,7 +191,7 @@ final class EventBatch implements ClientBatch {
   }
 
   @Override
-  public void failed(Problem problem, Outcome outcome) {
+  public void failed(CallError problem, Outcome outcome) {
     for (int i = 0; i < events.size(); i++) {
       failed(i, problem, outcome);
     }
@@ -201,7 +201,7 @@ final class EventBatch implements ClientBatch {
     count(outcome == Outcome.NOT_APPLIED ? "refused" : "unknown");
   }
 
-  private void failed(int number, Problem problem, Outcome outcome) {
+  private void failed(int number, CallError problem, Outcome outcome) {
     String reason = problem.reason().isEmpty() ? problem.code().name() : problem.reason();
     complete(
         number,

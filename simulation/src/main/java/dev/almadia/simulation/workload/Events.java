@@ -40,11 +40,11 @@ final class Events implements BatchSource {
   }
 
   @Override
-  public ClientBatch next(KnownTopic topic, Outgoing.Plan plan) {
+  public ClientBatch next(KnownTopic topic, InFlightBatch.Plan plan) {
     return EventBatch.begin(caller, topic, plan, draw(topic, plan), codec);
   }
 
-  private List<Event> draw(KnownTopic topic, Outgoing.Plan plan) {
+  private List<Event> draw(KnownTopic topic, InFlightBatch.Plan plan) {
     SimRandom random = caller.random();
     List<List<Event>> before = sent.computeIfAbsent(topic.topicId(), id -> new ArrayList<>());
     List<Event> batch = new ArrayList<>();
@@ -70,7 +70,7 @@ final class Events implements BatchSource {
     return batch;
   }
 
-  private Event make(KnownTopic topic, Outgoing.Choice choice, int named) {
+  private Event make(KnownTopic topic, InFlightBatch.Choice choice, int named) {
     Value value = maker.next(topic);
     ByteString id = ByteString.copyFromUtf8(value.client() + "-" + value.sequence());
     Record.Builder record = maker.record(value, topic).setRecordId(id);

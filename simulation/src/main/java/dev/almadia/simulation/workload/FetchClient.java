@@ -238,7 +238,7 @@ final class FetchClient implements WorkloadClient {
               .toString();
       caller
           .world()
-          .conduct()
+          .responseChecks()
           .broken(
               "G3",
               rule,
@@ -259,7 +259,7 @@ final class FetchClient implements WorkloadClient {
                   + response.getHighWatermark());
     }
 
-    private void failed(Problem problem) {
+    private void failed(CallError problem) {
       busy = false;
       leader = problem.is("NOT_LEADER") ? problem.number("leader_broker_id") : 0;
       boolean outOfRange = problem.is("OFFSET_OUT_OF_RANGE");
@@ -269,13 +269,13 @@ final class FetchClient implements WorkloadClient {
       end(read -> read, false);
     }
 
-    private void outOfRange(Problem problem) {
+    private void outOfRange(CallError problem) {
       long offset = request.getPosition().getOffset();
       long end = problem.number("high_watermark");
       if (offset >= problem.number("log_start_offset") && offset <= end) {
         caller
             .world()
-            .conduct()
+            .responseChecks()
             .wrong("an offset in range is served", where + " " + problem.metadata());
       } else if (from.isOpen()
           && from.isSynced()
@@ -283,7 +283,7 @@ final class FetchClient implements WorkloadClient {
           && readable.isTakenBack(offset, end)) {
         caller
             .world()
-            .conduct()
+            .responseChecks()
             .broken(
                 "G4",
                 "what was readable stays readable",
@@ -296,7 +296,7 @@ final class FetchClient implements WorkloadClient {
       if (offset <= acknowledgedEnd && end < offset && from.isOpen() && from.isSynced()) {
         caller
             .world()
-            .conduct()
+            .responseChecks()
             .broken(
                 "G5",
                 "what was acknowledged is in range",

@@ -123,7 +123,7 @@ final class FinalReads {
     private void resolved(Recorder.Begun<Resolve> resolve, ResolvedOffset offset) {
       if (offset.hasFailure()) {
         resolve.complete(question -> question);
-        again(Problem.ofPart(offset.getFailure()), this::begin);
+        again(CallError.ofPart(offset.getFailure()), this::begin);
         return;
       }
       resolve.complete(question -> question.answered(offset.getOffset()));
@@ -181,7 +181,7 @@ final class FinalReads {
       }
     }
 
-    private void again(Problem problem, Runnable step) {
+    private void again(CallError problem, Runnable step) {
       lastProblem = partition + ": " + problem;
       caller.process().afterMillis(caller.random().between(1, PAUSE_MILLIS), step);
     }

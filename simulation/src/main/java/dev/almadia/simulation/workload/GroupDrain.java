@@ -4,7 +4,7 @@ package dev.almadia.simulation.workload;
 import dev.almadia.history.Commit;
 import dev.almadia.history.PartitionId;
 import dev.almadia.history.Recorder;
-import dev.almadia.history.Tenure;
+import dev.almadia.history.AssignmentId;
 import dev.almadia.v1.CommittedOffset;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
 import dev.almadia.v1.GetCommittedOffsetsResponse;
@@ -23,7 +23,7 @@ final class GroupDrain {
   private static final long PAUSE_MILLIS = 200;
 
   private final Caller caller;
-  private final GroupTerms terms;
+  private final GroupSpec terms;
   private final List<Integer> brokers;
   private final GroupMemberClient member;
   private final long session;
@@ -37,7 +37,7 @@ final class GroupDrain {
    * @param memberCaller calls of the member
    * @param brokers the healthy ones
    */
-  GroupDrain(Caller caller, Caller memberCaller, GroupTerms terms, List<Integer> brokers) {
+  GroupDrain(Caller caller, Caller memberCaller, GroupSpec terms, List<Integer> brokers) {
     this.caller = caller;
     this.terms = terms;
     this.brokers = List.copyOf(brokers);
@@ -124,7 +124,7 @@ final class GroupDrain {
             session,
             call ->
                 Commit.begun(
-                    call, partition, Tenure.nobody(terms.group()), Commit.Kind.READ, Commit.NONE));
+                    call, partition, AssignmentId.nobody(terms.group()), Commit.Kind.READ, Commit.NONE));
   }
 
   private void answered(

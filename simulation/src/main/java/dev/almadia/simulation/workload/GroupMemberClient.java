@@ -65,7 +65,7 @@ final class GroupMemberClient implements WorkloadClient, MemberStream.Owner {
   }
 
   private final Caller caller;
-  private final GroupTerms terms;
+  private final GroupSpec terms;
   private final Style style;
   private final IntSupplier broker;
   private final List<MemberStream> streams = new ArrayList<>();
@@ -77,7 +77,7 @@ final class GroupMemberClient implements WorkloadClient, MemberStream.Owner {
    *
    * @param broker where to open the next stream
    */
-  GroupMemberClient(Caller caller, GroupTerms terms, Style style, IntSupplier broker) {
+  GroupMemberClient(Caller caller, GroupSpec terms, Style style, IntSupplier broker) {
     this.caller = caller;
     this.terms = terms;
     this.style = style;
@@ -148,7 +148,7 @@ final class GroupMemberClient implements WorkloadClient, MemberStream.Owner {
   }
 
   @Override
-  public void ended(MemberStream stream, @Nullable Problem problem) {
+  public void ended(MemberStream stream, @Nullable CallError problem) {
     streams.remove(stream);
     if (!streams.isEmpty()) {
       return;

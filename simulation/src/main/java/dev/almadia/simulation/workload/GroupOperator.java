@@ -5,7 +5,7 @@ import dev.almadia.history.Commit;
 import dev.almadia.history.Outcome;
 import dev.almadia.history.PartitionId;
 import dev.almadia.history.Recorder;
-import dev.almadia.history.Tenure;
+import dev.almadia.history.AssignmentId;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.CommitOffsetsResponse;
@@ -46,7 +46,7 @@ final class GroupOperator implements WorkloadClient {
   private static final long GROUP_PAUSE_MILLIS_MAX = 4_000;
 
   private final Caller caller;
-  private final List<GroupTerms> groups;
+  private final List<GroupSpec> groups;
   private final Pace pace;
   private final long session;
 
@@ -56,7 +56,7 @@ final class GroupOperator implements WorkloadClient {
   private int underWay;
 
   /** An operator of these groups. */
-  GroupOperator(Caller caller, List<GroupTerms> groups) {
+  GroupOperator(Caller caller, List<GroupSpec> groups) {
     this.caller = caller;
     this.groups = List.copyOf(groups);
     this.pace = new Pace(caller, PAUSE_MILLIS, this::step);
@@ -80,7 +80,7 @@ final class GroupOperator implements WorkloadClient {
 
   private void step() {
     SimRandom random = caller.random();
-    GroupTerms terms = random.pick(groups);
+    GroupSpec terms = random.pick(groups);
     KnownTopic topic = caller.world().topics().pick(random);
     if (topic == null || !terms.reads(topic)) {
       return;
@@ -108,7 +108,7 @@ final class GroupOperator implements WorkloadClient {
       String method,
       BiConsumer<GroupServiceGrpc.GroupServiceStub, StreamObserver<R>> invoke,
       Consumer<R> got,
-      Consumer<Problem> failed) {
+      Consumer<CallError> failed) {
     underWay++;
     caller.<GroupServiceGrpc.GroupServiceStub, R>call(
         new Caller.Ask(method, caller.broker(), DEADLINE_MILLIS, false),
@@ -127,14 +127,14 @@ final class GroupOperator implements WorkloadClient {
   }
 
   private Recorder.Begun<Commit> begin(
-      GroupTerms terms, PartitionId partition, Commit.Kind kind, long offset) {
+      GroupSpec terms, PartitionId partition, Commit.Kind kind, long offset) {
     return caller
         .world()
         .recorder()
         .begin(
             caller.client(),
             session,
-            call -> Commit.begun(call, partition, Tenure.nobody(terms.group()), kind, offset));
+            call -> Commit.begun(call, partition, AssignmentId.nobody(terms.group()), kind, offset));
   }
 
   private static TopicPartition source(PartitionId partition) {
@@ -144,7 +144,7 @@ final class GroupOperator implements WorkloadClient {
         .build();
   }
 
-  private void ask(GroupTerms terms, PartitionId partition) {
+  private void ask(GroupSpec terms, PartitionId partition) {
     Recorder.Begun<Commit> begun = begin(terms, partition, Commit.Kind.READ, Commit.NONE);
     GetCommittedOffsetsRequest request =
         GetCommittedOffsetsRequest.newBuilder()
@@ -169,12 +169,12 @@ final class GroupOperator implements WorkloadClient {
         });
   }
 
-  private static String key(GroupTerms terms, PartitionId partition) {
+  private static String key(GroupSpec terms, PartitionId partition) {
     return terms.group() + " " + partition;
   }
 
   /** Accepted only while nobody has the partition. */
-  private void commit(GroupTerms terms, PartitionId partition) {
+  private void commit(GroupSpec terms, PartitionId partition) {
     long end = caller.world().acknowledgedEnd(partition);
     long offset = caller.random().between(0L, end);
     Recorder.Begun<Commit> begun = begin(terms, partition, Commit.Kind.COMMIT, offset);
@@ -192,18 +192,18 @@ final class GroupOperator implements WorkloadClient {
 
   private void end(Recorder.Begun<Commit> begun, CommittedOffset result) {
     if (result.hasFailure()) {
-      end(begun, Problem.ofPart(result.getFailure()));
+      end(begun, CallError.ofPart(result.getFailure()));
     } else {
       long offset = result.hasOffset() ? result.getOffset() : Commit.NONE;
       begun.complete(commit -> commit.applied(offset));
     }
   }
 
-  private static void end(Recorder.Begun<Commit> begun, Problem problem) {
+  private static void end(Recorder.Begun<Commit> begun, CallError problem) {
     begun.complete(commit -> commit.failed(problem.outcome()));
   }
 
-  private void reset(GroupTerms terms, PartitionId partition) {
+  private void reset(GroupSpec terms, PartitionId partition) {
     Recorder.Begun<Commit> begun = begin(terms, partition, Commit.Kind.RESET, Commit.NONE);
     ResetOffsetsRequest.Builder request =
         ResetOffsetsRequest.newBuilder()
@@ -230,7 +230,7 @@ final class GroupOperator implements WorkloadClient {
         });
   }
 
-  private void pause(GroupTerms terms) {
+  private void pause(GroupSpec terms) {
     PauseGroupRequest request =
         PauseGroupRequest.newBuilder()
             .setGroup(terms.group())
@@ -250,13 +250,13 @@ final class GroupOperator implements WorkloadClient {
                 });
   }
 
-  private void resume(GroupTerms terms) {
+  private void resume(GroupSpec terms) {
     ResumeGroupRequest request = ResumeGroupRequest.newBuilder().setGroup(terms.group()).build();
     this.<ResumeGroupResponse>call(
         "ResumeGroup", (stub, out) -> stub.resumeGroup(request, out), done -> {}, problem -> {});
   }
 
-  private void removeSomebody(GroupTerms terms) {
+  private void removeSomebody(GroupSpec terms) {
     GetGroupRequest request = GetGroupRequest.newBuilder().setGroup(terms.group()).build();
     this.<GetGroupResponse>call(
         "GetGroup",
@@ -265,7 +265,7 @@ final class GroupOperator implements WorkloadClient {
         problem -> {});
   }
 
-  private void remove(GroupTerms terms, List<GroupMember> members) {
+  private void remove(GroupSpec terms, List<GroupMember> members) {
     @Nullable GroupMember member = members.isEmpty() ? null : caller.random().pick(members);
     if (member != null && !caller.world().isStopping()) {
       RemoveMemberRequest request =

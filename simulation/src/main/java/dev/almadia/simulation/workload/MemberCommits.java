@@ -27,10 +27,10 @@ final class MemberCommits {
   }
 
   /** Commits all that came of these partitions. */
-  ConsumeCommit next(List<HeldPartition> partitions) {
+  ConsumeCommit next(List<MemberPartition> partitions) {
     List<Sent> sent = new ArrayList<>();
     ConsumeCommit.Builder commit = ConsumeCommit.newBuilder().setCommitId(++lastId);
-    for (HeldPartition partition : partitions) {
+    for (MemberPartition partition : partitions) {
       long offset = partition.nextOffset();
       partition.commits();
       sent.add(
@@ -77,8 +77,8 @@ final class MemberCommits {
 
   private void answered(Sent sent, CommitResult result, String where) {
     if (result.hasFailure()) {
-      Problem problem = Problem.ofPart(result.getFailure());
-      caller.world().conduct().check(where, problem, false);
+      CallError problem = CallError.ofPart(result.getFailure());
+      caller.world().responseChecks().check(where, problem, false);
       sent.begun().complete(commit -> commit.failed(problem.outcome()));
       caller.world().counts().add("commit", problem.outcome());
       return;
@@ -91,6 +91,6 @@ final class MemberCommits {
   }
 
   private void wrong(String rule, String where, Object message) {
-    caller.world().conduct().broken("G8", rule, where + ": " + message);
+    caller.world().responseChecks().broken("G8", rule, where + ": " + message);
   }
 }

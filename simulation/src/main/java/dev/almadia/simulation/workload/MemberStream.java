@@ -30,16 +30,16 @@ final class MemberStream implements ConsumeCall.Listener {
     void joined(String memberId);
 
     /** The stream is over. */
-    void ended(MemberStream stream, @Nullable Problem problem);
+    void ended(MemberStream stream, @Nullable CallError problem);
   }
 
   private final Caller caller;
-  private final GroupTerms terms;
+  private final GroupSpec terms;
   private final GroupMemberClient.Style style;
   private final Owner owner;
   private final ConsumeCall call;
   private final MemberCommits commits;
-  private final SortedMap<Long, HeldPartition> held = new TreeMap<>();
+  private final SortedMap<Long, MemberPartition> held = new TreeMap<>();
   private long openedNanos;
   private long epoch;
   private boolean commitIsDue;
@@ -51,7 +51,7 @@ final class MemberStream implements ConsumeCall.Listener {
    * @param broker where to open it
    */
   MemberStream(
-      Caller caller, GroupTerms terms, GroupMemberClient.Style style, int broker, Owner owner) {
+      Caller caller, GroupSpec terms, GroupMemberClient.Style style, int broker, Owner owner) {
     this.caller = caller;
     this.terms = terms;
     this.style = style;
@@ -110,8 +110,8 @@ final class MemberStream implements ConsumeCall.Listener {
     }
   }
 
-  private Optional<HeldPartition> find(long sessionId, String where) {
-    HeldPartition partition = held.get(sessionId);
+  private Optional<MemberPartition> find(long sessionId, String where) {
+    MemberPartition partition = held.get(sessionId);
     if (partition == null) {
       broken("a member hears of what it has", where, sessionId);
     }
@@ -120,14 +120,14 @@ final class MemberStream implements ConsumeCall.Listener {
 
   private void broken(String rule, String where, long sessionId) {
     String text = where + ": partition session " + sessionId + " of group " + terms.group();
-    caller.world().conduct().broken("G8", rule, text);
+    caller.world().responseChecks().broken("G8", rule, text);
   }
 
   private void assigned(ConsumeAssigned message, String where) {
-    HeldPartition.Membership membership =
-        new HeldPartition.Membership(terms.group(), epoch, openedNanos, terms.forHistory());
-    HeldPartition taken =
-        new HeldPartition(caller, partitionOf(message.getSource()), membership, message);
+    MemberPartition.Membership membership =
+        new MemberPartition.Membership(terms.group(), epoch, openedNanos, terms.forHistory());
+    MemberPartition taken =
+        new MemberPartition(caller, partitionOf(message.getSource()), membership, message);
     if (held.put(taken.sessionId(), taken) != null) {
       broken("a partition is assigned once", where, taken.sessionId());
     }
@@ -158,7 +158,7 @@ final class MemberStream implements ConsumeCall.Listener {
   }
 
   /** Now and then it wants to see something again, or nothing for a while. */
-  private void maybeTurn(HeldPartition partition) {
+  private void maybeTurn(MemberPartition partition) {
     SimRandom random = caller.random();
     if (random.chance(style.turning())) {
       if (random.chance(0.5) && !terms.atMostOnce()) {
@@ -190,8 +190,8 @@ final class MemberStream implements ConsumeCall.Listener {
     }
   }
 
-  private void commit(List<HeldPartition> partitions) {
-    List<HeldPartition> owing = partitions.stream().filter(HeldPartition::owesCommit).toList();
+  private void commit(List<MemberPartition> partitions) {
+    List<MemberPartition> owing = partitions.stream().filter(MemberPartition::owesCommit).toList();
     if (!over && !owing.isEmpty() && !terms.atMostOnce()) {
       call.commit(commits.next(owing));
     }
@@ -208,7 +208,7 @@ final class MemberStream implements ConsumeCall.Listener {
             .afterMillis(
                 caller.random().between(1, style.revokeMillisMax()),
                 () -> {
-                  HeldPartition partition = held.get(sessionId);
+                  MemberPartition partition = held.get(sessionId);
                   if (over || partition == null) {
                     return;
                   }
@@ -224,14 +224,14 @@ final class MemberStream implements ConsumeCall.Listener {
   }
 
   private void revoked(long sessionId, String where) {
-    find(sessionId, where).ifPresent(HeldPartition::close);
+    find(sessionId, where).ifPresent(MemberPartition::close);
     held.remove(sessionId);
   }
 
   /** It cannot be read on: from its start it can. */
   private void stuck(ConsumePartitionError message, String where) {
-    Problem problem = Problem.ofPart(message.getFailure());
-    caller.world().conduct().check(where, problem, false);
+    CallError problem = CallError.ofPart(message.getFailure());
+    caller.world().responseChecks().check(where, problem, false);
     if (problem.number("requested") > problem.number("high_watermark")) {
       broken("no group is ahead of its topic", where + problem, message.getPartitionSessionId());
     }
@@ -245,12 +245,12 @@ final class MemberStream implements ConsumeCall.Listener {
   }
 
   @Override
-  public void ended(@Nullable Problem problem) {
+  public void ended(@Nullable CallError problem) {
     over = true;
     if (problem != null) {
       caller.world().counts().addRead("consume", false);
     }
-    held.values().forEach(HeldPartition::close);
+    held.values().forEach(MemberPartition::close);
     held.clear();
     owner.ended(this, problem);
   }

@@ -31,7 +31,7 @@ final class OpenedProducerClient implements WorkloadClient {
    * @param pauseMillis between two batches, on average
    */
   record Style(
-      Outgoing.Choice choice,
+      InFlightBatch.Choice choice,
       boolean opensFirst,
       double reopenShare,
       double givesUpShare,
@@ -39,7 +39,7 @@ final class OpenedProducerClient implements WorkloadClient {
       long pauseMillis) {
     static Style draw(SimRandom random, long pauseMillis) {
       return new Style(
-          random.pick(List.of(Outgoing.Choice.values())),
+          random.pick(List.of(InFlightBatch.Choice.values())),
           random.chance(0.5),
           random.pick(List.of(0.0, 0.1, 0.5)),
           random.pick(List.of(0.0, 0.5)),
@@ -56,7 +56,7 @@ final class OpenedProducerClient implements WorkloadClient {
   private final String producerId;
 
   /** By topic id. */
-  private final SortedMap<Long, Numbering> numberings = new TreeMap<>();
+  private final SortedMap<Long, SequenceTracker> numberings = new TreeMap<>();
 
   private boolean busy;
 
@@ -90,9 +90,9 @@ final class OpenedProducerClient implements WorkloadClient {
       return;
     }
     busy = true;
-    Numbering numbering =
+    SequenceTracker numbering =
         numberings.computeIfAbsent(
-            topic.topicId(), id -> new Numbering(caller, topic, producerId, style.choice()));
+            topic.topicId(), id -> new SequenceTracker(caller, topic, producerId, style.choice()));
     if (numbering.mustOpen() || (style.opensFirst() && numbering.epoch() == 0)) {
       open(numbering);
     } else {
@@ -100,12 +100,12 @@ final class OpenedProducerClient implements WorkloadClient {
     }
   }
 
-  private void next(Numbering numbering) {
-    Outgoing batch = numbering.begin(maker, KIND, numbering.anyPartition(), session);
+  private void next(SequenceTracker numbering) {
+    InFlightBatch batch = numbering.begin(maker, KIND, numbering.anyPartition(), session);
     send(numbering, batch);
   }
 
-  private void send(Numbering numbering, Outgoing batch) {
+  private void send(SequenceTracker numbering, InFlightBatch batch) {
     numbering.sending(batch);
     ProduceRequest.Builder request =
         ProduceRequest.newBuilder()
@@ -126,7 +126,7 @@ final class OpenedProducerClient implements WorkloadClient {
         ProducerServiceGrpc::newStub,
         (stub, out) -> stub.produce(request.build(), out),
         response -> {
-          Problem problem = batch.answered(response.getResultsList(), where);
+          CallError problem = batch.answered(response.getResultsList(), where);
           if (problem == null) {
             acknowledged(numbering, batch);
           } else {
@@ -139,7 +139,7 @@ final class OpenedProducerClient implements WorkloadClient {
         });
   }
 
-  private void acknowledged(Numbering numbering, Outgoing batch) {
+  private void acknowledged(SequenceTracker numbering, InFlightBatch batch) {
     if (caller.random().chance(style.onceMoreShare()) && !caller.world().isStopping()) {
       send(numbering, batch);
     } else {
@@ -148,7 +148,7 @@ final class OpenedProducerClient implements WorkloadClient {
     }
   }
 
-  private void failed(Numbering numbering, Outgoing batch, Problem problem, String where) {
+  private void failed(SequenceTracker numbering, InFlightBatch batch, CallError problem, String where) {
     numbering.check(problem, false, where);
     boolean fenced = problem.is("PRODUCER_FENCED");
     if (caller.world().isStopping() || (!problem.mayPass() && !fenced)) {
@@ -165,7 +165,7 @@ final class OpenedProducerClient implements WorkloadClient {
     caller.process().afterMillis(caller.random().between(1, PAUSE_MILLIS_MAX), step);
   }
 
-  private void open(Numbering numbering) {
+  private void open(SequenceTracker numbering) {
     Caller.Ask ask = new Caller.Ask("OpenProducer", caller.broker(), OPEN_MILLIS, false);
     OpenProducerRequest request =
         OpenProducerRequest.newBuilder()
@@ -189,14 +189,14 @@ final class OpenedProducerClient implements WorkloadClient {
         });
   }
 
-  private void opened(Numbering numbering, OpenProducerResponse response, String where) {
+  private void opened(SequenceTracker numbering, OpenProducerResponse response, String where) {
     if (response.getTopicId() != numbering.topic().topicId()) {
       numbering.abandon();
       busy = false;
       return;
     }
     boolean givesUp = caller.world().isStopping() || caller.random().chance(style.givesUpShare());
-    List<Outgoing> again =
+    List<InFlightBatch> again =
         numbering.opened(response.getProducerEpoch(), response.getPositionsList(), givesUp, where);
     if (!again.isEmpty()) {
       send(numbering, again.get(0));

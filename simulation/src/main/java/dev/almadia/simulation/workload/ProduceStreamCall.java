@@ -41,7 +41,7 @@ final class ProduceStreamCall<B extends ClientBatch>
      * @param left batches without acknowledgement, in order; what is known of them is noted
      * @param problem why; null if it ended in peace
      */
-    void ended(List<B> left, @Nullable Problem problem);
+    void ended(List<B> left, @Nullable CallError problem);
   }
 
   private record Pending<B extends ClientBatch>(long batchId, B batch, long bytes) {}
@@ -188,10 +188,10 @@ final class ProduceStreamCall<B extends ClientBatch>
       case WINDOW -> window = message.getWindow();
       case ACK -> acknowledged(message.getAck());
       case GOING_AWAY -> caller.failed(broker);
-      case MESSAGE_NOT_SET -> caller.world().conduct().wrong("a message says something", where());
+      case MESSAGE_NOT_SET -> caller.world().responseChecks().wrong("a message says something", where());
     }
     if (window == null) {
-      caller.world().conduct().wrong("a stream is opened first", where() + ": " + message);
+      caller.world().responseChecks().wrong("a stream is opened first", where() + ": " + message);
     }
     if (pending.isEmpty() && !finishing) {
       deaf();
@@ -202,14 +202,14 @@ final class ProduceStreamCall<B extends ClientBatch>
 
   private void opened(ProduceStreamResponse message) {
     if (window != null) {
-      caller.world().conduct().wrong("a stream is opened once", where());
+      caller.world().responseChecks().wrong("a stream is opened once", where());
     }
     window = message.getOpened().getWindow();
     // Of a name that was used again the broker may know only the topic before.
     if (topic.isOnlyOne() && message.getOpened().getPartitions() != topic.partitions()) {
       caller
           .world()
-          .conduct()
+          .responseChecks()
           .wrong(
               "a topic keeps its partitions",
               where() + ": " + topic + " has " + message.getOpened().getPartitions());
@@ -222,7 +222,7 @@ final class ProduceStreamCall<B extends ClientBatch>
     if (first == null || first.batchId() != ack.getBatchId()) {
       caller
           .world()
-          .conduct()
+          .responseChecks()
           .wrong(
               "acks come in the order of the batches",
               where()
@@ -233,11 +233,11 @@ final class ProduceStreamCall<B extends ClientBatch>
       return;
     }
     unackedBytes -= first.bytes();
-    Problem problem = first.batch().answered(ack.getResultsList(), where());
+    CallError problem = first.batch().answered(ack.getResultsList(), where());
     if (problem != null) {
       caller
           .world()
-          .conduct()
+          .responseChecks()
           .wrong("only a batch that was applied as a whole is acknowledged", where() + problem);
     }
     first.batch().close();
@@ -245,8 +245,8 @@ final class ProduceStreamCall<B extends ClientBatch>
 
   @Override
   public void onError(Throwable error) {
-    Problem problem = Problem.ofCall(error, left.happened());
-    caller.world().conduct().check(where(), problem, cancelled);
+    CallError problem = CallError.ofCall(error, left.happened());
+    caller.world().responseChecks().check(where(), problem, cancelled);
     if (problem.mayPass()) {
       caller.failed(broker);
     }
@@ -263,7 +263,7 @@ final class ProduceStreamCall<B extends ClientBatch>
     if (!finishing || !pending.isEmpty()) {
       caller
           .world()
-          .conduct()
+          .responseChecks()
           .wrong(
               "a stream ends when all is acknowledged",
               where() + ": " + pending.size() + " batches have no answer");
@@ -271,7 +271,7 @@ final class ProduceStreamCall<B extends ClientBatch>
     end(null);
   }
 
-  private void end(@Nullable Problem problem) {
+  private void end(@Nullable CallError problem) {
     deaf();
     out = null;
     List<B> open = new ArrayList<>();

@@ -34,7 +34,7 @@ final class ProducerClient implements WorkloadClient {
    * @param pauseMillis between the beginnings of two batches, on average
    */
   record Style(
-      Outgoing.Choice choice,
+      InFlightBatch.Choice choice,
       boolean sticky,
       boolean direct,
       boolean retries,
@@ -43,7 +43,7 @@ final class ProducerClient implements WorkloadClient {
     static Style draw(SimRandom random, long pauseMillis) {
       boolean direct = random.chance(0.3);
       return new Style(
-          direct ? Outgoing.Choice.NAMED : random.pick(List.of(Outgoing.Choice.values())),
+          direct ? InFlightBatch.Choice.NAMED : random.pick(List.of(InFlightBatch.Choice.values())),
           random.chance(0.3),
           direct,
           random.chance(0.4),
@@ -93,8 +93,8 @@ final class ProducerClient implements WorkloadClient {
     if (!style.sticky() || random.chance(0.02)) {
       stickyPartition = random.below(Integer.MAX_VALUE);
     }
-    Outgoing.Plan plan =
-        new Outgoing.Plan(
+    InFlightBatch.Plan plan =
+        new InFlightBatch.Plan(
             "produce", style.choice(), stickyPartition % topic.partitions(), session, false, null);
     ClientBatch batch = source.next(topic, plan);
     ClientBatch twin = batch.twin();
@@ -142,7 +142,7 @@ final class ProducerClient implements WorkloadClient {
     }
 
     private void answered(Caller.Ask ask, ProduceResponse response) {
-      Problem problem =
+      CallError problem =
           batch.answered(response.getResultsList(), caller.where(ask.method(), ask.broker()));
       for (PartitionResult result : response.getResultsList()) {
         learn(result.getPartition(), result.getHint().getLeaderBrokerId());
@@ -150,7 +150,7 @@ final class ProducerClient implements WorkloadClient {
       ended(problem);
     }
 
-    private void failed(Problem problem) {
+    private void failed(CallError problem) {
       Integer named = batch.namedPartition();
       if (named != null) {
         learn(named, problem.is("NOT_LEADER") ? problem.number("leader_broker_id") : 0);
@@ -161,14 +161,14 @@ final class ProducerClient implements WorkloadClient {
 
     private void learn(int partition, long leader) {
       PartitionId id = batch.topic().partition(partition);
-      if (caller.world().surroundings().isBroker(leader)) {
+      if (caller.world().environment().isBroker(leader)) {
         leaders.put(id, (int) leader);
       } else {
         leaders.remove(id);
       }
     }
 
-    private void ended(@Nullable Problem problem) {
+    private void ended(@Nullable CallError problem) {
       boolean again =
           style.retries()
               && problem != null

@@ -72,7 +72,7 @@ final class ResolveClient implements WorkloadClient {
       ask(topic, partitions, question(), call(caller.broker(), false));
       return;
     }
-    for (int broker : caller.world().surroundings().brokers()) {
+    for (int broker : caller.world().environment().brokers()) {
       ask(topic, partitions, Resolve.Question.LATEST, call(broker, true));
     }
   }
@@ -140,7 +140,7 @@ final class ResolveClient implements WorkloadClient {
     if (!got.equals(request.getPartitionsList())) {
       caller
           .world()
-          .conduct()
+          .responseChecks()
           .wrong(
               "offsets come in the order asked",
               where + ": " + got + " for " + request.getPartitionsList());
@@ -150,10 +150,10 @@ final class ResolveClient implements WorkloadClient {
       ResolvedOffset offset = response.getOffsets(i);
       boolean failed = offset.hasFailure();
       if (failed) {
-        caller.world().conduct().check(where, Problem.ofPart(offset.getFailure()), false);
+        caller.world().responseChecks().check(where, CallError.ofPart(offset.getFailure()), false);
       } else if (offset.getOffset() < offset.getLogStartOffset()
           || offset.getOffset() > offset.getHighWatermark()) {
-        caller.world().conduct().wrong("a resolved offset is in range", where + ": " + offset);
+        caller.world().responseChecks().wrong("a resolved offset is in range", where + ": " + offset);
       }
       // Of a name that was used again nobody knows which incarnation answered.
       boolean counts = !failed && topic.isOnlyOne();

@@ -24,14 +24,14 @@ final class StreamProducerClient implements WorkloadClient {
    * @param pauseMillis between two batches, on average
    */
   record Style(
-      Outgoing.Choice choice,
+      InFlightBatch.Choice choice,
       boolean resends,
       int windowBatches,
       int streamBatchesMax,
       long pauseMillis) {
     static Style draw(SimRandom random, long pauseMillis) {
       return new Style(
-          random.pick(List.of(Outgoing.Choice.values())),
+          random.pick(List.of(InFlightBatch.Choice.values())),
           random.chance(0.5),
           random.between(1, 12),
           random.between(10, 200),
@@ -115,12 +115,12 @@ final class StreamProducerClient implements WorkloadClient {
     }
     return source.next(
         open.topic(),
-        new Outgoing.Plan(
+        new InFlightBatch.Plan(
             "stream", style.choice(), partition, open.session(), !style.resends(), null));
   }
 
   /** The stream is over; these batches were not acknowledged, and have noted what is known. */
-  private void ended(List<ClientBatch> left, @Nullable Problem problem) {
+  private void ended(List<ClientBatch> left, @Nullable CallError problem) {
     stream = null;
     boolean mayPass = problem == null || problem.mayPass();
     if (style.resends() && mayPass && !caller.world().isStopping()) {

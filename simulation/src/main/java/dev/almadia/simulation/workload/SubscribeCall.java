@@ -28,7 +28,7 @@ final class SubscribeCall implements ClientResponseObserver<SubscribeRequest, Su
     void progress(SubscribeProgress message, String where);
 
     /** Nothing more comes; null if the client or the broker ended it in peace. */
-    void ended(@Nullable Problem problem);
+    void ended(@Nullable CallError problem);
   }
 
   /**
@@ -102,8 +102,8 @@ final class SubscribeCall implements ClientResponseObserver<SubscribeRequest, Su
       case PROGRESS -> listener.progress(message.getProgress(), where());
       case GOING_AWAY -> goingAway(message.getGoingAway().getGraceMs());
       case DATA_LOSS ->
-          caller.world().conduct().wrong("a loss is skipped only for who asks for it", where());
-      case MESSAGE_NOT_SET -> caller.world().conduct().wrong("a message says something", where());
+          caller.world().responseChecks().wrong("a loss is skipped only for who asks for it", where());
+      case MESSAGE_NOT_SET -> caller.world().responseChecks().wrong("a message says something", where());
     }
     // What a broken connection has left behind comes even so; who has cancelled takes it at once.
     if (caller.random().chance(reader.slowness()) && !cancelled) {
@@ -136,8 +136,8 @@ final class SubscribeCall implements ClientResponseObserver<SubscribeRequest, Su
 
   @Override
   public void onError(Throwable error) {
-    Problem problem = Problem.ofCall(error, sent.happened());
-    caller.world().conduct().check(where(), problem, cancelled);
+    CallError problem = CallError.ofCall(error, sent.happened());
+    caller.world().responseChecks().check(where(), problem, cancelled);
     if (problem.mayPass() && !cancelled) {
       caller.failed(broker);
     }
@@ -147,12 +147,12 @@ final class SubscribeCall implements ClientResponseObserver<SubscribeRequest, Su
   @Override
   public void onCompleted() {
     if (!reader.stops()) {
-      caller.world().conduct().wrong("a subscription without stop has no end", where());
+      caller.world().responseChecks().wrong("a subscription without stop has no end", where());
     }
     end(null);
   }
 
-  private void end(@Nullable Problem problem) {
+  private void end(@Nullable CallError problem) {
     over = true;
     deaf();
     EventLoop.Event waiting = end;

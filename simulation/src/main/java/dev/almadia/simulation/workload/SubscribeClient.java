@@ -232,7 +232,7 @@ final class SubscribeClient implements WorkloadClient, SubscribeCall.Listener {
     Reading reading = readings.get(partition);
     caller
         .world()
-        .conduct()
+        .responseChecks()
         .broken(
             "G4",
             rule,
@@ -246,7 +246,7 @@ final class SubscribeClient implements WorkloadClient, SubscribeCall.Listener {
   }
 
   @Override
-  public void ended(@Nullable Problem problem) {
+  public void ended(@Nullable CallError problem) {
     stream = null;
     if (problem != null) {
       caller.world().counts().addRead("subscribe", false);
@@ -264,13 +264,13 @@ final class SubscribeClient implements WorkloadClient, SubscribeCall.Listener {
     openLater();
   }
 
-  private void outOfRange(Problem problem) {
+  private void outOfRange(CallError problem) {
     KnownTopic from = topic;
     boolean isCut = problem.number("requested") < problem.number("log_start_offset");
     if (from != null && from.isOpen() && from.isSynced() && !isCut) {
       caller
           .world()
-          .conduct()
+          .responseChecks()
           .broken(
               "G4",
               "what was readable stays readable",

@@ -68,7 +68,7 @@ final class TopicCreation {
         || made.getTopicId() == 0) {
       caller
           .world()
-          .conduct()
+          .responseChecks()
           .wrong(
               "a topic is as it was asked for",
               caller.where(ask.method(), ask.broker()) + ": " + made + " for " + wanted);
@@ -90,7 +90,7 @@ final class TopicCreation {
   private void exists(Topic made) {
     if (slot.last() != null
         && !caller.world().isStopping()
-        && !caller.world().surroundings().isKnownEverywhere(made)) {
+        && !caller.world().environment().isKnownEverywhere(made)) {
       caller.process().afterMillis(PAUSE_MILLIS, () -> exists(made));
       return;
     }
@@ -111,12 +111,12 @@ final class TopicCreation {
     end();
   }
 
-  private void failed(Recorder.Begun<Admin> begun, Problem problem, Caller.Ask ask) {
+  private void failed(Recorder.Begun<Admin> begun, CallError problem, Caller.Ask ask) {
     boolean exists = problem.is("TOPIC_EXISTS");
     if (exists && open == null) {
       caller
           .world()
-          .conduct()
+          .responseChecks()
           .broken(
               "G5",
               "a name that was given back is free",

@@ -63,13 +63,13 @@ final class TopicDeletion {
     caller.world().counts().add("delete topic", outcome);
   }
 
-  private void failed(Recorder.Begun<Admin> begun, Problem problem, Caller.Ask ask) {
+  private void failed(Recorder.Begun<Admin> begun, CallError problem, Caller.Ask ask) {
     note(begun, problem.outcome());
     if (problem.is("TOPIC_NOT_FOUND")) {
       if (!unsure) {
         caller
             .world()
-            .conduct()
+            .responseChecks()
             .broken(
                 "G1",
                 "a topic that was created stays",

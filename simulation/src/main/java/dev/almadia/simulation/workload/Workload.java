@@ -23,17 +23,17 @@ public final class Workload {
   private static final long IDLE_MILLIS_MAX = 40_000;
 
   private final ClientWorld world;
-  private final Surroundings surroundings;
+  private final ClientEnvironment environment;
   private final @Nullable SimCluster cluster;
   private final WorkloadOptions options;
   private final SimRandom random;
   private final List<WorkloadClient> clients = new ArrayList<>();
-  private final List<GroupTerms> groups = new ArrayList<>();
-  private @Nullable OrderClient orders;
+  private final List<GroupSpec> groups = new ArrayList<>();
+  private @Nullable ClusterAdminClient orders;
 
   /** Clients of a simulated cluster that have not begun. */
   public Workload(SimCluster cluster, WorkloadOptions options) {
-    this(new SimSurroundings(cluster), cluster, cluster.world().random(), options);
+    this(new SimEnvironment(cluster), cluster, cluster.world().random(), options);
   }
 
   /**
@@ -42,23 +42,23 @@ public final class Workload {
    * @param random the seed's chance
    * @param options without orders and without cuts of logs: these look into simulated brokers
    */
-  public Workload(Surroundings surroundings, SimRandom random, WorkloadOptions options) {
-    this(surroundings, null, random, options);
+  public Workload(ClientEnvironment environment, SimRandom random, WorkloadOptions options) {
+    this(environment, null, random, options);
   }
 
   private Workload(
-      Surroundings surroundings,
+      ClientEnvironment environment,
       @Nullable SimCluster cluster,
       SimRandom random,
       WorkloadOptions options) {
-    this.world = new ClientWorld(surroundings);
-    this.surroundings = surroundings;
+    this.world = new ClientWorld(environment);
+    this.environment = environment;
     this.cluster = cluster;
     this.options = options;
     this.random = random.split("workload");
     List<String> names = new ArrayList<>();
     for (int i = 1; i <= options.topics(); i++) {
-      names.add(surroundings.prefix() + "topic-" + i);
+      names.add(environment.prefix() + "topic-" + i);
     }
     clients.add(new AdminClient(newCaller(), options, names));
     addWriters();
@@ -73,17 +73,17 @@ public final class Workload {
   /** They know more of the cluster than its API tells. */
   private void addInsiders(SimCluster known) {
     if (options.orderPauseMillis() > 0) {
-      orders = new OrderClient(newCaller(), known, options.orderPauseMillis());
+      orders = new ClusterAdminClient(newCaller(), known, options.orderPauseMillis());
       clients.add(orders);
     }
     if (options.cutPauseMillis() > 0) {
-      clients.add(new LogCutter(newCaller(), known, options.cutPauseMillis()));
+      clients.add(new LogTrimmer(newCaller(), known, options.cutPauseMillis()));
     }
   }
 
   private void addGroups(List<String> topics) {
     for (int group = 1; group <= options.consumers().groups(); group++) {
-      GroupTerms terms = GroupTerms.draw(random, surroundings.prefix(), group, topics);
+      GroupSpec terms = GroupSpec.draw(random, environment.prefix(), group, topics);
       groups.add(terms);
       for (int i = 0; i < options.consumers().members(); i++) {
         Caller caller = newCaller();
@@ -117,14 +117,14 @@ public final class Workload {
   private WorkloadClient numbered(long pauseMillis) {
     return switch (random.below(4)) {
       case 0 ->
-          new NumberedProducerClient(
-              newCaller(), NumberedProducerClient.Style.draw(random, pauseMillis));
+          new IdempotentUnaryClient(
+              newCaller(), IdempotentUnaryClient.Style.draw(random, pauseMillis));
       case 1 ->
           new OpenedProducerClient(
               newCaller(), OpenedProducerClient.Style.draw(random, pauseMillis));
       default ->
-          new NumberedStreamClient(
-              newCaller(), NumberedStreamClient.Style.draw(random, pauseMillis));
+          new IdempotentStreamClient(
+              newCaller(), IdempotentStreamClient.Style.draw(random, pauseMillis));
     };
   }
 
@@ -132,13 +132,13 @@ public final class Workload {
     for (int i = 0; i < options.clients().producers(); i++) {
       Caller caller = newCaller();
       ProducerClient.Style style = ProducerClient.Style.draw(random, options.producePauseMillis());
-      clients.add(new ProducerClient(caller, style, Outgoing.source(caller)));
+      clients.add(new ProducerClient(caller, style, InFlightBatch.source(caller)));
     }
     for (int i = 0; i < options.clients().streams(); i++) {
       Caller caller = newCaller();
       StreamProducerClient.Style style =
           StreamProducerClient.Style.draw(random, options.streamPauseMillis());
-      clients.add(new StreamProducerClient(caller, style, Outgoing.source(caller)));
+      clients.add(new StreamProducerClient(caller, style, InFlightBatch.source(caller)));
     }
   }
 
@@ -156,7 +156,7 @@ public final class Workload {
   }
 
   private Caller newCaller() {
-    return new Caller(world, surroundings.newClient());
+    return new Caller(world, environment.newClient());
   }
 
   /** All begin. */
@@ -173,7 +173,7 @@ public final class Workload {
   public boolean startWithTopics(long millisMax) {
     clients.get(0).start();
     boolean areThere =
-        surroundings.runUntil(millisMax, () -> world.topics().open().size() == options.topics());
+        environment.runUntil(millisMax, () -> world.topics().open().size() == options.topics());
     if (areThere) {
       clients.subList(1, clients.size()).forEach(WorkloadClient::start);
     }
@@ -188,28 +188,28 @@ public final class Workload {
    * @return says whether all has been asked
    */
   public BooleanSupplier askFreshTopics(List<Integer> healthy) {
-    FreshTopics questions = new FreshTopics(newCaller(), healthy);
+    TopicProbe questions = new TopicProbe(newCaller(), healthy);
     questions.start();
-    FreshEncoding encoding = new FreshEncoding(newCaller(), healthy);
+    EncodingProbe encoding = new EncodingProbe(newCaller(), healthy);
     encoding.start();
     if (options.consumers().groups() > 0) {
-      FreshGroups members = new FreshGroups(newCaller(), healthy);
+      GroupProbe members = new GroupProbe(newCaller(), healthy);
       members.start();
-      FreshFilter filter = new FreshFilter(newCaller(), healthy);
+      FilterProbe filter = new FilterProbe(newCaller(), healthy);
       filter.start();
       return () -> questions.isDone() && encoding.isDone() && members.isDone() && filter.isDone();
     }
     if (options.resenders().identified() == 0) {
       return () -> questions.isDone() && encoding.isDone();
     }
-    FreshIds ids = new FreshIds(newCaller(), healthy);
+    RecordIdProbe ids = new RecordIdProbe(newCaller(), healthy);
     ids.start();
     return () -> questions.isDone() && encoding.isDone() && ids.isDone();
   }
 
   /** Nobody gives orders about brokers and replicas any more. */
   public void stopOrders() {
-    OrderClient client = orders;
+    ClusterAdminClient client = orders;
     if (client != null) {
       client.stop();
     }
@@ -222,13 +222,13 @@ public final class Workload {
    * @return says whether it is so
    */
   public BooleanSupplier askOperations() {
-    OrderClient client = orders;
+    ClusterAdminClient client = orders;
     return client == null ? () -> true : client.askOperations();
   }
 
   /** An operation that runs without such a reason; null if there is none. */
   public @Nullable String unexplainedOperation() {
-    OrderClient client = orders;
+    ClusterAdminClient client = orders;
     return client == null ? null : client.unexplained();
   }
 
@@ -262,7 +262,7 @@ public final class Workload {
    */
   public History finish(List<Integer> healthy, long readMillisMax) {
     stop();
-    if (!surroundings.runUntil(IDLE_MILLIS_MAX, this::isIdle)) {
+    if (!environment.runUntil(IDLE_MILLIS_MAX, this::isIdle)) {
       broken("G12", "every call ends", "after " + IDLE_MILLIS_MAX + " ms a client still waits");
       return history();
     }
@@ -270,9 +270,9 @@ public final class Workload {
     if (!drainGroups(topics, healthy, readMillisMax)) {
       return history();
     }
-    Drain drain = new Drain(newCaller(), healthy);
+    SubscriptionDrain drain = new SubscriptionDrain(newCaller(), healthy);
     drain.start(topics);
-    if (!surroundings.runUntil(readMillisMax, drain::isDone)) {
+    if (!environment.runUntil(readMillisMax, drain::isDone)) {
       broken(
           "G11",
           "a healed cluster can be followed",
@@ -281,7 +281,7 @@ public final class Workload {
     }
     FinalReads reads = new FinalReads(newCaller(), healthy);
     reads.start(topics);
-    if (!surroundings.runUntil(readMillisMax, reads::isDone)) {
+    if (!environment.runUntil(readMillisMax, reads::isDone)) {
       broken(
           "G11",
           "a healed cluster can be read",
@@ -300,7 +300,7 @@ public final class Workload {
             .map(terms -> new GroupDrain(newCaller(), newCaller(), terms, healthy))
             .toList();
     drains.forEach(drain -> drain.start(topics));
-    if (surroundings.runUntil(millisMax, () -> drains.stream().allMatch(GroupDrain::isDone))) {
+    if (environment.runUntil(millisMax, () -> drains.stream().allMatch(GroupDrain::isDone))) {
       return true;
     }
     for (GroupDrain drain : drains) {
@@ -316,6 +316,6 @@ public final class Workload {
 
   /** Only the first broken promise of a run is kept, so one more does no harm. */
   private void broken(String guarantee, String rule, String text) {
-    world.conduct().broken(guarantee, rule, text);
+    world.responseChecks().broken(guarantee, rule, text);
   }
 }

@@ -107,7 +107,7 @@ class FaultPlanTest {
 
   @Test
   void linesSayWhenHowLongAndWhat() {
-    Fault fault = Fault.of("b1 does not hear b2", hold -> {});
+    Fault fault = Fault.of("b1 does not hear b2", active -> {});
     assertThat(new PlannedFault(0, 12_345_000_000L, 3_200_000_000L, "one-way", fault).line())
         .isEqualTo(" 12.345 s for  3.200 s  one-way           b1 does not hear b2");
   }

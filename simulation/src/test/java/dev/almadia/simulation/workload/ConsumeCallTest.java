@@ -34,7 +34,7 @@ class ConsumeCallTest {
     }
 
     @Override
-    public void ended(@Nullable Problem problem) {
+    public void ended(@Nullable CallError problem) {
       ended = true;
     }
   }
@@ -60,7 +60,7 @@ class ConsumeCallTest {
         (stub, out) -> stub.createTopic(request, out),
         made::add,
         problem -> {});
-    assertThat(caller.world().surroundings().runUntil(5_000, () -> !made.isEmpty())).isTrue();
+    assertThat(caller.world().environment().runUntil(5_000, () -> !made.isEmpty())).isTrue();
   }
 
   /**
@@ -70,7 +70,7 @@ class ConsumeCallTest {
   @Test
   void aSlowMemberTakesWhatIsLeftAtOnceWhenAllStop() {
     SimCluster cluster = oneBroker();
-    ClientWorld world = new ClientWorld(new SimSurroundings(cluster));
+    ClientWorld world = new ClientWorld(new SimEnvironment(cluster));
     Caller caller = new Caller(world, cluster.newClient());
     createTopic(caller);
     Heard heard = new Heard();

@@ -4,8 +4,8 @@ package dev.almadia.simulation.fault.kinds;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.Hold;
-import dev.almadia.simulation.fault.WayTrouble;
+import dev.almadia.simulation.fault.ActiveFault;
+import dev.almadia.simulation.fault.LinkImpairment;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
@@ -49,13 +49,13 @@ final class ClientFaults {
             + " and "
             + FaultShape.text(broker)
             + (oneWay ? ": answers do not arrive" : " do not hear each other"),
-        hold -> cut(hold, client, broker, oneWay));
+        active -> cut(active, client, broker, oneWay));
   }
 
-  private static void cut(Hold hold, int client, int broker, boolean oneWay) {
-    hold.trouble(broker, client, WayTrouble.CUT);
+  private static void cut(ActiveFault active, int client, int broker, boolean oneWay) {
+    active.trouble(broker, client, LinkImpairment.CUT);
     if (!oneWay) {
-      hold.trouble(client, broker, WayTrouble.CUT);
+      active.trouble(client, broker, LinkImpairment.CUT);
     }
   }
 
@@ -64,17 +64,17 @@ final class ClientFaults {
     int client = random.pick(shape.allClients());
     return Fault.of(
         FaultShape.text(client) + " is cut off from all",
-        hold -> shape.all().forEach(broker -> hold.troubleBoth(client, broker, WayTrouble.CUT)));
+        active -> shape.all().forEach(broker -> active.troubleBoth(client, broker, LinkImpairment.CUT)));
   }
 
   /** Clients do not learn what became of their calls. */
   private static Fault clientResets(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
-    return Fault.of("reset clients of " + FaultShape.text(broker), hold -> reset(hold, broker));
+    return Fault.of("reset clients of " + FaultShape.text(broker), active -> reset(active, broker));
   }
 
-  private static void reset(Hold hold, int broker) {
-    hold.shape().allClients().forEach(client -> hold.reset(client, broker));
-    hold.later(hold.random().between(1, EVERY_MILLIS_MAX), () -> reset(hold, broker));
+  private static void reset(ActiveFault active, int broker) {
+    active.shape().allClients().forEach(client -> active.reset(client, broker));
+    active.later(active.random().between(1, EVERY_MILLIS_MAX), () -> reset(active, broker));
   }
 }

@@ -4,8 +4,8 @@ package dev.almadia.simulation.fault.kinds;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.Hold;
-import dev.almadia.simulation.fault.WayTrouble;
+import dev.almadia.simulation.fault.ActiveFault;
+import dev.almadia.simulation.fault.LinkImpairment;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
@@ -66,13 +66,13 @@ final class CutFaults {
     boolean withClients = random.chance(0.3);
     return Fault.of(
         "isolate " + target.text() + (withClients ? ", also from clients" : ""),
-        hold -> isolateNow(hold, target.choose(hold), withClients));
+        active -> isolateNow(active, target.choose(active), withClients));
   }
 
-  private static void isolateNow(Hold hold, int broker, boolean withClients) {
-    hold.shapeNetwork((from, to) -> from != broker && to != broker);
+  private static void isolateNow(ActiveFault active, int broker, boolean withClients) {
+    active.shapeNetwork((from, to) -> from != broker && to != broker);
     if (withClients) {
-      hold.shape().allClients().forEach(client -> hold.troubleBoth(client, broker, WayTrouble.CUT));
+      active.shape().allClients().forEach(client -> active.troubleBoth(client, broker, LinkImpairment.CUT));
     }
   }
 
@@ -81,7 +81,7 @@ final class CutFaults {
     List<Integer> side = shape.some(random, shape.brokers() / 2);
     return Fault.of(
         FaultShape.text(side) + " on one side",
-        hold -> hold.shapeNetwork((from, to) -> side.contains(from) == side.contains(to)));
+        active -> active.shapeNetwork((from, to) -> side.contains(from) == side.contains(to)));
   }
 
   /** A majority on one side. */
@@ -90,7 +90,7 @@ final class CutFaults {
     List<Integer> side = shape.some(random, random.between(1, most));
     return Fault.of(
         "cut off " + FaultShape.text(side),
-        hold -> hold.shapeNetwork((from, to) -> side.contains(from) == side.contains(to)));
+        active -> active.shapeNetwork((from, to) -> side.contains(from) == side.contains(to)));
   }
 
   /** Two overlapping majorities. */
@@ -100,8 +100,8 @@ final class CutFaults {
     List<Integer> side = order.subList(1, 1 + (shape.brokers() - 1) / 2);
     return Fault.of(
         FaultShape.text(bridge) + " is the bridge to " + FaultShape.text(side),
-        hold ->
-            hold.shapeNetwork(
+        active ->
+            active.shapeNetwork(
                 (from, to) ->
                     from == bridge || to == bridge || side.contains(from) == side.contains(to)));
   }
@@ -111,7 +111,7 @@ final class CutFaults {
     List<Integer> order = shape.shuffled(random);
     return Fault.of(
         "ring " + FaultShape.text(order),
-        hold -> hold.shapeNetwork((from, to) -> areNeighbours(order, from, to)));
+        active -> active.shapeNetwork((from, to) -> areNeighbours(order, from, to)));
   }
 
   private static boolean areNeighbours(List<Integer> order, int one, int other) {
@@ -124,27 +124,27 @@ final class CutFaults {
     int hub = shape.one(random);
     return Fault.of(
         "all hear only " + FaultShape.text(hub),
-        hold -> hold.shapeNetwork((from, to) -> from == hub || to == hub));
+        active -> active.shapeNetwork((from, to) -> from == hub || to == hub));
   }
 
   /** One broker hears nobody. */
   private static Fault deaf(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
-    return Fault.of(target.text() + " hears no other", hold -> deafen(hold, target.choose(hold)));
+    return Fault.of(target.text() + " hears no other", active -> deafen(active, target.choose(active)));
   }
 
-  private static void deafen(Hold hold, int broker) {
-    hold.shapeNetwork((from, to) -> to != broker);
+  private static void deafen(ActiveFault active, int broker) {
+    active.shapeNetwork((from, to) -> to != broker);
   }
 
   /** One broker is heard by nobody. */
   private static Fault mute(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
-    return Fault.of(target.text() + " is not heard", hold -> muteNow(hold, target.choose(hold)));
+    return Fault.of(target.text() + " is not heard", active -> muteNow(active, target.choose(active)));
   }
 
-  private static void muteNow(Hold hold, int broker) {
-    hold.shapeNetwork((from, to) -> from != broker);
+  private static void muteNow(ActiveFault active, int broker) {
+    active.shapeNetwork((from, to) -> from != broker);
   }
 
   /** One direction is cut. */
@@ -152,7 +152,7 @@ final class CutFaults {
     List<Integer> two = shape.two(random);
     return Fault.of(
         FaultShape.text(two.get(0)) + " does not hear " + FaultShape.text(two.get(1)),
-        hold -> hold.trouble(two.get(1), two.get(0), WayTrouble.CUT));
+        active -> active.trouble(two.get(1), two.get(0), LinkImpairment.CUT));
   }
 
   /** A link that comes and goes. */
@@ -161,16 +161,16 @@ final class CutFaults {
     int millisMax = random.pick(TURNS_MILLIS_MAX);
     return Fault.of(
         FaultShape.text(two) + " hear each other for at most " + millisMax + " ms",
-        hold -> cut(hold, two, millisMax));
+        active -> cut(active, two, millisMax));
   }
 
-  private static void cut(Hold hold, List<Integer> two, int millisMax) {
-    hold.troubleBoth(two.get(0), two.get(1), WayTrouble.CUT);
-    hold.later(
-        hold.random().between(1, millisMax),
+  private static void cut(ActiveFault active, List<Integer> two, int millisMax) {
+    active.troubleBoth(two.get(0), two.get(1), LinkImpairment.CUT);
+    active.later(
+        active.random().between(1, millisMax),
         () -> {
-          hold.troubleBoth(two.get(0), two.get(1), WayTrouble.NONE);
-          hold.later(hold.random().between(1, millisMax), () -> cut(hold, two, millisMax));
+          active.troubleBoth(two.get(0), two.get(1), LinkImpairment.NONE);
+          active.later(active.random().between(1, millisMax), () -> cut(active, two, millisMax));
         });
   }
 }

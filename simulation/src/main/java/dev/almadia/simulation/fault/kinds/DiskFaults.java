@@ -8,8 +8,8 @@ import static dev.almadia.simulation.fault.kinds.Kind.Trait.RESTARTS_BROKERS;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.Hold;
-import dev.almadia.simulation.fault.WayTrouble;
+import dev.almadia.simulation.fault.ActiveFault;
+import dev.almadia.simulation.fault.LinkImpairment;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
@@ -79,19 +79,19 @@ final class DiskFaults {
     long millis = random.pick(PAUSES_MILLIS);
     return Fault.of(
         "disk of " + FaultShape.text(broker) + " takes " + millis + " ms more",
-        hold -> hold.slowDisk(broker, millis));
+        active -> active.slowDisk(broker, millis));
   }
 
   /** One disk stands still. */
   private static Fault diskStall(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
-    return Fault.of("disk of " + FaultShape.text(broker) + " stalls", hold -> stall(hold, broker));
+    return Fault.of("disk of " + FaultShape.text(broker) + " stalls", active -> stall(active, broker));
   }
 
   /** What begins in a stall is done when the stall is over, so the pause gets shorter. */
-  private static void stall(Hold hold, int broker) {
-    hold.slowDisk(broker, hold.leftMillis());
-    hold.later(STEPS_MILLIS, () -> stall(hold, broker));
+  private static void stall(ActiveFault active, int broker) {
+    active.slowDisk(broker, active.leftMillis());
+    active.later(STEPS_MILLIS, () -> stall(active, broker));
   }
 
   /** What a leader alone still writes is replaced by others. */
@@ -100,20 +100,20 @@ final class DiskFaults {
     int cutPercent = random.between(40, 80);
     return Fault.of(
         "a leader with a disk that takes " + slowMillis + " ms is cut off",
-        hold -> overtake(hold, slowMillis, cutPercent));
+        active -> overtake(active, slowMillis, cutPercent));
   }
 
-  private static void overtake(Hold hold, long slowMillis, int cutPercent) {
-    int broker = hold.someLeader();
-    hold.slowDisk(broker, slowMillis);
-    hold.shapeNetwork((from, to) -> from != broker && to != broker);
-    hold.later(hold.leftMillis() * cutPercent / 100, () -> reconnect(hold, broker));
+  private static void overtake(ActiveFault active, long slowMillis, int cutPercent) {
+    int broker = active.someLeader();
+    active.slowDisk(broker, slowMillis);
+    active.shapeNetwork((from, to) -> from != broker && to != broker);
+    active.later(active.leftMillis() * cutPercent / 100, () -> reconnect(active, broker));
   }
 
-  private static void reconnect(Hold hold, int broker) {
-    for (int other : hold.shape().all()) {
+  private static void reconnect(ActiveFault active, int broker) {
+    for (int other : active.shape().all()) {
       if (other != broker) {
-        hold.troubleBoth(broker, other, WayTrouble.NONE);
+        active.troubleBoth(broker, other, LinkImpairment.NONE);
       }
     }
   }
@@ -122,14 +122,14 @@ final class DiskFaults {
   private static Fault writeFails(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     return Fault.of(
-        "a write of " + FaultShape.text(broker) + " fails", hold -> hold.failWrite(broker));
+        "a write of " + FaultShape.text(broker) + " fails", active -> active.failWrite(broker));
   }
 
   /** One sync fails. */
   private static Fault syncFails(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     return Fault.of(
-        "a sync of " + FaultShape.text(broker) + " fails", hold -> hold.failSync(broker));
+        "a sync of " + FaultShape.text(broker) + " fails", active -> active.failSync(broker));
   }
 
   /**
@@ -140,10 +140,10 @@ final class DiskFaults {
     int broker = shape.one(random);
     return Fault.of(
         "a sync of " + FaultShape.text(broker) + " fails, later power loss",
-        hold -> {
-          hold.failSync(broker);
-          hold.later(hold.leftMillis() / 4, () -> hold.acceptSyncs(broker));
-          hold.later(hold.leftMillis() * 3 / 4, () -> hold.losePower(broker));
+        active -> {
+          active.failSync(broker);
+          active.later(active.leftMillis() / 4, () -> active.acceptSyncs(broker));
+          active.later(active.leftMillis() * 3 / 4, () -> active.losePower(broker));
         });
   }
 
@@ -153,7 +153,7 @@ final class DiskFaults {
     long bytes = random.pick(ROOMS_BYTES);
     return Fault.of(
         "disk of " + FaultShape.text(broker) + " has " + bytes + " B left",
-        hold -> hold.fillDisk(broker, bytes));
+        active -> active.fillDisk(broker, bytes));
   }
 
   /** Some of what one disk holds is damaged. */
@@ -162,11 +162,11 @@ final class DiskFaults {
     int flips = random.between(1, FLIPS_MAX);
     return Fault.of(
         flips + " bits flip on the disk of " + FaultShape.text(broker),
-        hold -> flip(hold, broker, flips));
+        active -> flip(active, broker, flips));
   }
 
-  private static void flip(Hold hold, int broker, int flips) {
-    for (int i = 0; i < flips && hold.flipBit(broker); i++) {
+  private static void flip(ActiveFault active, int broker, int flips) {
+    for (int i = 0; i < flips && active.flipBit(broker); i++) {
       // The disk chooses where.
     }
   }
@@ -183,6 +183,6 @@ final class DiskFaults {
   private static Fault lostDisk(SimRandom random, FaultShape shape) {
     int broker = random.pick(shape.victims());
     return Fault.of(
-        "disk of " + FaultShape.text(broker) + " is lost", hold -> hold.loseDisk(broker));
+        "disk of " + FaultShape.text(broker) + " is lost", active -> active.loseDisk(broker));
   }
 }

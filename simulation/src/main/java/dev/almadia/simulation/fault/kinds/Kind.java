@@ -4,7 +4,7 @@ package dev.almadia.simulation.fault.kinds;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.Span;
+import dev.almadia.simulation.fault.DurationRange;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 record Kind(
     String name,
     String text,
-    Span lasts,
+    DurationRange lasts,
     Predicate<FaultShape> condition,
     Set<Trait> traits,
     BiFunction<SimRandom, FaultShape, Fault> drawing)
@@ -33,11 +33,11 @@ record Kind(
 
   /** A kind without traits that any cluster can have, for a second. */
   static Kind of(String name, String text, BiFunction<SimRandom, FaultShape, Fault> drawing) {
-    return new Kind(name, text, new Span(1_000, 1_000), shape -> true, Set.of(), drawing);
+    return new Kind(name, text, new DurationRange(1_000, 1_000), shape -> true, Set.of(), drawing);
   }
 
   Kind lasting(long minMillis, long maxMillis) {
-    return new Kind(name, text, new Span(minMillis, maxMillis), condition, traits, drawing);
+    return new Kind(name, text, new DurationRange(minMillis, maxMillis), condition, traits, drawing);
   }
 
   Kind withBrokers(int min) {

@@ -4,8 +4,8 @@ package dev.almadia.simulation.fault.kinds;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.Hold;
-import dev.almadia.simulation.fault.WayTrouble;
+import dev.almadia.simulation.fault.ActiveFault;
+import dev.almadia.simulation.fault.LinkImpairment;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
@@ -72,11 +72,11 @@ final class LinkFaults {
     long millis = random.pick(DELAYS_MILLIS);
     return Fault.of(
         FaultShape.text(two) + " are " + millis + " ms apart",
-        hold ->
-            hold.troubleBoth(
+        active ->
+            active.troubleBoth(
                 two.get(0),
                 two.get(1),
-                WayTrouble.slow(millis * NANOS_PER_MILLI, millis * NANOS_PER_MILLI / 2)));
+                LinkImpairment.slow(millis * NANOS_PER_MILLI, millis * NANOS_PER_MILLI / 2)));
   }
 
   /** One direction stands still. */
@@ -84,31 +84,31 @@ final class LinkFaults {
     List<Integer> two = shape.two(random);
     return Fault.of(
         FaultShape.text(two.get(0)) + " to " + FaultShape.text(two.get(1)) + " stands still",
-        hold -> hold.clog(two.get(0), two.get(1)));
+        active -> active.clog(two.get(0), two.get(1)));
   }
 
   /** A network that loses. */
   private static Fault lossy(SimRandom random, FaultShape shape) {
     double share = random.pick(SHARES);
-    return Fault.of("share lost " + share, hold -> hold.troubleAll(WayTrouble.loss(share)));
+    return Fault.of("share lost " + share, active -> active.troubleAll(LinkImpairment.loss(share)));
   }
 
   /** A network that repeats. */
   private static Fault duplicates(SimRandom random, FaultShape shape) {
     double share = random.pick(DUPLICATES_SHARES);
-    return Fault.of("share twice " + share, hold -> hold.troubleAll(WayTrouble.duplicates(share)));
+    return Fault.of("share twice " + share, active -> active.troubleAll(LinkImpairment.duplicates(share)));
   }
 
   /** A network that shuffles. */
   private static Fault reorder(SimRandom random, FaultShape shape) {
     double share = random.pick(REORDER_SHARES);
-    return Fault.of("share overtaken " + share, hold -> hold.troubleAll(WayTrouble.reorder(share)));
+    return Fault.of("share overtaken " + share, active -> active.troubleAll(LinkImpairment.reorder(share)));
   }
 
   /** A network that changes bytes. */
   private static Fault wireFlips(SimRandom random, FaultShape shape) {
     double share = random.pick(WIRE_FLIPS_SHARES);
-    return Fault.of("share changed " + share, hold -> hold.troubleAll(WayTrouble.flips(share)));
+    return Fault.of("share changed " + share, active -> active.troubleAll(LinkImpairment.flips(share)));
   }
 
   /** Connections do not last. */
@@ -117,11 +117,11 @@ final class LinkFaults {
     int millisMax = random.pick(EVERY_MILLIS_MAX);
     return Fault.of(
         "reset " + FaultShape.text(two) + " every " + millisMax + " ms or sooner",
-        hold -> reset(hold, two, millisMax));
+        active -> reset(active, two, millisMax));
   }
 
-  private static void reset(Hold hold, List<Integer> two, int millisMax) {
-    hold.reset(two.get(0), two.get(1));
-    hold.later(hold.random().between(1, millisMax), () -> reset(hold, two, millisMax));
+  private static void reset(ActiveFault active, List<Integer> two, int millisMax) {
+    active.reset(two.get(0), two.get(1));
+    active.later(active.random().between(1, millisMax), () -> reset(active, two, millisMax));
   }
 }

@@ -4,7 +4,7 @@ package dev.almadia.simulation.fault.kinds;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.Hold;
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
@@ -66,14 +66,14 @@ final class MachineFaults {
     }
 
     @Override
-    public void begin(Hold hold) {
-      hold.jumpClock(broker, millis);
+    public void begin(ActiveFault active) {
+      active.jumpClock(broker, millis);
     }
 
     @Override
-    public void end(Hold hold) {
+    public void end(ActiveFault active) {
       if (returns) {
-        hold.jumpClock(broker, -millis);
+        active.jumpClock(broker, -millis);
       }
     }
   }
@@ -84,12 +84,12 @@ final class MachineFaults {
     long millis = random.pick(CLOCK_STROBE_JUMPS_MILLIS);
     return Fault.of(
         "clock of " + FaultShape.text(broker) + " jumps to and fro by " + millis + " ms",
-        hold -> swing(hold, broker, millis));
+        active -> swing(active, broker, millis));
   }
 
-  private static void swing(Hold hold, int broker, long millis) {
-    hold.jumpClock(broker, millis);
-    hold.later(hold.random().between(1, EVERY_MILLIS_MAX), () -> swing(hold, broker, -millis));
+  private static void swing(ActiveFault active, int broker, long millis) {
+    active.jumpClock(broker, millis);
+    active.later(active.random().between(1, EVERY_MILLIS_MAX), () -> swing(active, broker, -millis));
   }
 
   /**
@@ -110,13 +110,13 @@ final class MachineFaults {
     }
 
     @Override
-    public void begin(Hold hold) {
-      hold.jumpClock(broker, hours * HOUR_MILLIS);
+    public void begin(ActiveFault active) {
+      active.jumpClock(broker, hours * HOUR_MILLIS);
     }
 
     @Override
-    public void end(Hold hold) {
-      hold.jumpClock(broker, -hours * HOUR_MILLIS);
+    public void end(ActiveFault active) {
+      active.jumpClock(broker, -hours * HOUR_MILLIS);
     }
   }
 
@@ -126,6 +126,6 @@ final class MachineFaults {
     long millis = random.pick(PAUSES_MILLIS);
     return Fault.of(
         "turns of " + FaultShape.text(broker) + " take " + millis + " ms more",
-        hold -> hold.slowTurns(broker, millis));
+        active -> active.slowTurns(broker, millis));
   }
 }

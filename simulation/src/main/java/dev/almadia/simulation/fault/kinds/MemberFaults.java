@@ -9,7 +9,7 @@ import dev.almadia.simulation.disk.SimDisk;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.Hold;
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
@@ -49,14 +49,14 @@ final class MemberFaults {
 
   /** A broker that was not there joins the running cluster, and stays. */
   private static Fault brokerJoins(SimRandom random, FaultShape shape) {
-    return Fault.of("a broker joins", Hold::join);
+    return Fault.of("a broker joins", ActiveFault::join);
   }
 
   /** A disk is replaced by an empty one, and the broker comes back and is filled again. */
   private static Fault diskLostAndBack(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
     return Fault.of(
-        "disk of " + target.text() + " is lost", hold -> hold.replaceDisk(target.choose(hold)));
+        "disk of " + target.text() + " is lost", active -> active.replaceDisk(target.choose(active)));
   }
 
   /**
@@ -66,26 +66,26 @@ final class MemberFaults {
   private static Fault diskPutBack(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
     return Fault.of(
-        "disk of " + target.text() + " is put back", hold -> backUp(hold, target.choose(hold)));
+        "disk of " + target.text() + " is put back", active -> backUp(active, target.choose(active)));
   }
 
   /**
    * Meanwhile another broker hears nobody. What is acknowledged then is on the disks of the others
    * alone: with one that has forgotten it the one that never had it would be a majority.
    */
-  private static void backUp(Hold hold, int broker) {
-    SimDisk.Backup backup = hold.cluster().broker(broker).disk().backup();
-    int cutOff = hold.shape().one(hold.random());
+  private static void backUp(ActiveFault active, int broker) {
+    SimDisk.Backup backup = active.cluster().broker(broker).disk().backup();
+    int cutOff = active.shape().one(active.random());
     if (cutOff != broker) {
-      hold.shapeNetwork((from, to) -> from != cutOff && to != cutOff);
+      active.shapeNetwork((from, to) -> from != cutOff && to != cutOff);
     }
-    hold.later(hold.leftMillis() * 3 / 4, () -> hold.putBackDisk(broker, backup));
+    active.later(active.leftMillis() * 3 / 4, () -> active.putBackDisk(broker, backup));
   }
 
   /** A broker is decommissioned and taken away; its machine may get another one later. */
   private static Fault decommissionForGood(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
     return Fault.of(
-        "decommission " + target.text(), hold -> hold.decommission(target.choose(hold)));
+        "decommission " + target.text(), active -> active.decommission(target.choose(active)));
   }
 }

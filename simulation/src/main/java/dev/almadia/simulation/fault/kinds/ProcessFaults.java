@@ -7,7 +7,7 @@ import static dev.almadia.simulation.fault.kinds.Kind.Trait.RESTARTS_BROKERS;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.Hold;
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
@@ -86,23 +86,23 @@ final class ProcessFaults {
   /** One process dies. */
   private static Fault crash(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
-    return Fault.of("kill " + FaultShape.text(broker), hold -> hold.kill(broker));
+    return Fault.of("kill " + FaultShape.text(broker), active -> active.kill(broker));
   }
 
   /** Several processes die. */
   private static Fault crashSome(SimRandom random, FaultShape shape) {
     List<Integer> some = shape.some(random, random.between(2, shape.brokers()));
-    return Fault.of("kill " + FaultShape.text(some), hold -> some.forEach(hold::kill));
+    return Fault.of("kill " + FaultShape.text(some), active -> some.forEach(active::kill));
   }
 
   /** All processes die. */
   private static Fault crashAll(SimRandom random, FaultShape shape) {
-    return Fault.of("kill all", hold -> shape.all().forEach(hold::kill));
+    return Fault.of("kill all", active -> shape.all().forEach(active::kill));
   }
 
   /** A process dies that leads. */
   private static Fault crashLeader(SimRandom random, FaultShape shape) {
-    return Fault.of("kill a leader", hold -> hold.kill(hold.someLeader()));
+    return Fault.of("kill a leader", active -> active.kill(active.someLeader()));
   }
 
   /** A process dies in its recovery, again and again. */
@@ -111,41 +111,41 @@ final class ProcessFaults {
     int lifeMillisMax = random.pick(LIVES_MILLIS_MAX);
     return Fault.of(
         "kill " + FaultShape.text(broker) + " within " + lifeMillisMax + " ms of each start",
-        hold -> turn(hold, broker, lifeMillisMax));
+        active -> turn(active, broker, lifeMillisMax));
   }
 
-  private static void turn(Hold hold, int broker, int lifeMillisMax) {
-    hold.kill(broker);
-    hold.later(
-        hold.random().between(1, DOWN_MILLIS_MAX),
+  private static void turn(ActiveFault active, int broker, int lifeMillisMax) {
+    active.kill(broker);
+    active.later(
+        active.random().between(1, DOWN_MILLIS_MAX),
         () -> {
-          hold.letStart(broker);
-          hold.later(
-              hold.random().between(0, lifeMillisMax), () -> turn(hold, broker, lifeMillisMax));
+          active.letStart(broker);
+          active.later(
+              active.random().between(0, lifeMillisMax), () -> turn(active, broker, lifeMillisMax));
         });
   }
 
   /** One machine loses power. */
   private static Fault powerOne(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
-    return Fault.of("power loss " + FaultShape.text(broker), hold -> hold.losePower(broker));
+    return Fault.of("power loss " + FaultShape.text(broker), active -> active.losePower(broker));
   }
 
   /** Several machines lose power. */
   private static Fault powerSome(SimRandom random, FaultShape shape) {
     List<Integer> some = shape.some(random, random.between(2, shape.brokers()));
-    return Fault.of("power loss " + FaultShape.text(some), hold -> some.forEach(hold::losePower));
+    return Fault.of("power loss " + FaultShape.text(some), active -> some.forEach(active::losePower));
   }
 
   /** All machines lose power. */
   private static Fault powerAll(SimRandom random, FaultShape shape) {
-    return Fault.of("power loss of all", hold -> shape.all().forEach(hold::losePower));
+    return Fault.of("power loss of all", active -> shape.all().forEach(active::losePower));
   }
 
   /** One broker stops in good order. */
   private static Fault stop(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
-    return Fault.of("stop " + FaultShape.text(broker), hold -> hold.stop(broker));
+    return Fault.of("stop " + FaultShape.text(broker), active -> active.stop(broker));
   }
 
   /** The usual upgrade. */
@@ -154,45 +154,45 @@ final class ProcessFaults {
     double downShare = random.between(2, 8) / 10.0;
     return Fault.of(
         "restart " + FaultShape.text(order) + " in this order",
-        hold -> roll(hold, order, downShare));
+        active -> roll(active, order, downShare));
   }
 
-  private static void roll(Hold hold, List<Integer> order, double downShare) {
-    long turnMillis = hold.leftMillis() / order.size();
+  private static void roll(ActiveFault active, List<Integer> order, double downShare) {
+    long turnMillis = active.leftMillis() / order.size();
     for (int i = 0; i < order.size(); i++) {
       int broker = order.get(i);
       long stopMillis = i * turnMillis;
-      hold.later(stopMillis, () -> hold.stop(broker));
-      hold.later(stopMillis + (long) (turnMillis * downShare), () -> hold.letStart(broker));
+      active.later(stopMillis, () -> active.stop(broker));
+      active.later(stopMillis + (long) (turnMillis * downShare), () -> active.letStart(broker));
     }
   }
 
   /** One process stands still. */
   private static Fault pause(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
-    return Fault.of("pause " + FaultShape.text(broker), hold -> hold.pause(broker));
+    return Fault.of("pause " + FaultShape.text(broker), active -> active.pause(broker));
   }
 
   /** A process stands still that leads. */
   private static Fault pauseLeader(SimRandom random, FaultShape shape) {
-    return Fault.of("pause a leader", hold -> hold.pause(hold.someLeader()));
+    return Fault.of("pause a leader", active -> active.pause(active.someLeader()));
   }
 
   /** All processes stand still. */
   private static Fault pauseAll(SimRandom random, FaultShape shape) {
-    return Fault.of("pause all", hold -> shape.all().forEach(hold::pause));
+    return Fault.of("pause all", active -> shape.all().forEach(active::pause));
   }
 
   /** A leader misses that it was replaced, and clients reach it. */
   private static Fault staleLeader(SimRandom random, FaultShape shape) {
     int pausedPercent = random.between(40, 80);
-    return Fault.of("a leader is left behind", hold -> leaveBehind(hold, pausedPercent));
+    return Fault.of("a leader is left behind", active -> leaveBehind(active, pausedPercent));
   }
 
-  private static void leaveBehind(Hold hold, int pausedPercent) {
-    int broker = hold.someLeader();
-    hold.shapeNetwork((from, to) -> from != broker && to != broker);
-    hold.pause(broker);
-    hold.later(hold.leftMillis() * pausedPercent / 100, () -> hold.resume(broker));
+  private static void leaveBehind(ActiveFault active, int pausedPercent) {
+    int broker = active.someLeader();
+    active.shapeNetwork((from, to) -> from != broker && to != broker);
+    active.pause(broker);
+    active.later(active.leftMillis() * pausedPercent / 100, () -> active.resume(broker));
   }
 }

@@ -2,7 +2,7 @@
 package dev.almadia.simulation.fault.kinds;
 
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.Hold;
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.kernel.SimRandom;
 
 /**
@@ -20,7 +20,7 @@ record Target(int broker) {
     return broker == 0 ? "a leader" : FaultShape.text(broker);
   }
 
-  int choose(Hold hold) {
-    return broker == 0 ? hold.someLeader() : broker;
+  int choose(ActiveFault active) {
+    return broker == 0 ? active.someLeader() : broker;
   }
 }

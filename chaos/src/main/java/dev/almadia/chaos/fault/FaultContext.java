@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.chaos.fault;
+
+import dev.almadia.chaos.site.Site;
+import dev.almadia.client.Admin;
+
+/**
+ * The context of a fault.
+ * @param site the brokers
+ * @param admin a client for finding leaders and requesting moves
+ */
+public record FaultContext(Site site, Admin admin) {}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.chaos.run;
+
+import dev.almadia.chaos.site.Site;
+import dev.almadia.client.Admin;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.v1.Finding;
+import dev.almadia.v1.GetClusterHealthResponse;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Waits until a cluster has fully recovered, since an earlier next fault could destroy a majority. Its methods describe what is still missing in one line, which is empty on success.
+ */
+final class RecoveryCheck {
+  /** On a small machine the brokers start one after the other. */
+  private static final long READY_MILLIS_MAX = 90_000;
+
+  /** A broker with an empty disk gets all replicas anew. */
+  private static final long WHOLE_MILLIS_MAX = 180_000;
+
+  private static final long LOOK_MILLIS = 100;
+
+  private final Site site;
+  private final Admin admin;
+
+  RecoveryCheck(Site site, Admin admin) {
+    this.site = site;
+    this.admin = admin;
+  }
+
+  /** Every broker serves clients. */
+  String awaitReady() throws InterruptedException {
+    return await(READY_MILLIS_MAX, this::notReady);
+  }
+
+  /** The cluster finds nothing wrong with itself. */
+  String awaitWhole() throws InterruptedException {
+    return await(WHOLE_MILLIS_MAX, this::notWhole);
+  }
+
+  private static String await(long millisMax, Supplier<String> look) throws InterruptedException {
+    long startNanos = System.nanoTime();
+    String missing = look.get();
+    while (!missing.isEmpty()) {
+      if (System.nanoTime() - startNanos > millisMax * 1_000_000) {
+        return missing + " after " + millisMax / 1_000 + " s";
+      }
+      Thread.sleep(LOOK_MILLIS);
+      missing = look.get();
+    }
+    return "";
+  }
+
+  private String notReady() {
+    List<Integer> missing =
+        site.brokers().stream().filter(broker -> !site.isReady(broker)).toList();
+    return missing.isEmpty() ? "" : "brokers " + missing + " are not ready";
+  }
+
+  private String notWhole() {
+    try {
+      GetClusterHealthResponse health = admin.health();
+      if (health.getHealthy() || health.getFindingsCount() == 0) {
+        return "";
+      }
+      Finding worst = health.getFindings(0);
+      return worst.getCode() + " " + worst.getResource() + ": " + worst.getMessage();
+    } catch (AlmadiaException e) {
+      return "nobody tells how the cluster is: " + e.getMessage();
+    }
+  }
+}

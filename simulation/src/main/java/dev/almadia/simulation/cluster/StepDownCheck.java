@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.cluster;
+
+import dev.almadia.broker.server.RunningBroker;
+import dev.almadia.raft.core.Role;
+import dev.almadia.raft.core.config.QuorumMath;
+import dev.almadia.raft.core.config.ReplicaId;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.simulation.kernel.EventLoop;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Checks several times a second that a leader steps down when it cannot hear a majority. Otherwise its readers stay stale without bound (G4) and its followers elect no successor (bug class 22). The check considers network cuts and stopped processes, not delay or packet loss.
+ */
+final class StepDownCheck {
+  private static final long LOOK_NANOS = 250_000_000L;
+
+  /** Several election timeouts, also for slow shards and clocks that drift. */
+  private static final long LEFT_NANOS_MAX = 10_000_000_000L;
+
+  private final SimCluster cluster;
+
+  /** Since when it is so, by broker and group. */
+  private final Map<Long, Long> leftSince = new TreeMap<>();
+
+  StepDownCheck(SimCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  void watch() {
+    long now = cluster.loop().nowNanos();
+    for (SimBroker broker : cluster.brokers()) {
+      RunningBroker running = broker.running();
+      for (GroupView view : running == null ? List.<GroupView>of() : running.node().views()) {
+        long key = view.groupId() << 8 | broker.id();
+        if (!broker.isRunning() || view.role() != Role.LEADER || hearsQuorum(broker, view)) {
+          leftSince.remove(key);
+        } else if (now - leftSince.computeIfAbsent(key, unused -> now) > LEFT_NANOS_MAX) {
+          cluster
+              .world()
+              .violations()
+              .add(
+                  "G4",
+                  "a leader that hears no majority steps down",
+                  "broker " + broker.id() + " still leads: " + view);
+        }
+      }
+    }
+    EventLoop.Event unused = cluster.loop().after(LOOK_NANOS, this::watch);
+  }
+
+  private boolean hearsQuorum(SimBroker broker, GroupView view) {
+    return new QuorumMath(view.config())
+        .isQuorum(replica -> isHeard(ReplicaId.broker(replica), broker.id()));
+  }
+
+  private boolean isHeard(int from, int by) {
+    return from == by
+        || (cluster.broker(from).isRunning() && cluster.world().network().isOpen(from, by));
+  }
+}

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.workload;
+
+import dev.almadia.history.Outcome;
+import dev.almadia.v1.PartitionResult;
+import dev.almadia.v1.WriteOutcome;
+import io.grpc.Status;
+import java.util.List;
+
+/**
+ * Detects responses that a broker must never send, under any fault.
+ */
+final class ResponseChecks {
+  private static final List<String> PLACES = List.of("broker_ids", "to_broker_id", "moves");
+
+  /** All that clients send is in order, whatever becomes of it between brokers. */
+  private static final List<String> NOT_UNDERSTOOD =
+      List.of(
+          "FEATURE_NOT_ENABLED",
+          "CHECKSUM_MISMATCH",
+          "COUNT_MISMATCH",
+          "SIZE_MISMATCH",
+          "MALFORMED_RECORDS");
+
+  /** Hears of broken promises. */
+  @FunctionalInterface
+  interface Judge {
+    /** See {@link ClientEnvironment#broken}. */
+    void add(String guarantee, String rule, String text);
+  }
+
+  private final Judge judge;
+
+  ResponseChecks(Judge judge) {
+    this.judge = judge;
+  }
+
+  /** A promise to clients is broken. */
+  void broken(String guarantee, String rule, String text) {
+    judge.add(guarantee, rule, text);
+  }
+
+  /** The answer says something that no correct broker says. */
+  void wrong(String rule, String text) {
+    judge.add("G12", rule, text);
+  }
+
+  /**
+   * Looks at the status of a failed call.
+   *
+   * @param mayBeCancelled whether this client ended the call itself, or its time was nearly over: a
+   *     broker whose clock is ahead cancels a call before its client does
+   */
+  void check(String where, CallError problem, boolean mayBeCancelled) {
+    if (problem.isOfLibrary()) {
+      checkBare(where, problem, mayBeCancelled);
+      return;
+    }
+    Status.Code expected = problem.codeOfReason();
+    if (expected == null) {
+      wrong("reasons are those of errors.proto", where + ": " + problem);
+    } else if (expected != problem.code()) {
+      wrong("a reason has its code", where + ": " + problem + ", should be " + expected);
+    } else if (problem.is("INTERNAL") && !isOfDisk(problem)) {
+      wrong("no broker breaks", where + ": " + problem);
+    } else if ((problem.is("INVALID_ARGUMENT") && !isOfPlaces(problem))
+        || NOT_UNDERSTOOD.stream().anyMatch(problem::is)) {
+      wrong("a correct request is understood", where + ": " + problem);
+    }
+  }
+
+  /** The gRPC library itself says only these, when a connection or the time is gone. */
+  private void checkBare(String where, CallError problem, boolean mayBeCancelled) {
+    boolean expected =
+        problem.code() == Status.Code.UNAVAILABLE
+            || problem.code() == Status.Code.DEADLINE_EXCEEDED
+            || (problem.code() == Status.Code.CANCELLED && mayBeCancelled);
+    if (!expected) {
+      wrong("a status of a broker has a reason", where + ": " + problem);
+    }
+  }
+
+  /** Why a part of a batch failed; looks at it, and at whether its result says the same. */
+  CallError failureOf(PartitionResult result, String where) {
+    CallError failure = CallError.ofPart(result.getFailure());
+    check(where, failure, false);
+    boolean refused = result.getOutcome() == WriteOutcome.WRITE_OUTCOME_NOT_APPLIED;
+    boolean unknown = result.getOutcome() == WriteOutcome.WRITE_OUTCOME_UNKNOWN;
+    if (refused != (failure.outcome() == Outcome.NOT_APPLIED) || !(refused || unknown)) {
+      broken("G7", "a failed part tells its outcome", where + ": " + result.getOutcome());
+    }
+    return failure;
+  }
+
+  /** Where replicas may be changes while the request is on its way. */
+  private static boolean isOfPlaces(CallError problem) {
+    return PLACES.contains(problem.metadata().getOrDefault("field", ""));
+  }
+
+  /** A broker may say that it cannot read its disk: the fault is not its own. */
+  private static boolean isOfDisk(CallError problem) {
+    return problem.metadata().containsKey("topic") && !problem.metadata().containsKey("incident");
+  }
+}
