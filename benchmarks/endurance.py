@@ -138,10 +138,10 @@ def main():
             cluster.stop()
     verdicts, holds = judged(rows, told, highest * args.share, heaps)
     text = "\n\n".join([
-        "# A long run", measure.facts(facts),
+        "# Endurance", measure.facts(facts),
         f"{args.minutes:g} minutes at {args.share:.0%} of the peak of {highest:,.0f} records/s of 1 KiB; {PARTITIONS} partitions that keep "
         f"{RETENTION} each; every record synced on a quorum. Latency counts from when a batch was due.",
-        table(["last third against the one before, if nothing else is said", "", "holds"], verdicts), "![figures](endurance.svg)",
+        table(["last third against middle third, unless stated", "", "holds"], verdicts), "![figures](endurance.svg)",
         table(["minute", *COLUMNS.values()], [[f"{row['seconds'] / 60:.1f}", *(f"{row[field]:,.1f}" for field in COLUMNS)] for row in rows])]) + "\n"
     print(text)
     if args.out:

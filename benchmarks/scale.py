@@ -143,7 +143,7 @@ def measured(part, values, rounds, directory):
 
 
 def report(facts, results):
-    text = ["# What scale costs", measure.facts(facts)]
+    text = ["# Scaling", measure.facts(facts)]
     files = {}
     for part, by_value in results.items():
         names = HEADINGS[part]
@@ -152,13 +152,13 @@ def report(facts, results):
                           [[f"{value:,}", *(f"{result[field]:,.1f}" for field in names)] for value, result in by_value.items()]))
         if part == "partitions" and 16 in by_value and 1000 in by_value:
             ratio = by_value[1000]["mbPerSecond"] / by_value[16]["mbPerSecond"]
-            text.append(f"1,000 partitions carry {ratio:.2f} times the throughput of 16; at least 0.7 is demanded.")
+            text.append(f"1,000 partitions carry {ratio:.2f} times the throughput of 16; the target is at least 0.7.")
         text.append(f"![{part}](scale-{part}.svg)")
         files[f"scale-{part}.svg"] = lines(
             f"by {TITLES[part]}", {name: {"": [(value, result[field]) for value, result in by_value.items()]} for field, name in names.items()})
-    text += ["## How", f"Records of {RECORD_BYTES} bytes, replication factor 3, each record synced on a quorum. Partitions: each number on a cluster "
+    text += ["## Method", f"Records of {RECORD_BYTES} bytes, replication factor 3, each record synced on a quorum. Partitions: each number on a cluster "
              "of its own; batches of 128 KiB go to all partitions in turn. Connections: a stream each, one record a batch. Size: one broker, "
-             f"{LOG_PARTITIONS} partitions; nothing of the log is in the system's memory when it starts or is read."]
+             f"{LOG_PARTITIONS} partitions; the log is evicted from the page cache before each start and read."]
     return {"scale.md": "\n\n".join(text) + "\n", "scale.json": json.dumps(results, indent=1) + "\n", **files}
 
 

@@ -52,9 +52,9 @@ LOADS = {
 }
 FIRST = LOADS["1KiB-16p-128KiB"]
 TITLES = {
-    "produce": "Produce as fast as it goes, acks from a quorum",
+    "produce": "Produce at full speed, acks from a quorum",
     "latency": "Produce at a fixed rate",
-    "follow": "Produce as fast as it goes while one consumer reads all of it",
+    "follow": "Produce at full speed with one tailing consumer",
     "read": "Read old data once, from the disk",
 }
 
@@ -62,27 +62,25 @@ TITLES = {
 OVERHEAD, OVERHEAD_OF_LOAD, START = 3, 12, 40
 
 SETTINGS = """\
-- Three brokers of each system on this machine. They take turns within each round, and while one is measured the processes of the other
-  are stopped (`SIGSTOP`): idle ones wake up as well, Kafka's brokers twice a second, soon after their start for tens of milliseconds. Before
-  each run everything unwritten is synced, so that nobody writes what the other left behind.
+- Each system has three brokers on this machine. The systems alternate within each round. The idle one is paused with `SIGSTOP`, because idle
+  brokers also wake up: Kafka's twice a second, for tens of milliseconds soon after their start. Dirty pages are synced before each run.
 - Replication factor 3, acks from a quorum (Kafka: `acks=all`, `min.insync.replicas=2`), idempotent producers, no compression, one
   producer, one consumer.
 - **almadia** syncs each record on a quorum before it acknowledges it, which is its default. **kafka** does not sync, which is its
   default and what its documentation recommends. **kafka-synced** syncs each append (`flush.messages=1`).
-- Kafka's brokers and clients have the options for the JVM of its own start scripts, and its defaults but for what is named here:
-  `batch.size` as in the load, `linger.ms` 0 at a fixed rate but for `5ms`. Its load tools are its own, but for fixed rates; they get records
-  from a file, as they would else spend most of their time on making them up. Its brokers remove deleted topics after a second and let
-  consumers join at once (`log.segment.delete.delay.ms`, `group.initial.rebalance.delay.ms`), which is in no figure.
-- Almadia's brokers and clients are started by `almadia`, with its defaults. On two cores that means the quick compiler of the JVM only.
-- Both clients get records one by one and make the batches themselves{prepared}.
-- Both clients hold up to 32 MiB of records, their default, and wait 5 ms for more, but for fixed rates without `5ms`. As fast as
-  it goes, latency is mostly the time in that buffer; Kafka's is in whole milliseconds there.
-- At a fixed rate records come one by one, evenly (`tens`: ten at once, every 2 ms), for both alike, and latency counts from when a record was due. Kafka's own tool
-  always sends what is due in 2 ms at once, and counts from when that was sent: it is not used there (`PacedKafkaProducer.java`).
-- The first {warm} seconds of each producer do not count: both clients are still being compiled.
-- What else took processor time in a run (the system itself, other programs) is `othersCpu` in
-  `versus.json`, in per cent of a core: median {others:.0f}, highest {most:.0f}.
-- Old data is dropped from the system's memory before each run, so it comes from the disk."""
+- Kafka uses the JVM options of its start scripts and its default settings, with these exceptions. `batch.size` follows the load. `linger.ms` is 0
+  at fixed rates, except for `5ms`. Deleted topics are removed after a second and consumers join without delay (`log.segment.delete.delay.ms`,
+  `group.initial.rebalance.delay.ms`); neither affects a figure.
+- Kafka's own load tools drive it, except at fixed rates. They read records from a file, since generating them would take most of their time.
+- Almadia's brokers and clients use the defaults of `almadia`. On two cores the JVM then uses only the C1 compiler.
+- Both clients receive single records and batch them{prepared}.
+- Both clients buffer up to 32 MiB, their default, and linger 5 ms, except at fixed rates without `5ms`. At full speed, latency is mostly time
+  in that buffer, and Kafka reports it in whole milliseconds.
+- At a fixed rate both clients receive evenly spaced records (`tens`: ten every 2 ms), and latency counts from the time a record was due.
+  `PacedKafkaProducer.java` replaces Kafka's tool here, because that tool sends 2 ms bursts and counts from the send.
+- The first {warm} seconds of each producer are excluded as JIT warm-up.
+- `othersCpu` in `versus.json` is the CPU use of the kernel and other programs, in per cent of a core: median {others:.0f}, highest {most:.0f}.
+- Old data is evicted from the page cache before each run."""
 
 
 def warm_seconds(load):
@@ -258,7 +256,7 @@ def demands(results, ratios):
         if load in results:
             cost = median(results[load]["almadia"], "brokerMsPerMb")
             rows.append((f"processor time of the three brokers, {load}", f"{cost:.1f} ms/MB", "below 8 ms/MB", "yes" if cost < 8 else "**no**"))
-    return table(["demand", "measured", "wanted", "holds"], rows)
+    return table(["comparison", "measured", "target", "holds"], rows)
 
 
 def spread(runs, field):
@@ -285,7 +283,7 @@ def load_table(kind, results):
     latency = {"produce": ["p50 ms", "p99 ms", "max ms"], "latency": ["p50 ms", "p99 ms", "spread", "max ms"]}.get(kind, [])
     throughput = ["records/s", "spread"] if counts else []
     return table(["load", "system", *throughput, *latency, "brokers' CPU ms/MB", "client's CPU ms/MB",
-                  "Almadia : it" + ("" if counts else " (p99)")], rows)
+                  "Almadia / this" + ("" if counts else " (p99)")], rows)
 
 
 def charts(results):
@@ -303,19 +301,19 @@ def charts(results):
 
 def report(facts, results, ratios, appends, args):
     files = charts(results)
-    text = ["# Almadia beside Kafka", measure.facts(facts),
+    text = ["# Almadia compared with Kafka", measure.facts(facts),
             f"Medians of {args.rounds} runs of about {args.seconds} s each, in turns. A load's name is the size of its records, the number of "
-            "partitions and the size of batches.", "## What is demanded", demands(results, ratios),
-            "Where the time goes, and what was tried: [performance](../../broker-server/design/performance.md)."]
+            "partitions and the size of batches.", "## Targets", demands(results, ratios),
+            "Profiles and analysis: [performance](../../broker-server/design/performance.md)."]
     for kind, title in TITLES.items():
         if any(LOADS[load]["kind"] == kind for load in results):
             text += ["## " + title, load_table(kind, results)]
             text += ["![latency](latency.svg)"] if kind == "latency" else ["![throughput](throughput.svg)"] if kind == "produce" else []
     if appends:
-        text += ["## The log store beside a plain file", f"```\n{appends.rstrip()}\n```"]
+        text += ["## Log store compared with a plain file", f"```\n{appends.rstrip()}\n```"]
     others = [run["othersCpu"] for systems in results.values() for runs in systems.values() for run in runs]
-    prepared = "; Almadia's sends batches that were made before (`--prepared`)" if args.prepared else ""
-    text += ["## How", SETTINGS.format(prepared=prepared, warm=WARM, others=statistics.median(others), most=max(others))]
+    prepared = "; Almadia's client instead sends prebuilt batches (`--prepared`)" if args.prepared else ""
+    text += ["## Method", SETTINGS.format(prepared=prepared, warm=WARM, others=statistics.median(others), most=max(others))]
     return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps(results, indent=1) + "\n", **files}
 
 

@@ -48,7 +48,7 @@ final class AdminOperations {
               List.copyOf(drained).forEach(this::undrain);
               return ": "
                   + done
-                  + " orders, and "
+                  + " operations, and "
                   + refused
                   + " that were refused or have no answer";
             });

@@ -20,7 +20,7 @@ final class DiskFaults {
     Kind.Need three = Kind.Need.brokers(3);
     return List.of(
         trouble("disk-full", "no space is left on the disk of a broker", DiskFailureMode.FULL),
-        trouble("disk-stall", "the disk of a broker answers no write", DiskFailureMode.STALLED),
+        trouble("disk-stall", "all writes to a broker's disk hang", DiskFailureMode.STALLED),
         trouble("disk-slow", "writes of a broker take 20 ms longer", DiskFailureMode.SLOW),
         trouble("sync-failure", "syncs of a broker fail", DiskFailureMode.SYNCS_FAIL),
         new Kind(
@@ -29,7 +29,7 @@ final class DiskFaults {
                 POWER.and(site -> site.disk(any(site)).missing(DiskFailureMode.SYNCS_FAIL)),
                 DiskFaults::failedSyncAndPowerLoss)
             .withDiskAtRisk(),
-        trouble("wrong-reads", "the disk of a broker gives wrong bits", DiskFailureMode.WRONG_READS),
+        trouble("wrong-reads", "reads from a broker's disk return flipped bits", DiskFailureMode.WRONG_READS),
         new Kind(
                 "bit-flip",
                 "a bit changes on the disk of a broker while it is down",
@@ -44,7 +44,7 @@ final class DiskFaults {
             .withDiskAtRisk(),
         new Kind(
             "power-loss",
-            "all brokers lose power at once: what was not synced is gone",
+            "all brokers lose power at once; unsynced writes are lost",
             POWER,
             DiskFaults::powerLoss));
   }

@@ -29,12 +29,12 @@ final class MachineFaults {
             "processor", "a broker gets little processor time", LIMITS, MachineFaults::processor),
         new Kind(
             "memory",
-            "a broker gets no more memory than it has taken",
+            "a broker's memory is capped near its current usage",
             LIMITS,
             MachineFaults::memory),
         new Kind(
             "flood",
-            "a thousand connections to a broker that say nothing",
+            "a thousand idle connections are opened to a broker",
             Kind.Need.NONE,
             MachineFaults::flood));
   }

@@ -37,33 +37,33 @@ final class NetworkFaults {
             NetworkFaults::isolate),
         new Kind(
             "halves",
-            "a minority and a majority do not see each other",
+            "the network splits into a minority and a majority",
             two,
             NetworkFaults::halves),
         new Kind(
             "bridge",
-            "two halves see only one broker in common",
+            "the network splits, but one broker reaches both sides",
             CUTS.and(Kind.Need.brokers(3)),
             NetworkFaults::bridge),
         new Kind(
             "ring",
-            "each broker sees only those next to it",
+            "each broker reaches only its neighbours",
             CUTS.and(Kind.Need.brokers(4)),
             NetworkFaults::ring),
         new Kind(
             "one-way",
-            "a broker is heard and hears nothing, or the other way round",
+            "a broker can only send or only receive",
             two,
             NetworkFaults::oneWay),
         new Kind(
             "flapping",
-            "a broker is cut off again and again for moments",
+            "a broker is isolated briefly and repeatedly",
             two,
             NetworkFaults::flapping),
-        new Kind("loss", "packets are lost between all", LOSS, NetworkFaults::loss),
+        new Kind("loss", "packets are lost on all links", LOSS, NetworkFaults::loss),
         new Kind(
             "delay",
-            "packets are late, and overtake each other if the site allows it",
+            "packets are delayed, and reordered if the site supports it",
             DELAY,
             NetworkFaults::delay));
   }
@@ -180,14 +180,14 @@ final class NetworkFaults {
 
   private static Fault loss(SplittableRandom random, FaultContext context) {
     int percent = random.nextInt(2, 25);
-    return degrading(context.site(), percent + "% of packets are lost between all", percent, 0, 0);
+    return degrading(context.site(), percent + "% of packets are lost on all links", percent, 0, 0);
   }
 
   private static Fault delay(SplittableRandom random, FaultContext context) {
     int delayMillis = random.nextInt(5, 150);
     int jitterMillis = random.nextInt(100);
     String text =
-        "packets between all are "
+        "packets on all links are "
             + delayMillis
             + " to "
             + (delayMillis + jitterMillis)

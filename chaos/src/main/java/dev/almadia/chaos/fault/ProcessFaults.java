@@ -19,19 +19,19 @@ final class ProcessFaults {
     return List.of(
         new Kind(
             "kill-leader",
-            "kill -9 of the broker that leads most",
+            "kill -9 of the broker that leads the most partitions",
             Kind.Need.NONE,
             ProcessFaults::killLeader),
         new Kind(
             "kill-all", "kill -9 of all brokers at once", Kind.Need.NONE, ProcessFaults::killAll),
         new Kind(
             "freeze",
-            "a broker stands still for 1 to 30 seconds",
+            "a broker is paused for 1 to 30 seconds",
             Kind.Need.NONE,
             ProcessFaults::freeze),
         new Kind(
             "pauses",
-            "brokers stand still for up to 3 seconds, again and again",
+            "brokers are paused repeatedly for up to 3 seconds",
             Kind.Need.NONE,
             ProcessFaults::pauses),
         new Kind(
@@ -70,7 +70,7 @@ final class ProcessFaults {
     int[] frozen = {0};
     return ScriptedFault.of(
         site,
-        "a broker stands still for " + millis + " ms",
+        "a broker is paused for " + millis + " ms",
         () -> {
           if (frozen[0] == 0) {
             frozen[0] = victim.find();
@@ -88,7 +88,7 @@ final class ProcessFaults {
     int[] frozen = {0};
     return ScriptedFault.of(
         site,
-        "brokers stand still for up to 3 s, again and again",
+        "brokers are paused repeatedly for up to 3 s",
         () -> {
           if (frozen[0] == 0) {
             frozen[0] = pick(own, site.brokers());

@@ -221,7 +221,7 @@ final class EpisodeRun {
                 fault,
                 ended,
                 failure ->
-                    problems.add("a fault could not be taken back: " + failure.getMessage())));
+                    problems.add("a fault could not be healed: " + failure.getMessage())));
     double starting = stage.seconds().getAsDouble() - healed;
     OptionalLong recovery = awaitRecovery(System.nanoTime());
     double disturbed = steady.meter().disturbedMillis(fromNanos, System.nanoTime()) / 1_000.0;
@@ -236,7 +236,7 @@ final class EpisodeRun {
             text,
             starting,
             recovery.isEmpty()
-                ? "but not served as usual"
+                ? "but service is still degraded"
                 : String.format(Locale.ROOT, "full service after %.1f s more", seconds),
             disturbed));
     String missing = notReady.isEmpty() ? recoveryCheck.awaitWhole() : notReady;

@@ -54,7 +54,7 @@ public final class Plans {
               CLIENT_RATE),
           new ChaosPlan(
               "each",
-              "every fault that can be done here, one after the other, for a minute each",
+              "every fault that this machine supports, for a minute each",
               3,
               List.of(),
               List.of(),

@@ -67,7 +67,7 @@ final class RecoveryCheck {
       Finding worst = health.getFindings(0);
       return worst.getCode() + " " + worst.getResource() + ": " + worst.getMessage();
     } catch (AlmadiaException e) {
-      return "nobody tells how the cluster is: " + e.getMessage();
+      return "no broker reports the cluster's health: " + e.getMessage();
     }
   }
 }

@@ -18,30 +18,30 @@ public final class Workloads {
       List.of(
           new Kind(
               "appends",
-              "records that are there once, appended in every way, and read from several offsets",
+              "unique records, produced through every API and read from several offsets",
               rate -> options(3, false, new Clients(3, 2, 3, 3, 1), rate)),
           new Kind(
               "latest",
-              "who asks for the end of a partition is told all that was acknowledged before",
+              "lookups of the latest offset, which must cover all earlier acknowledgements",
               rate -> options(2, false, new Clients(2, 1, 1, 0, 4), rate)),
           new Kind(
               "idempotent",
-              "producers that number their records, send them again, and are replaced",
+              "idempotent producers that resend and are fenced",
               rate ->
                   with(new Resenders(4, 0), options(2, false, new Clients(1, 0, 1, 1, 1), rate))),
           new Kind(
               "record-ids",
-              "records that are sent again by anybody, and are known by their ids",
+              "resent records that are deduplicated by record id",
               rate ->
                   with(new Resenders(0, 4), options(2, false, new Clients(1, 0, 1, 1, 1), rate))),
           new Kind(
               "groups",
-              "consumer groups whose members come, go, die, and are thought to be dead",
+              "consumer groups whose members join, leave, crash and become zombies",
               rate ->
                   with(new Consumers(2, 3), options(2, false, new Clients(2, 1, 1, 0, 1), rate))),
           new Kind(
               "topics",
-              "topics are changed, deleted, and created again by the same name while they are used",
+              "topics are updated, deleted and recreated while in use",
               rate -> options(6, true, new Clients(2, 1, 2, 1, 1), rate)));
 
   private Workloads() {}

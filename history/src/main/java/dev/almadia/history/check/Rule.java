@@ -5,7 +5,7 @@ package dev.almadia.history.check;
  * The kinds of anomaly, each with the guarantee that it violates.
  */
 public enum Rule {
-  /** Acknowledged and not there in the end. */
+  /** An acknowledged record is missing from the final read. */
   LOST_WRITE("lost write", "G1"),
   /** Acknowledged and not delivered to a subscription that had time for it. */
   UNSEEN("unseen", "G1"),
@@ -13,7 +13,7 @@ public enum Rule {
   INCONSISTENT_OFFSETS("inconsistent offsets", "G2"),
   /** Records of one request are not together, not in order, or not all there. */
   SPLIT_REQUEST("split request", "G2"),
-  /** Sent after another was known to be in, and stored before it. */
+  /** A record is stored before one that was in the log when it was sent. */
   NON_MONOTONIC_APPEND("non-monotonic append", "G2"),
   /** Brokers store different records at one offset. */
   REPLICAS_DIFFER("replicas differ", "G2"),
@@ -23,7 +23,7 @@ public enum Rule {
   GAP("gap", "G3"),
   /** A value that nobody sent there, or not yet. */
   PHANTOM("phantom", "G4"),
-  /** Read and then gone or changed. */
+  /** A record that was read later vanished or changed. */
   DIRTY_READ("dirty read", "G4"),
   /** A session got offsets again without asking. */
   NON_MONOTONIC_POLL("non-monotonic poll", "G4"),
@@ -31,21 +31,21 @@ public enum Rule {
   INT_POLL_SKIP("int-poll-skip", "G4"),
   /** High watermark or log start of a session fell. */
   WATERMARK_REGRESS("watermark regress", "G4"),
-  /** The end does not cover what was known before the question. */
+  /** The latest offset misses records reported before the request. */
   STALE_LATEST("stale latest", "G5"),
-  /** The end covers what was never there. */
+  /** The latest offset covers records that did not exist. */
   LATEST_TOO_HIGH("latest too high", "G5"),
   /** Not the first record at or after the time. */
   WRONG_TIME_LOOKUP("wrong time lookup", "G5"),
   /** More copies than the sender can have caused. */
   DUPLICATE("duplicate", "G6"),
-  /** Said not to be applied, and it is there. */
+  /** A write reported as not applied is in the log. */
   WRONG_NOT_APPLIED("wrong NOT_APPLIED", "G7"),
-  /** A commit was accepted of a member that had lost the partition: to another one, or a reset. */
+  /** A member's commit was accepted after the partition was reassigned or reset. */
   TWO_OWNERS("two owners", "G8"),
   /** A committed offset is gone, or went back. */
   LOST_COMMIT("lost commit", "G8"),
-  /** Committed is more than anybody asked for: what was not done counts as done. */
+  /** The committed offset is higher than any requested one. */
   UNFOUNDED_COMMIT("unfounded commit", "G8"),
   /** The group is past a record that came to none of its members. */
   LEFT_OUT("left out", "G8"),
@@ -53,7 +53,7 @@ public enum Rule {
   DELIVERED_AGAIN("delivered again", "G8"),
   /** Records were lost to a reader that was not told, or told a wrong number. */
   SILENT_JUMP("silent jump", "G10"),
-  /** Bytes that no writer made. */
+  /** A value is corrupt. */
   CHANGED_BYTES("changed bytes", "G13");
 
   private final String title;

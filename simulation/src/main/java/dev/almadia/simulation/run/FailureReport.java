@@ -33,7 +33,7 @@ public final class FailureReport {
     }
     if (result.violation() == null || !result.violation().isSameAs(shrunk.searched())) {
       lines.add(
-          "Run once more, this schedule did not fail so again: the seed is not deterministic.");
+          "A rerun did not reproduce this failure: the seed is not deterministic.");
     }
     lines.addAll(replay(shrunk.spec()));
     return lines;
@@ -100,7 +100,7 @@ public final class FailureReport {
       case VIOLATION -> "breaks a promise";
       case NOT_DETERMINISTIC -> "is not deterministic: two runs of it differ";
       case DEFECT -> "ends in a defect of the simulator";
-      case STUCK -> "does not come to its end";
+      case STUCK -> "does not terminate";
     };
   }
 }

@@ -42,12 +42,12 @@ public final class Scenarios {
               .with(RARELY),
           Scenario.of(
                   "power",
-                  "machines lose power, and with it what was not synced",
+                  "machines lose power and their unsynced writes",
                   kinds("power-one", "power-some", "power-all", "crash", "slow-disk"))
               .with(RARELY),
           Scenario.of(
                   "partitions",
-                  "the network falls apart in every shape",
+                  "network partitions of every shape",
                   kinds(
                       "isolate",
                       "halves",
@@ -60,7 +60,7 @@ public final class Scenarios {
               .with(ClusterHints.sizes(3, 4, 5, 5, 7)),
           Scenario.of(
                   "one-way",
-                  "brokers that are heard and do not hear, and the other way round",
+                  "brokers can only send or only receive",
                   kinds("deaf", "mute", "one-way", "client-cut"))
               .with(ClusterHints.sizes(3, 5)),
           Scenario.of(
@@ -70,7 +70,7 @@ public final class Scenarios {
               .with(ClusterHints.sizes(5, 5, 7)),
           Scenario.of(
               "pauses",
-              "brokers stand still and go on as if no time had passed",
+              "brokers are paused and resumed",
               kinds("pause", "pause-leader", "pause-all", "stale-leader", "disk-stall")),
           Scenario.of(
                   "clocks",
@@ -80,13 +80,13 @@ public final class Scenarios {
           Scenario.of(
                   "wrong-clocks",
                   "clocks of a minority are wrong by hours or weeks; topics keep their records for"
-                      + " one",
+                      + " one hour",
                   kinds("wrong-clock", "crash-leader", "isolate", "stop"))
               .with(ClusterHints.sizes(3, 3, 5))
               .withRetention(3_600_000),
           Scenario.of(
               "disks",
-              "disks fail, fill up, stall and damage what they hold",
+              "disks fail, fill up, stall and corrupt data",
               kinds(
                   "slow-disk",
                   "disk-stall",
@@ -99,7 +99,7 @@ public final class Scenarios {
                   "power-one")),
           Scenario.of(
                   "lost-disk",
-                  "a minority of the disks is lost; nothing starts again",
+                  "a minority of the disks is lost; no other restarts",
                   kinds("lost-disk", "isolate", "one-way", "pause", "slow-disk", "lossy"))
               .with(ClusterHints.sizes(3, 5)),
           Scenario.of(
@@ -108,12 +108,12 @@ public final class Scenarios {
               kinds("slow-disk", "slow-shards", "slow-link", "clog", "lossy", "disk-stall")),
           Scenario.of(
                   "rolling-restarts",
-                  "brokers stop in good order and start again, one after the other",
+                  "brokers restart gracefully, one at a time",
                   kinds("rolling-restart", "stop"))
               .with(RARELY),
           Scenario.of(
                   "elections",
-                  "faults happen right when a group gets another leader",
+                  "faults coincide with leader changes",
                   kinds(
                       "crash-leader",
                       "pause-leader",
@@ -126,13 +126,13 @@ public final class Scenarios {
               .with(new Intensity(4, 5, 30, true)),
           Scenario.of(
                   "left-behind",
-                  "leaders are replaced and go on before they hear of it",
+                  "deposed leaders keep running, unaware of their successors",
                   kinds("stale-leader", "overtaken-disk"))
               .with(new Intensity(2, 6, 20, false))
               .with(ClusterHints.sizes(3, 3, 5)),
           Scenario.of(
                   "flapping",
-                  "links come and go all the time",
+                  "links go down and up constantly",
                   kinds("flapping", "resets", "client-resets"))
               .with(OFTEN),
           Scenario.of("minority-for-ever", "the mix; at the end a minority stays broken", MIX)
@@ -140,40 +140,40 @@ public final class Scenarios {
               .with(Ending.BROKEN_MINORITY),
           Scenario.of(
                   "buffered",
-                  "topics that do not wait for syncs; brokers are killed, machines last",
+                  "topics do not wait for syncs; brokers are killed, but keep power",
                   kinds("crash", "crash-some", "crash-all", "crash-leader", "crash-loop"))
               .with(RARELY)
               .with(new ClusterHints(List.of(), false, 0, true, false)),
           Scenario.of(
                   "members",
-                  "brokers join, leave, lose disks and are given orders, among all other faults",
+                  "the mix with admin operations; brokers join, leave and lose disks",
                   MEMBERS)
               .with(ClusterHints.members(3, 3, 3, 4, 5))
               .with(Ending.HEAL_ALL),
           Scenario.of(
                   "backups",
-                  "disks are put back to backups that are some seconds old",
+                  "disks are restored from backups that are a few seconds old",
                   kinds("disk-put-back", "slow-disk", "slow-link"))
               .with(RARELY)
               .with(ClusterHints.members(3, 3, 5))
               .with(Ending.HEAL_ALL),
-          Scenario.of("cut-logs", "the mix, and logs are cut: who is behind starts anew", MIX)
+          Scenario.of("cut-logs", "the mix with trimmed logs; lagging replicas are reset", MIX)
               .withCuts(),
           Scenario.of(
                   "producers",
-                  "the mix with cut logs, and producers that number their records and resend",
+                  "the mix with trimmed logs and idempotent producers that resend",
                   MIX)
               .withCuts()
               .withResenders(new Resenders(4, 0)),
           Scenario.of(
                   "record-ids",
-                  "the mix with cut logs, and records that are sent again and known by their ids",
+                  "the mix with trimmed logs and deduplication by record id",
                   MIX)
               .withCuts()
               .withResenders(new Resenders(0, 4)),
           Scenario.of(
                   "groups",
-                  "the mix with cut logs, and consumer groups whose members come and go",
+                  "the mix with trimmed logs and consumer groups with changing members",
                   MIX)
               .withCuts()
               .withConsumers(new Consumers(3, 4)),

@@ -21,13 +21,13 @@ final class ClientFaults {
     return List.of(
         Kind.of(
                 "client-cut",
-                "a client and a broker hear each other no more, or only one way",
+                "a client is cut off from one broker, in one or both directions",
                 ClientFaults::clientCut)
             .lasting(200, 15_000)
             .withClients(),
         Kind.of(
                 "client-lost",
-                "a client and all brokers hear each other no more",
+                "a client is cut off from all brokers",
                 ClientFaults::clientLost)
             .lasting(200, 8_000)
             .withClients(),

@@ -19,12 +19,12 @@ final class CutFaults {
 
   static List<FaultKind> all() {
     return List.of(
-        Kind.of("isolate", "a broker neither hears others nor is heard", CutFaults::isolate)
+        Kind.of("isolate", "a broker is isolated from the others", CutFaults::isolate)
             .lasting(200, 20_000)
             .withBrokers(2),
         Kind.of(
                 "halves",
-                "the network is cut into two halves as equal as can be",
+                "the network splits into two halves",
                 CutFaults::halves)
             .lasting(200, 10_000)
             .withBrokers(2),
@@ -36,26 +36,26 @@ final class CutFaults {
             .withBrokers(3),
         Kind.of(
                 "bridge",
-                "two sides hear each other no more, but one broker hears both",
+                "the network splits, but one broker reaches both sides",
                 CutFaults::bridge)
             .lasting(500, 20_000)
             .withBrokers(3),
-        Kind.of("ring", "each broker hears only its two neighbours", CutFaults::ring)
+        Kind.of("ring", "each broker reaches only its two neighbours", CutFaults::ring)
             .lasting(500, 20_000)
             .withBrokers(4),
-        Kind.of("star", "brokers hear only one of them", CutFaults::star)
+        Kind.of("star", "all brokers reach only one central broker", CutFaults::star)
             .lasting(500, 20_000)
             .withBrokers(3),
-        Kind.of("deaf", "a broker is heard, but hears no other", CutFaults::deaf)
+        Kind.of("deaf", "a broker can send but not receive", CutFaults::deaf)
             .lasting(200, 20_000)
             .withBrokers(2),
-        Kind.of("mute", "a broker hears others, but is not heard", CutFaults::mute)
+        Kind.of("mute", "a broker can receive but not send", CutFaults::mute)
             .lasting(200, 20_000)
             .withBrokers(2),
-        Kind.of("one-way", "one broker does not hear one other", CutFaults::oneWay)
+        Kind.of("one-way", "one direction between two brokers is cut", CutFaults::oneWay)
             .lasting(200, 20_000)
             .withBrokers(2),
-        Kind.of("flapping", "a link is cut and opened again and again", CutFaults::flapping)
+        Kind.of("flapping", "a link goes down and up repeatedly", CutFaults::flapping)
             .lasting(1_000, 20_000)
             .withBrokers(2));
   }

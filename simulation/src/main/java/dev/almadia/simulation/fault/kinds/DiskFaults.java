@@ -28,7 +28,7 @@ final class DiskFaults {
     return List.of(
         Kind.of("slow-disk", "writes and reads of a disk take much longer", DiskFaults::slowDisk)
             .lasting(1_000, 20_000),
-        Kind.of("disk-stall", "a disk does nothing for up to a minute", DiskFaults::diskStall)
+        Kind.of("disk-stall", "a disk stalls for up to a minute", DiskFaults::diskStall)
             .lasting(500, 60_000),
         Kind.of(
                 "overtaken-disk",
@@ -55,12 +55,12 @@ final class DiskFaults {
                 DiskFaults::syncThenPower)
             .lasting(2_000, 15_000)
             .that(RESTARTS_BROKERS, LOSES_UNSYNCED),
-        Kind.of("disk-full", "something else takes a disk's room for a while", DiskFaults::diskFull)
+        Kind.of("disk-full", "a disk is temporarily full", DiskFaults::diskFull)
             .lasting(1_000, 15_000)
             .that(RESTARTS_BROKERS),
         Kind.of(
                 "bit-flip",
-                "bits flip in stored entries of a broker; the others have them whole",
+                "bits flip in one broker's stored entries; other replicas stay intact",
                 DiskFaults::bitFlip)
             .lasting(1, 1)
             .withVictims(),

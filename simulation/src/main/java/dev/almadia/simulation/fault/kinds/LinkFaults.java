@@ -33,28 +33,28 @@ final class LinkFaults {
             .withBrokers(2),
         Kind.of(
                 "clog",
-                "one direction between two brokers stands still, then all comes at once",
+                "one direction between two brokers stalls, then delivers a burst",
                 LinkFaults::clog)
             .lasting(300, 10_000)
             .withBrokers(2),
-        Kind.of("lossy", "some of what brokers send each other is lost", LinkFaults::lossy)
+        Kind.of("lossy", "some messages between brokers are lost", LinkFaults::lossy)
             .lasting(1_000, 20_000)
             .withBrokers(2),
         Kind.of(
                 "duplicates",
-                "some of what brokers send each other arrives twice",
+                "some messages between brokers are duplicated",
                 LinkFaults::duplicates)
             .lasting(1_000, 20_000)
             .withBrokers(2),
         Kind.of(
                 "reorder",
-                "some of what brokers send each other is overtaken by far",
+                "some messages between brokers arrive far out of order",
                 LinkFaults::reorder)
             .lasting(1_000, 20_000)
             .withBrokers(2),
         Kind.of(
                 "wire-flips",
-                "bits flip in some of what brokers send each other",
+                "bits flip in some messages between brokers",
                 LinkFaults::wireFlips)
             .lasting(1_000, 20_000)
             .withBrokers(2),

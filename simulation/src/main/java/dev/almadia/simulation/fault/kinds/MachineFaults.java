@@ -30,18 +30,18 @@ final class MachineFaults {
             .lasting(500, 30_000),
         Kind.of(
                 "clock-strobe",
-                "a wall clock jumps to and fro many times a second",
+                "a wall clock jumps back and forth many times a second",
                 MachineFaults::clockStrobe)
             .lasting(500, 15_000),
         Kind.of(
                 "wrong-clock",
-                "a wall clock is wrong by hours or weeks, always one of the same minority",
+                "a wall clock in a fixed minority is wrong by hours or weeks",
                 MachineFaults::wrongClock)
             .lasting(500, 60_000)
             .withVictims(),
         Kind.of(
                 "slow-shards",
-                "turns of a broker's shards take much longer",
+                "a broker's shards run much slower",
                 MachineFaults::slowShards)
             .lasting(1_000, 20_000));
   }

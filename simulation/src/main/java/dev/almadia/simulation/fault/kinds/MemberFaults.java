@@ -29,19 +29,19 @@ final class MemberFaults {
             .that(CHANGES_MEMBERS),
         Kind.of(
                 "disk-lost-and-back",
-                "a disk is lost; its broker comes back empty and is filled again",
+                "a disk is lost; its broker returns empty and catches up",
                 MemberFaults::diskLostAndBack)
             .lasting(100, 10_000)
             .that(RESTARTS_BROKERS, LOSES_UNSYNCED, CHANGES_MEMBERS),
         Kind.of(
                 "disk-put-back",
-                "a disk is put back to a backup of some seconds before",
+                "a disk is restored from a backup that is a few seconds old",
                 MemberFaults::diskPutBack)
             .lasting(2_000, 15_000)
             .that(RESTARTS_BROKERS, LOSES_UNSYNCED, CHANGES_MEMBERS),
         Kind.of(
                 "decommission-for-good",
-                "a broker is decommissioned, and taken away when it is forgotten",
+                "a broker is decommissioned, then shut down",
                 MemberFaults::decommissionForGood)
             .lasting(100, 5_000)
             .that(CHANGES_MEMBERS));

@@ -38,7 +38,7 @@ final class ProcessFaults {
         Kind.of("crash-all", "all brokers are killed at once", ProcessFaults::crashAll)
             .lasting(50, 3_000)
             .that(RESTARTS_BROKERS),
-        Kind.of("crash-leader", "the leader of some group is killed", ProcessFaults::crashLeader)
+        Kind.of("crash-leader", "the leader of a Raft group is killed", ProcessFaults::crashLeader)
             .lasting(50, 10_000)
             .that(RESTARTS_BROKERS),
         Kind.of(
@@ -49,7 +49,7 @@ final class ProcessFaults {
             .that(RESTARTS_BROKERS),
         Kind.of(
                 "power-one",
-                "a machine loses power: what was not synced may be gone",
+                "a machine loses power; unsynced writes may be lost",
                 ProcessFaults::powerOne)
             .lasting(200, 20_000)
             .that(RESTARTS_BROKERS, LOSES_UNSYNCED),
@@ -69,15 +69,15 @@ final class ProcessFaults {
                 ProcessFaults::rollingRestart)
             .lasting(5_000, 40_000)
             .that(RESTARTS_BROKERS),
-        Kind.of("pause", "a broker stands still, as by SIGSTOP", ProcessFaults::pause)
+        Kind.of("pause", "a broker is paused, as by SIGSTOP", ProcessFaults::pause)
             .lasting(100, 30_000),
-        Kind.of("pause-leader", "the leader of some group stands still", ProcessFaults::pauseLeader)
+        Kind.of("pause-leader", "the leader of a Raft group is paused", ProcessFaults::pauseLeader)
             .lasting(100, 15_000),
-        Kind.of("pause-all", "all brokers stand still for a moment", ProcessFaults::pauseAll)
+        Kind.of("pause-all", "all brokers are paused briefly", ProcessFaults::pauseAll)
             .lasting(50, 3_000),
         Kind.of(
                 "stale-leader",
-                "a leader stands still, and goes on before it hears of the others",
+                "a leader is paused and resumes before it learns of its successor",
                 ProcessFaults::staleLeader)
             .lasting(2_000, 10_000)
             .withBrokers(2));
