@@ -39,7 +39,9 @@ public final class History {
     }
   }
 
-  /** Writes one JSON object per line; see the module's README for the format. */
+  /**
+   * Writes one JSON object per line; see design/recording.md for the format.
+   */
   public void write(Path file) throws IOException {
     try (BufferedWriter writer = Files.newBufferedWriter(file)) {
       HistoryFile.write(this, writer);

@@ -9,6 +9,8 @@ public enum Outcome {
   APPLIED,
   /** It was not done and never will be. */
   NOT_APPLIED,
-  /** Nobody told: the client vanished, gave up, or got an error that leaves it open. */
+  /**
+   * The client crashed, gave up, or got an error that leaves the outcome open.
+   */
   UNKNOWN
 }

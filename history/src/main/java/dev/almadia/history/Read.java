@@ -28,8 +28,7 @@ public record Read(Call call, PartitionId partition, Kind kind, long requestedOf
   }
 
   /**
-   * What came.
-   *
+   * The response to a read.
    * @param records in the order they came, after dropping those before the requested offset
    * @param nextOffset where to read on, or -1 if the read failed
    * @param highWatermark end of what is readable as told, or -1
@@ -51,7 +50,9 @@ public record Read(Call call, PartitionId partition, Kind kind, long requestedOf
     }
   }
 
-  /** Requested offset of a read that goes on where its session stands. */
+  /**
+   * The requested offset of a read that continues at its session's position.
+   */
   public static final long ON = -1;
 
   /** A read that has begun. */

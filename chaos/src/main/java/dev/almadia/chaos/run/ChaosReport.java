@@ -36,15 +36,14 @@ public record ChaosReport(
     String kept) {
 
   /**
-   * A part of the run with topics of its own, judged for itself.
-   *
-   * @param faults names of what happened in it
+   * A part of the run with its own topics and verdicts.
+   * @param faults names of the injected faults
    * @param from when its load began
-   * @param to when it was judged
-   * @param cases what exactly went wrong, and when
+   * @param to when it was checked
+   * @param cases the injections and their times
    * @param verdicts one for each workload
    * @param load the steady load, second by second from {@code from}
-   * @param problems why it proves too little, one line each
+   * @param problems reasons why it is inconclusive, one line each
    */
   public record Episode(
       int number,
@@ -56,19 +55,20 @@ public record ChaosReport(
       List<Verdict> verdicts,
       List<Meter.Second> load,
       List<String> problems) {
-    /** Whether a promise was broken. */
+    /**
+     * Whether a guarantee was violated.
+     */
     public boolean isBroken() {
       return verdicts.stream().anyMatch(verdict -> !verdict.broken().isEmpty());
     }
   }
 
   /**
-   * One fault, or several that happened together.
-   *
-   * @param healed when it was taken back
+   * One injection of one or more concurrent faults.
+   * @param healed when it was healed
    * @param starting seconds from then until all brokers had started and were ready
-   * @param recovery seconds from then on until the steady load was served as usual; -1: it was not
-   * @param disturbed seconds from the beginning on in which it was not
+   * @param recovery seconds from readiness until normal service; -1 if it never returned
+   * @param disturbed seconds without normal service since the fault began
    */
   public record Case(
       String text,
@@ -79,10 +79,9 @@ public record ChaosReport(
       double disturbed) {}
 
   /**
-   * What is said of a workload.
-   *
+   * The result of checking one workload.
    * @param operations by kind and outcome
-   * @param broken promises, one line each
+   * @param broken violations, one line each
    */
   public record Verdict(String workload, Map<String, Long> operations, List<String> broken) {
     /** All operations. */
@@ -91,14 +90,18 @@ public record ChaosReport(
     }
   }
 
-  /** The same, with the place where evidence is. */
+  /**
+   * A copy that names the directory with the kept files.
+   */
   public ChaosReport withKept(String place) {
     return new ChaosReport(
         plan, seed, command, version, startedAt, seconds, brokers, episodes, leftOut, samples,
         growth, place);
   }
 
-  /** Whether a promise was broken. */
+  /**
+   * Whether a guarantee was violated.
+   */
   public boolean isBroken() {
     return episodes.stream().anyMatch(Episode::isBroken) || !growth.isEmpty();
   }

@@ -22,15 +22,14 @@ public final class ChaosRun {
   private static final Duration CALL = Duration.ofSeconds(10);
 
   /**
-   * What to run.
-   *
-   * @param seed of all that is drawn
-   * @param faults those that there are; the plan chooses among them
-   * @param workloads the same
+   * The inputs of a run.
+   * @param seed the source of all random choices
+   * @param faults the available faults; the plan selects from them
+   * @param workloads the available workloads
    * @param directory for histories of what went wrong
    * @param command that repeats it, for people
    * @param version of the brokers
-   * @param keepsGoing it does not end at the first broken promise
+   * @param keepsGoing whether to continue after a violation
    */
   public record Order(
       ChaosPlan plan,
@@ -50,10 +49,9 @@ public final class ChaosRun {
   private final Map<String, String> leftOut = new LinkedHashMap<>();
 
   /**
-   * A run that has not begun.
-   *
-   * @param site none of whose brokers runs yet
-   * @param progress hears what happens, line by line
+   * Prepares a run.
+   * @param site a site without running brokers
+   * @param progress receives progress lines
    */
   public ChaosRun(Order order, Site site, Consumer<String> progress) {
     this.order = order;
@@ -71,10 +69,8 @@ public final class ChaosRun {
   }
 
   /**
-   * All of it.
-   *
-   * @param soFar hears after each episode what is known by then, so that a run that is cut off
-   *     leaves something
+   * Runs all episodes.
+   * @param soFar receives the report after each episode, so that an aborted run leaves one
    * @throws IllegalStateException if the cluster does not form, or the tool fails
    */
   public ChaosReport run(Consumer<ChaosReport> soFar) throws InterruptedException {
@@ -127,7 +123,9 @@ public final class ChaosRun {
         "");
   }
 
-  /** Those of the plan that can be done here, in its order. */
+  /**
+   * The plan's faults that this site supports, in plan order.
+   */
   private List<FaultKind> possible() {
     List<FaultKind> possible = new ArrayList<>();
     for (FaultKind kind : Named.chosen(order.plan().faults(), order.faults(), FaultKind::name)) {

@@ -29,12 +29,16 @@ final class RecoveryCheck {
     this.admin = admin;
   }
 
-  /** Every broker serves clients. */
+  /**
+   * Waits until every broker serves clients.
+   */
   String awaitReady() throws InterruptedException {
     return await(READY_MILLIS_MAX, this::notReady);
   }
 
-  /** The cluster finds nothing wrong with itself. */
+  /**
+   * Waits until the cluster reports no health findings.
+   */
   String awaitWhole() throws InterruptedException {
     return await(WHOLE_MILLIS_MAX, this::notWhole);
   }

@@ -26,8 +26,7 @@ final class CleanupLog implements AutoCloseable {
   private static final int MAKING_MILLIS_MAX = 300;
 
   /**
-   * Of this process. Its own files must not even be opened again: closing one would give up its
-   * lock.
+   * The logs of this process. They must not be reopened, because closing any descriptor releases the lock.
    */
   private static final Set<Path> OPEN = new HashSet<>();
 
@@ -42,12 +41,16 @@ final class CleanupLog implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** Where the lists of this user lie. Nobody else may write there: they say what is deleted. */
+  /**
+   * This user's directory of logs. Others must not be able to write there, since the logs determine what is deleted.
+   */
   static Path home() {
     return Path.of(System.getProperty("user.home"), ".almadia", "chaos");
   }
 
-  /** Takes away what others left, then begins a list. */
+  /**
+   * Removes the resources of dead runs, then starts a new log.
+   */
   static CleanupLog open(Path home) {
     synchronized (OPEN) {
       try {
@@ -96,16 +99,17 @@ final class CleanupLog implements AutoCloseable {
     return traces;
   }
 
-  /** Random; for names of what is made, so that they are nobody else's. */
+  /**
+   * A random name that makes resource names unique.
+   */
   String name() {
     String name = String.valueOf(file.getFileName());
     return name.substring(0, name.length() - ENDING.length());
   }
 
   /**
-   * Adds what is about to be made, or, for a process, has just begun.
-   *
-   * @throws IllegalStateException if all has been taken away already; this then is, too
+   * Lists a resource before it is created, or a process just after its start.
+   * @throws IllegalStateException if the log is closed; the resource is then removed too
    */
   synchronized void note(HostResource trace) {
     if (closed) {
@@ -124,7 +128,9 @@ final class CleanupLog implements AutoCloseable {
     traces.add(trace);
   }
 
-  /** This process was told to end, perhaps in the middle of making something. */
+  /**
+   * Cleans up at JVM shutdown, possibly while a resource is being created.
+   */
   private void end() {
     synchronized (this) {
       closed = true;
@@ -136,8 +142,7 @@ final class CleanupLog implements AutoCloseable {
   }
 
   /**
-   * Takes all away, the newest first. What could not be taken away stays in the list, for the next
-   * who comes.
+   * Removes all resources, newest first. Those that cannot be removed stay listed for the next run.
    */
   @Override
   public void close() {

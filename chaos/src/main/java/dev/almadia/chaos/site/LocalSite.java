@@ -172,7 +172,7 @@ final class LocalSite implements Site {
 
   @Override
   public synchronized void close() {
-    // All at once, before the ledger waits for each.
+    // All at once, before the cleanup log waits for each.
     hosts.values().forEach(host -> host.process().beginKill());
     network.close();
     cleanupLog.close();

@@ -118,7 +118,7 @@ final class NamespaceNetwork implements HostNetwork {
   }
 
   /**
-   * A locally administered address. Kind 0 is a true one, kind 1 leads to the detour, with the way
+   * A locally administered address. Kind 0 is a true one, kind 1 leads to the relay, with the way
    * in it.
    */
   private static String hardware(int kind, int from, int to) {
@@ -271,7 +271,7 @@ final class NamespaceNetwork implements HostNetwork {
 
   @Override
   public void close() {
-    // The links and namespaces stand in the ledger.
+    // The links and namespaces are in the cleanup log.
     relay.ifPresent(PacketRelay::close);
   }
 }

@@ -11,10 +11,14 @@ import java.util.concurrent.TimeUnit;
  * Measures an open-loop load: records are due at fixed times, regardless of earlier acknowledgements. Latency counts from the due time. Any thread; times come from System.nanoTime.
  */
 public final class Meter implements SteadyWriters.Listener {
-  /** A record that takes longer does not count as served as usual. */
+  /**
+   * The latency limit for normal service.
+   */
   public static final long USUAL_MILLIS = 500;
 
-  /** Service is back when it has been as usual for so long. */
+  /**
+   * Service must be normal for this long to count as recovered.
+   */
   public static final long STEADY_MILLIS = 2_000;
 
   private static final long SLOT_MILLIS = 100;
@@ -104,7 +108,9 @@ public final class Meter implements SteadyWriters.Listener {
     failed++;
   }
 
-  /** Records that are there. */
+  /**
+   * The number of acknowledged records.
+   */
   public synchronized long acknowledged() {
     return acknowledged;
   }
@@ -115,8 +121,7 @@ public final class Meter implements SteadyWriters.Listener {
   }
 
   /**
-   * How long it took from a moment on until all records were served as usual, and stayed so; empty
-   * if it is not so yet.
+   * The time from the given moment until service became and stayed normal; empty if it has not yet.
    */
   public synchronized OptionalLong recoveryMillis(long sinceNanos) {
     int wanted = (int) (STEADY_MILLIS / SLOT_MILLIS);
@@ -133,7 +138,9 @@ public final class Meter implements SteadyWriters.Listener {
     return OptionalLong.empty();
   }
 
-  /** How much of a time there was in which not all records were served as usual. */
+  /**
+   * The time within an interval during which service was not normal.
+   */
   public synchronized long disturbedMillis(long fromNanos, long toNanos) {
     int end = Math.min(slots.size(), numberOf(toNanos));
     long disturbed = 0;

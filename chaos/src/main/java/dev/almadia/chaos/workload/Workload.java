@@ -8,16 +8,13 @@ import java.time.Duration;
  */
 public interface Workload extends AutoCloseable {
   /**
-   * Makes its topics and begins; returns when the clients are at work. For a cluster in which
-   * nothing is broken.
-   *
-   * @throws IllegalStateException if the topics cannot be made
+   * Creates the topics and returns once the clients run. Requires a cluster without faults.
+   * @throws IllegalStateException if the topics cannot be created
    */
   void start();
 
   /**
-   * Ends it on a healed cluster, and notes what is there in the end: without that no loss can be
-   * seen. What cannot be read in time is a broken promise.
+   * Stops the clients on a healed cluster and makes the final reads, which expose losses. A read that times out is a violation.
    */
   Account finish(Duration atMost);
 

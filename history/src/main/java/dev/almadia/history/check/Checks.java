@@ -38,7 +38,9 @@ public final class Checks {
     return ALL;
   }
 
-  /** What is wrong with a history: empty if nothing is. At most 50 for each rule. */
+  /**
+   * Returns the anomalies of a history, at most 50 per rule.
+   */
   public List<Anomaly> check(History history) {
     Evidence evidence = new Evidence(history);
     Findings findings = new Findings();

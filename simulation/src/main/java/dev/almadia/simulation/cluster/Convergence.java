@@ -37,17 +37,23 @@ public final class Convergence {
     }
   }
 
-  /** Of these brokers, while nobody uses them: their logs become equal. */
+  /**
+   * Convergence of idle brokers: their logs must become equal.
+   */
   public static Convergence atRest(SimCluster cluster, List<Integer> healthy) {
     return new Convergence(cluster, healthy, false);
   }
 
-  /** The same while clients go on: all replicas come to have what was committed by now. */
+  /**
+   * Convergence under load: all replicas must reach the current commit index.
+   */
   public static Convergence whileUsed(SimCluster cluster, List<Integer> healthy) {
     return new Convergence(cluster, healthy, true);
   }
 
-  /** The first thing that is missing, in words; null if nothing is. */
+  /**
+   * Describes the first unmet condition; null once converged.
+   */
   public @Nullable String missing() {
     MetadataImage image = cluster.image();
     List<Integer> there = cluster.deployed().stream().filter(healthy::contains).toList();
@@ -79,7 +85,9 @@ public final class Convergence {
     return clientsRun ? null : leftBehind(image, there);
   }
 
-  /** A group and who should be in it. */
+  /**
+   * A Raft group and its expected members.
+   */
   private record Members(
       long groupId, List<Integer> voters, List<Integer> learners, boolean isSettled) {
     static Members of(PartitionImage partition) {

@@ -29,7 +29,9 @@ import org.jspecify.annotations.Nullable;
 public final class SimDisk {
   private static final long ROW_COST_BYTES = 128;
 
-  /** Rows that lie in one block of a table share its fate. */
+  /**
+   * Corruption affects all rows in a table block of this size.
+   */
   private static final long BLOCK_BYTES = 16 << 10;
 
   private final SimRandom random;
@@ -56,12 +58,13 @@ public final class SimDisk {
   private boolean isPutBack;
 
   /**
-   * A sync has failed: the system shows what it should have written and takes it for written, so
-   * later syncs leave it out.
+   * Whether a failed sync left data only in the page cache, marked clean, so that later syncs skip it.
    */
   private boolean onlyShown;
 
-  /** Rounds that are only shown lie before others that were synced. */
+  /**
+   * Whether such cache-only rounds precede synced ones.
+   */
   private boolean hole;
 
   /** The round whose write failed, until it is decided what became of it. */
@@ -97,11 +100,8 @@ public final class SimDisk {
   }
 
   /**
-   * A process opens it. All that is there is on stable storage afterwards: the real store writes
-   * anew what nobody calls synced, and syncs it.
-   *
-   * @throws StoreException LOCKED if a process has it open; CORRUPT if the write-ahead log is
-   *     damaged; IO if it is full or refuses
+   * Opens the store. All content is durable afterwards, because the real store rewrites and syncs everything not known to be synced.
+   * @throws StoreException LOCKED if a process has it open; CORRUPT if the write-ahead log is damaged; IO if the disk is full or failing
    */
   public SimLogStore open() {
     if (opened != null) {
@@ -133,9 +133,7 @@ public final class SimDisk {
   }
 
   /**
-   * The power goes, and the process with it. Of the rounds that were not synced none, some or all
-   * stay: the first ones in order. One more may be half there, torn; the next start cuts it, so it
-   * is as if it had never been.
+   * Cuts the power and ends the process. A prefix of the unsynced rounds survives. A torn round counts as lost, because the next start truncates it.
    */
   public void powerLoss() {
     processEnds();
@@ -151,7 +149,9 @@ public final class SimDisk {
     syncAll();
   }
 
-  /** Another, empty disk is in its place. A process that had it open is ended. */
+  /**
+   * Replaces the disk with an empty one and ends the process that had it open.
+   */
   public void wipe() {
     if (opened != null) {
       opened.die();
@@ -173,7 +173,9 @@ public final class SimDisk {
     watchers.forEach(DiskWatcher::onWiped);
   }
 
-  /** All that is on it now; a process may have it open. */
+  /**
+   * Copies the current content. The store may be open.
+   */
   public Backup backup() {
     return new Backup(
         incarnation,
@@ -191,7 +193,9 @@ public final class SimDisk {
     return copy;
   }
 
-  /** It is as it was at a backup of it. No process may have it open. */
+  /**
+   * Restores a backup. The store must be closed.
+   */
   public void putBack(Backup backup) {
     if (opened != null || !backup.incarnation().equals(incarnation)) {
       throw new IllegalStateException("in use, or a backup of another disk");
@@ -211,7 +215,9 @@ public final class SimDisk {
     syncAll();
   }
 
-  /** Whether it has forgotten something that its broker may have promised. */
+  /**
+   * Whether a restore discarded data that the broker may have acknowledged.
+   */
   public boolean isPutBack() {
     return isPutBack;
   }
@@ -351,12 +357,16 @@ public final class SimDisk {
     unsynced.clear();
   }
 
-  /** What is there goes to the disk, whatever the system thinks of it. */
+  /**
+   * Rewrites all content, including pages that are marked clean.
+   */
   private void writeAnew() {
     onlyShown = false;
   }
 
-  /** All that is there stays from now on, if the system writes it. */
+  /**
+   * Makes all content durable, except pages skipped after a failed sync.
+   */
   private void syncAll() {
     hole |= onlyShown;
     unsynced.clear();
@@ -434,12 +444,16 @@ public final class SimDisk {
     formedWith = new TreeMap<>(incarnations);
   }
 
-  /** Something small that its broker keeps; null if it does not. */
+  /**
+   * Reads a small named value of the broker; null if absent.
+   */
   public byte @Nullable [] note(String name) {
     return notes.get(name);
   }
 
-  /** Keeps something small; on stable storage when it returns. */
+  /**
+   * Durably stores a small named value.
+   */
   public void keepNote(String name, byte[] content) {
     notes.put(name, content);
   }
@@ -455,35 +469,43 @@ public final class SimDisk {
   }
 
   /**
-   * The next sync fails. The round may be there at the next start; or not, and then rounds before
-   * it that were not synced may be gone too. What is there is only shown: no sync reaches it that
-   * is not preceded by a new write of it.
+   * Makes the next sync fail. If the round is lost, earlier unsynced rounds may be lost too. If it survives, it is only in the page cache and must be rewritten before a sync covers it.
    */
   public void failNextSync() {
     failNextSync = true;
   }
 
-  /** Something else takes all the room there is: every write fails. */
+  /**
+   * Fills the disk, so that every write fails.
+   */
   public void fill() {
     fill(0);
   }
 
-  /** Something else takes the room but for so many bytes. */
+  /**
+   * Fills the disk, leaving this many bytes free.
+   */
   public void fill(long remainingBytes) {
     ballastBytes = Math.max(0, capacityBytes - usedBytes - remainingBytes);
   }
 
-  /** The room is there again. */
+  /**
+   * Frees the filled space.
+   */
   public void free() {
     ballastBytes = 0;
   }
 
-  /** All writes take so many times as long. */
+  /**
+   * Multiplies the write latency.
+   */
   public void slow(int factor) {
     speed.slow(factor);
   }
 
-  /** Writes take as long as ever. */
+  /**
+   * Restores the normal write latency.
+   */
   public void normal() {
     speed.slow(1);
   }
@@ -493,7 +515,9 @@ public final class SimDisk {
     logDamaged = true;
   }
 
-  /** Takes back every fault that is not damage: failures to come, the fill, the slowness. */
+  /**
+   * Reverts pending failures, filled space and slowness. Corruption stays.
+   */
   public void heal() {
     failNextWrite = false;
     failNextSync = false;
@@ -550,7 +574,9 @@ public final class SimDisk {
     }
   }
 
-  /** How long this round takes: draws from the disk's chance, so ask once for each round. */
+  /**
+   * Draws the duration of a round. Call it once per round, since it advances the generator.
+   */
   public long writeNanos(WriteRound round) {
     return speed.nanos(bytes(round), round.sync());
   }
@@ -560,7 +586,9 @@ public final class SimDisk {
     return Math.max(0, capacityBytes - usedBytes - ballastBytes);
   }
 
-  /** Is told of everything from now on. */
+  /**
+   * Registers an observer of all later changes.
+   */
   public void watch(DiskWatcher watcher) {
     watchers.add(watcher);
   }

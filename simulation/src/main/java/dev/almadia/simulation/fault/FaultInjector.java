@@ -30,13 +30,17 @@ final class FaultInjector {
   private final Set<Integer> writtenOff = new TreeSet<>();
   private final Map<Direction, LinkImpairment> applied = new TreeMap<>();
 
-  /** Brokers that find an empty disk at their next start, with the chance for it. */
+  /**
+   * Brokers that get an empty disk at their next start, each with its generator.
+   */
   private final Map<Integer, SimRandom> replaced = new TreeMap<>();
 
   /** Brokers that find an old state of their disk at their next start. */
   private final Map<Integer, SimDisk.Backup> putBack = new TreeMap<>();
 
-  /** The lives that were told to stop. */
+  /**
+   * The broker processes that were asked to stop.
+   */
   private final Map<Integer, RunningBroker> stopping = new TreeMap<>();
 
   FaultInjector(SimCluster cluster, FaultShape shape) {
@@ -61,7 +65,9 @@ final class FaultInjector {
     return cluster.broker(id);
   }
 
-  /** Brokers whose data were harmed: they are not to be healthy again. */
+  /**
+   * Brokers with damaged data, which are not expected to recover.
+   */
   Set<Integer> writtenOff() {
     return writtenOff;
   }
@@ -72,7 +78,9 @@ final class FaultInjector {
     return active;
   }
 
-  /** A fault ended: its share is taken back. */
+  /**
+   * Reverts the effects of a fault that ended.
+   */
   void release(ActiveFault active) {
     active.end();
     activeFaults.remove(active);
@@ -85,7 +93,9 @@ final class FaultInjector {
     }
   }
 
-  /** Makes the process of a broker what all holds together want. */
+  /**
+   * Applies all active faults to a broker's process.
+   */
   void settle(int id) {
     SimBroker broker = broker(id);
     broker.speed().diskPauseMillis(worst(active -> active.diskPauseMillis.get(id)));
@@ -130,9 +140,7 @@ final class FaultInjector {
   }
 
   /**
-   * The broker's next process finds an empty disk. The disk goes only then, so that it is spared if
-   * a topic was created meanwhile that needs it: who does not know yet that the broker is down
-   * counts it among the voters.
+   * Wipes the disk at the broker's next start. The delay spares a disk that a new topic needs: peers that have not noticed the crash may still make the broker a voter.
    */
   void replaceAtStart(int id, SimRandom random) {
     replaced.put(id, random);
@@ -144,8 +152,7 @@ final class FaultInjector {
   }
 
   /**
-   * Whether all other brokers run and hear each other. One of them may be the only one that knows
-   * what a disk has forgotten: were it away, two of three replicas would be at fault at once.
+   * Whether all other brokers run and are connected. One of them may be the only one that can detect a restored disk; without it, two of three replicas would be faulty.
    */
   private boolean isAllElseWell(int id) {
     return applied.values().stream().noneMatch(LinkImpairment::cut)
@@ -153,7 +160,9 @@ final class FaultInjector {
             .allMatch(other -> other == id || cluster.broker(other).isRunning());
   }
 
-  /** Makes the disk of a broker what all holds together want. */
+  /**
+   * Applies all active faults to a broker's disk.
+   */
   void settleDisk(int id) {
     SimDisk disk = broker(id).disk();
     disk.heal();
@@ -173,7 +182,9 @@ final class FaultInjector {
         .ifPresent(disk::fill);
   }
 
-  /** Makes the ways between hosts what all holds together want. */
+  /**
+   * Applies all active faults to the network.
+   */
   void settleWays() {
     Map<Direction, LinkImpairment> wanted = new TreeMap<>();
     for (ActiveFault active : activeFaults) {
@@ -196,7 +207,9 @@ final class FaultInjector {
     return operator;
   }
 
-  /** Starts what ended by itself, and takes away what is not wanted any more. */
+  /**
+   * Restarts brokers that exited and undeploys those no longer wanted.
+   */
   void supervise() {
     operator.takeAway();
     for (int id : shape.all()) {

@@ -18,7 +18,9 @@ import java.util.Set;
 public record FaultPlan(List<PlannedFault> faults, long lengthNanos, boolean atElections) {
   private static final long NANOS_PER_MINUTE = 60_000_000_000L;
 
-  /** So many may be active at a time on average: else a busy cluster would never be up. */
+  /**
+   * Limits the mean number of active faults, so that the cluster is sometimes available.
+   */
   private static final double ACTIVE_MEAN_MAX = 1.0;
 
   private static final long LAST_NANOS_MIN = 1_000_000;
@@ -28,7 +30,9 @@ public record FaultPlan(List<PlannedFault> faults, long lengthNanos, boolean atE
     faults = List.copyOf(faults);
   }
 
-  /** Nothing goes wrong. */
+  /**
+   * A plan without faults.
+   */
   public static FaultPlan none(long lengthNanos) {
     return new FaultPlan(List.of(), lengthNanos, false);
   }

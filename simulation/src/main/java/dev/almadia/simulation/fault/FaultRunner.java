@@ -134,12 +134,16 @@ public final class FaultRunner {
     }
   }
 
-  /** Ends all faults; none comes any more. Brokers whose data were harmed are down for ever. */
+  /**
+   * Ends all faults and injects no more. Brokers with damaged data stay down.
+   */
   public void healAll() {
     heal(List.of());
   }
 
-  /** The same, but each of the shape's victims is broken for ever, in a way of its own. */
+  /**
+   * Like {@link #healAll}, but gives each victim a permanent failure.
+   */
   public void healAllButVictims() {
     heal(injector.shape().victims());
   }

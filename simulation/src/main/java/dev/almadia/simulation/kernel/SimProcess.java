@@ -46,7 +46,9 @@ public final class SimProcess {
     return loop;
   }
 
-  /** Chance of this process. */
+  /**
+   * This process's generator.
+   */
   public SimRandom random() {
     return random;
   }
@@ -56,7 +58,9 @@ public final class SimProcess {
     return alive;
   }
 
-  /** Whether it stands still. */
+  /**
+   * Whether the process is paused.
+   */
   public boolean isPaused() {
     return paused;
   }
@@ -71,7 +75,9 @@ public final class SimProcess {
     return clock.wallMillis(loop.nowNanos());
   }
 
-  /** Runs something in it now: at once, when it goes on, or never. */
+  /**
+   * Runs a task now. A paused process defers it, and a dead one drops it.
+   */
   public void run(Runnable task) {
     if (!alive) {
       return;
@@ -87,7 +93,9 @@ public final class SimProcess {
     }
   }
 
-  /** Runs something in it after so long on its own clock. */
+  /**
+   * Runs a task after a delay on this process's clock.
+   */
   public EventLoop.Event after(long delayNanos, Runnable task) {
     long worldNanos = delayNanos - delayNanos / PARTS_PER_MILLION * clock.driftPpm();
     return loop.after(worldNanos, () -> run(task));
@@ -98,12 +106,16 @@ public final class SimProcess {
     return after(delayMillis * NANOS_PER_MILLI, task);
   }
 
-  /** It stands still. */
+  /**
+   * Pauses the process.
+   */
   public void pause() {
     paused = true;
   }
 
-  /** It goes on, with all that became due. */
+  /**
+   * Resumes the process and runs all deferred tasks.
+   */
   public void resume() {
     paused = false;
     while (!held.isEmpty() && alive && !paused) {
@@ -111,7 +123,9 @@ public final class SimProcess {
     }
   }
 
-  /** It ends. */
+  /**
+   * Ends the process.
+   */
   public void end() {
     alive = false;
     held.clear();

@@ -12,13 +12,17 @@ public final class SimRandom {
   private final long origin;
   private long state;
 
-  /** Chance of this seed. */
+  /**
+   * Creates the generator of a seed.
+   */
   public SimRandom(long seed) {
     origin = mix(seed + GAMMA);
     state = origin;
   }
 
-  /** Chance for one purpose; depends on the seed and the purpose, not on draws made before. */
+  /**
+   * Derives a generator from the seed and a purpose, independently of earlier draws.
+   */
   public SimRandom split(String purpose) {
     long hash = origin;
     for (int i = 0; i < purpose.length(); i++) {
@@ -27,7 +31,9 @@ public final class SimRandom {
     return new SimRandom(hash);
   }
 
-  /** Chance for one of many of a purpose. */
+  /**
+   * Derives one of several numbered generators for a purpose.
+   */
   public SimRandom split(String purpose, long number) {
     return new SimRandom(mix(split(purpose).origin + number * GAMMA));
   }
@@ -72,7 +78,9 @@ public final class SimRandom {
     return (nextLong() >>> 11) * 0x1.0p-53 < probability;
   }
 
-  /** One of them. */
+  /**
+   * Picks a random element.
+   */
   public <T> T pick(List<T> some) {
     return some.get(below(some.size()));
   }

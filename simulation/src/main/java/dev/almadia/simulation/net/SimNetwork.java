@@ -42,12 +42,16 @@ public final class SimNetwork {
     return host;
   }
 
-  /** The process ended; its machine goes on and tells whoever is connected. */
+  /**
+   * Ends a process. Its machine stays up and notifies connected peers.
+   */
   public void end(SimProcess process) {
     end(process, false);
   }
 
-  /** The machine lost its power: nobody hears anything until it is up again. */
+  /**
+   * Cuts a machine's power. Peers are not notified until it is up again.
+   */
   public void vanish(SimProcess process) {
     end(process, true);
   }
@@ -110,7 +114,9 @@ public final class SimNetwork {
     }
   }
 
-  /** Takes a cut back. */
+  /**
+   * Reverts a cut.
+   */
   public void open(int from, int to) {
     if (way(from, to).open()) {
       trace.add(0, "net opens {} > {}", from, to);
@@ -122,17 +128,23 @@ public final class SimNetwork {
     return way(from, to).isOpen();
   }
 
-  /** How long this direction takes: at least, and on average so much more. */
+  /**
+   * Sets a direction's minimum delay and mean additional delay.
+   */
   public void delay(int from, int to, long minNanos, long jitterNanos) {
     set(from, to, way(from, to).state().withDelay(minNanos, jitterNanos));
   }
 
-  /** Share of what is sent that finds the way standing still, and for how long at most. */
+  /**
+   * Sets the share of messages that hit a stall, and the maximum stall.
+   */
   public void clogs(int from, int to, double share, long nanosMax) {
     set(from, to, way(from, to).state().withClogs(share, nanosMax));
   }
 
-  /** The direction stands still once, for so long. */
+  /**
+   * Stalls a direction once.
+   */
   public void clog(int from, int to, long nanos) {
     trace.add(0, "net clogs {} > {} for {} us", from, to, nanos / 1000);
     way(from, to).clog(nanos);
@@ -158,7 +170,9 @@ public final class SimNetwork {
     set(from, to, way(from, to).state().withFlips(share));
   }
 
-  /** This direction is as at the start; a cut stays. */
+  /**
+   * Removes all impairments of a direction except a cut.
+   */
   public void calm(int from, int to) {
     way(from, to).unclog();
     set(from, to, options.way());
@@ -187,7 +201,9 @@ public final class SimNetwork {
     }
   }
 
-  /** Opens and calms everything. */
+  /**
+   * Removes all cuts and impairments.
+   */
   public void heal() {
     trace.add(0, "net heals");
     for (NetworkPath way : ways.values()) {

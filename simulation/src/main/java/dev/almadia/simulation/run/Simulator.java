@@ -212,7 +212,7 @@ public final class Simulator implements SeedRunner {
       // What the last faults left behind: connections that nobody knows yet to be gone, votes.
       cluster.runFor(SETTLE_MILLIS);
       LeaderStability stability = new LeaderStability(cluster, healthy);
-      BooleanSupplier asked = workload.askFreshTopics(some(healthy));
+      BooleanSupplier asked = workload.startProbes(some(healthy));
       cluster.runFor(QUIET_MILLIS);
       String changed = stability.changed(minorityStaysBroken ? 1 : 0);
       if (changed != null) {

@@ -175,10 +175,8 @@ public record Scenario(
   }
 
   /**
-   * Its faults for a seed.
-   *
-   * @param named names of kinds that are to be there, each of them, also ones that are not the
-   *     scenario's; empty: the seed draws some of the scenario's
+   * Draws the fault plan for a seed.
+   * @param named kinds that must all occur, even if the scenario lacks them; empty to draw from the scenario's
    * @throws IllegalArgumentException if there is no such kind
    */
   public FaultPlan plan(SimRandom random, FaultShape shape, Set<String> named) {

@@ -99,7 +99,7 @@ public final class Scenarios {
                   "power-one")),
           Scenario.of(
                   "lost-disk",
-                  "a minority of the disks is lost; no other restarts",
+                  "a minority of the disks is lost; no crashes or restarts otherwise",
                   kinds("lost-disk", "isolate", "one-way", "pause", "slow-disk", "lossy"))
               .with(ClusterHints.sizes(3, 5)),
           Scenario.of(

@@ -13,7 +13,9 @@ import java.util.List;
 final class ResponseChecks {
   private static final List<String> PLACES = List.of("broker_ids", "to_broker_id", "moves");
 
-  /** All that clients send is in order, whatever becomes of it between brokers. */
+  /**
+   * Errors that must never occur: clients send only valid requests, and corruption between brokers is not their fault.
+   */
   private static final List<String> NOT_UNDERSTOOD =
       List.of(
           "FEATURE_NOT_ENABLED",
@@ -22,7 +24,9 @@ final class ResponseChecks {
           "SIZE_MISMATCH",
           "MALFORMED_RECORDS");
 
-  /** Hears of broken promises. */
+  /**
+   * Receives violations.
+   */
   @FunctionalInterface
   interface Judge {
     /** See {@link ClientEnvironment#broken}. */
@@ -35,7 +39,9 @@ final class ResponseChecks {
     this.judge = judge;
   }
 
-  /** A promise to clients is broken. */
+  /**
+   * Reports a violated guarantee.
+   */
   void broken(String guarantee, String rule, String text) {
     judge.add(guarantee, rule, text);
   }
@@ -69,7 +75,9 @@ final class ResponseChecks {
     }
   }
 
-  /** The gRPC library itself says only these, when a connection or the time is gone. */
+  /**
+   * Without a reason, only gRPC's own statuses for lost connections and deadlines are allowed.
+   */
   private void checkBare(String where, CallError problem, boolean mayBeCancelled) {
     boolean expected =
         problem.code() == Status.Code.UNAVAILABLE
@@ -80,7 +88,9 @@ final class ResponseChecks {
     }
   }
 
-  /** Why a part of a batch failed; looks at it, and at whether its result says the same. */
+  /**
+   * Returns the error of a failed part, after checking it and its consistency with the result.
+   */
   CallError failureOf(PartitionResult result, String where) {
     CallError failure = CallError.ofPart(result.getFailure());
     check(where, failure, false);
@@ -92,7 +102,9 @@ final class ResponseChecks {
     return failure;
   }
 
-  /** Where replicas may be changes while the request is on its way. */
+  /**
+   * Whether the error concerns replica placement, which can change while a request is in flight.
+   */
   private static boolean isOfPlaces(CallError problem) {
     return PLACES.contains(problem.metadata().getOrDefault("field", ""));
   }

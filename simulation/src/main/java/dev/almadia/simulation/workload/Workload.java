@@ -70,7 +70,9 @@ public final class Workload {
     addGroups(names);
   }
 
-  /** They know more of the cluster than its API tells. */
+  /**
+   * Adds the clients that inspect simulated brokers directly.
+   */
   private void addInsiders(SimCluster known) {
     if (options.orderPauseMillis() > 0) {
       orders = new ClusterAdminClient(newCaller(), known, options.orderPauseMillis());
@@ -159,16 +161,16 @@ public final class Workload {
     return new Caller(world, environment.newClient());
   }
 
-  /** All begin. */
+  /**
+   * Starts all clients.
+   */
   public void start() {
     clients.forEach(WorkloadClient::start);
   }
 
   /**
-   * The topics are made first, then all others begin: where only the answers to their creation tell
-   * which topics there are.
-   *
-   * @return whether the topics were there in time; if not, nobody else has begun
+   * Creates the topics before starting the other clients, for environments where only the creation response identifies a topic.
+   * @return false on timeout; no other client has started then
    */
   public boolean startWithTopics(long millisMax) {
     clients.get(0).start();
@@ -181,13 +183,11 @@ public final class Workload {
   }
 
   /**
-   * Asks what must hold at once when nothing breaks. For a cluster that has been healed and has
-   * come to rest, while the clients go on.
-   *
-   * @param healthy brokers to ask
-   * @return says whether all has been asked
+   * Starts the probes on a healed, converged cluster, while the clients continue.
+   * @param healthy brokers to probe
+   * @return tells whether all probes have finished
    */
-  public BooleanSupplier askFreshTopics(List<Integer> healthy) {
+  public BooleanSupplier startProbes(List<Integer> healthy) {
     TopicProbe questions = new TopicProbe(newCaller(), healthy);
     questions.start();
     EncodingProbe encoding = new EncodingProbe(newCaller(), healthy);
@@ -207,7 +207,9 @@ public final class Workload {
     return () -> questions.isDone() && encoding.isDone() && ids.isDone();
   }
 
-  /** Nobody gives orders about brokers and replicas any more. */
+  /**
+   * Stops requesting broker and replica operations.
+   */
   public void stopOrders() {
     ClusterAdminClient client = orders;
     if (client != null) {
@@ -216,10 +218,8 @@ public final class Workload {
   }
 
   /**
-   * Asks what still runs, again and again, until all of it waits for something that only people can
-   * do something about. For a cluster that has been healed and has come to rest.
-   *
-   * @return says whether it is so
+   * Polls the running admin operations of a healed, converged cluster.
+   * @return tells whether all remaining ones wait for an operator
    */
   public BooleanSupplier askOperations() {
     ClusterAdminClient client = orders;
@@ -232,7 +232,9 @@ public final class Workload {
     return client == null ? null : client.unexplained();
   }
 
-  /** Nobody begins anything new. What is under way has deadlines. */
+  /**
+   * Stops new calls. Calls in flight end by their deadlines.
+   */
   public void stop() {
     world.stop();
     clients.forEach(WorkloadClient::stop);
@@ -248,15 +250,15 @@ public final class Workload {
     return Collections.unmodifiableSortedMap(world.counts().asMap());
   }
 
-  /** What was done and seen so far; what is open stays open in it. */
+  /**
+   * A snapshot of the history, including pending operations.
+   */
   public History history() {
     return world.recorder().history();
   }
 
   /**
-   * Stops the clients, lets time pass until they are done, and reads everything. The cluster should
-   * have been healed before. That it cannot be read is a broken promise.
-   *
+   * Stops the clients, waits for them and reads all data. The cluster must be healed; a failed read is a violation.
    * @param healthy brokers to read from
    * @param readMillisMax time that each of the two kinds of final reads may take
    */
