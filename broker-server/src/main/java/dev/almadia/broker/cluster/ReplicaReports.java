@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
@@ -128,9 +130,9 @@ final class ReplicaReports {
   /** What this broker says of its own; what it knows of followers only if it is asked by group. */
   CompletableFuture<GetReplicasResponse> here(GetReplicasRequest request) {
     GetReplicasResponse.Builder answer = GetReplicasResponse.newBuilder();
-    BrokerError refusal = parts.context().refusal();
-    if (refusal != null && !parts.context().isStopping()) {
-      answer.setRefusal(refusal.message());
+    Decision<Ok> serving = parts.context().checkServing();
+    if (serving.isRefused() && !parts.context().isStopping()) {
+      answer.setRefusal(serving.error().message());
     }
     if (request.getGroupIdsCount() == 0) {
       Set<Long> seen =

@@ -77,7 +77,7 @@ final class Coordinators implements GroupCalls {
       GroupCommand command, @Nullable Deadline deadline) {
     if (!hasTopic()) {
       // Nobody here can say yet whose group it is, and the wrong coordinator would take it.
-      return CompletableFuture.failedFuture(new BrokerException(noCoordinator(0)));
+      return Later.refused(noCoordinator(0));
     }
     int number = numberOf(command.getGroup());
     ChangeGroupRequest request =
@@ -94,7 +94,7 @@ final class Coordinators implements GroupCalls {
   @Override
   public CompletableFuture<WatchMemberResponse> watch(WatchMemberRequest request) {
     if (!hasTopic()) {
-      return CompletableFuture.failedFuture(new BrokerException(noCoordinator(0)));
+      return Later.refused(noCoordinator(0));
     }
     int number = numberOf(request.getGroup());
     WatchMemberRequest complete = request.toBuilder().setCoordinator(number).build();
@@ -110,7 +110,7 @@ final class Coordinators implements GroupCalls {
           Forwarder.Effect.READ,
           broker.deadlineAfter(request.getMaxWaitMs() + WATCH_MARGIN_MS));
     }
-    return CompletableFuture.failedFuture(new BrokerException(noCoordinator(number)));
+    return Later.refused(noCoordinator(number));
   }
 
   @Override
@@ -129,7 +129,7 @@ final class Coordinators implements GroupCalls {
         ? read(
             ReadGroupsRequest.newBuilder().setCoordinator(numberOf(group)).addGroups(group).build(),
             deadline)
-        : CompletableFuture.failedFuture(new BrokerException(noCoordinator(0)));
+        : Later.refused(noCoordinator(0));
   }
 
   @Override
@@ -142,15 +142,14 @@ final class Coordinators implements GroupCalls {
   private CompletableFuture<List<ReadGroupsResponse>> readAllThere(@Nullable Deadline deadline) {
     TopicImage known = broker.image().topic(TopicNames.GROUPS);
     if (known == null) {
-      return CompletableFuture.failedFuture(new BrokerException(noCoordinator(0)));
+      return Later.refused(noCoordinator(0));
     }
     int count = known.partitions().size();
     List<CompletableFuture<ReadGroupsResponse>> calls = new ArrayList<>(count);
     for (int number = 0; number < count; number++) {
       calls.add(read(ReadGroupsRequest.newBuilder().setCoordinator(number).build(), deadline));
     }
-    return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-        .thenApply(all -> calls.stream().map(CompletableFuture::join).toList());
+    return Later.all(calls);
   }
 
   private CompletableFuture<ReadGroupsResponse> read(

@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
+import io.grpc.stub.StreamObserver;
+import dev.almadia.internal.v1.WatchMemberResponse;
+import dev.almadia.internal.v1.WatchMemberRequest;
+import dev.almadia.internal.v1.ReadGroupsResponse;
+import dev.almadia.internal.v1.ReadGroupsRequest;
+import dev.almadia.internal.v1.CoordinatorServiceGrpc;
+import dev.almadia.internal.v1.ChangeGroupResponse;
+import dev.almadia.internal.v1.ChangeGroupRequest;
+import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.cluster.CoordinatorTopic;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Router;
@@ -32,5 +41,29 @@ public final class GroupServices {
   /** For brokers: internal port only. */
   public BindableService forBrokers() {
     return new CoordinatorServiceImpl(local);
+  }
+
+  /** What other brokers ask the coordinators that this one leads. On the internal port only. */
+  private static final class CoordinatorServiceImpl extends CoordinatorServiceGrpc.CoordinatorServiceImplBase {
+    private final LocalCoordinators local;
+
+    CoordinatorServiceImpl(LocalCoordinators local) {
+      this.local = local;
+    }
+
+    @Override
+    public void changeGroup(ChangeGroupRequest request, StreamObserver<ChangeGroupResponse> out) {
+      Answers.sendWhenDone(out, local.change(request));
+    }
+
+    @Override
+    public void watchMember(WatchMemberRequest request, StreamObserver<WatchMemberResponse> out) {
+      Answers.sendWhenDone(out, local.watch(request));
+    }
+
+    @Override
+    public void readGroups(ReadGroupsRequest request, StreamObserver<ReadGroupsResponse> out) {
+      Answers.sendWhenDone(out, local.read(request));
+    }
   }
 }

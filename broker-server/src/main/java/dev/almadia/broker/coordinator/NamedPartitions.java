@@ -59,10 +59,9 @@ final class NamedPartitions {
       found.add(
           topics
               .computeIfAbsent(one.getTopic(), this::topic)
-              .thenApply(topic -> partition(topic, one.getPartition())));
+              .thenApply(lookup -> lookup.then(topic -> partition(topic, one.getPartition()))));
     }
-    return CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> found.stream().map(CompletableFuture::join).toList());
+    return Later.all(found);
   }
 
   /** Topics that the cluster keeps for itself are none for clients. */
@@ -74,11 +73,7 @@ final class NamedPartitions {
     return places.topic(name);
   }
 
-  private static Decision<PartitionOfTopic> partition(Decision<TopicImage> found, int partition) {
-    if (found instanceof Decision.Refused<TopicImage> refused) {
-      return Decision.refuse(refused.error());
-    }
-    TopicImage topic = ((Decision.Accepted<TopicImage>) found).value();
+  private static Decision<PartitionOfTopic> partition(TopicImage topic, int partition) {
     return partition < 0 || partition >= topic.partitions().size()
         ? Decision.refuse(
             Errors.partitionNotFound(topic.name(), partition, topic.partitions().size()))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -23,10 +24,11 @@ final class OffsetChanges {
    * Why a reset cannot be done once for its request id; null if it can, or has none. Coordinators
    * of an older version would ignore the id, and reset again.
    */
-  static @Nullable BrokerError refusalOf(ResetOffsetsRequest request, MetadataImage image) {
-    return request.getRequestId().isEmpty() || request.getValidateOnly()
+  static Decision<Ok> checkRequestId(ResetOffsetsRequest request, MetadataImage image) {
+ BrokerError refusal = request.getRequestId().isEmpty() || request.getValidateOnly()
         ? null
         : Features.refusalOf(Feature.RESET_REQUEST_IDS, image);
+ return refusal == null ? Decision.ok() : Decision.refuse(refusal);
   }
 
   /**

@@ -105,10 +105,10 @@ final class OffsetCommits {
       List<Integer> known = new ArrayList<>();
       List<OffsetLookup.Wanted> ends = new ArrayList<>();
       for (int place = 0; place < partitions.size(); place++) {
-        if (partitions.get(place) instanceof Decision.Refused<PartitionOfTopic> unknown) {
-          refused.put(place, unknown.error());
+        Decision<PartitionOfTopic> partition = partitions.get(place);
+ if (partition.isRefused()) {
+          refused.put(place, partition.error());
         } else {
-          var partition = (Decision.Accepted<PartitionOfTopic>) partitions.get(place);
           known.add(place);
           ends.add(new OffsetLookup.Wanted(partition.value(), END, false));
         }
@@ -254,14 +254,14 @@ final class OffsetCommits {
     List<CommittedOffset> offsets = new ArrayList<>();
     for (int place = 0; place < found.size(); place++) {
       TopicPartition source = request.getSources(place);
-      if (found.get(place) instanceof Decision.Refused<PartitionOfTopic> unknown) {
+      Decision<PartitionOfTopic> partition = found.get(place);
+ if (partition.isRefused()) {
         offsets.add(
             CommittedOffset.newBuilder()
                 .setSource(source)
-                .setFailure(Statuses.toFailure(unknown.error()))
+                .setFailure(Statuses.toFailure(partition.error()))
                 .build());
       } else {
-        var partition = (Decision.Accepted<PartitionOfTopic>) found.get(place);
         offsets.add(
             committed(
                 source,

@@ -61,10 +61,7 @@ final class OffsetResets {
   /** Does it, or only says what it would do. */
   CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request, Context call) {
     check(request);
-    BrokerError refusal = OffsetChanges.refusalOf(request, broker.image());
-    if (refusal != null) {
-      throw new BrokerException(refusal);
-    }
+    OffsetChanges.checkRequestId(request, broker.image()).require();
     boolean isNew = request.getTopicsCount() > 0 || request.hasFromGroup();
     CompletableFuture<GroupRecord> group =
         isNew
@@ -144,7 +141,7 @@ final class OffsetResets {
         .thenApply(
             done -> {
               for (CompletableFuture<Decision<TopicImage>> one : named) {
-                TopicImage topic = Answers.valueOf(one.join());
+                TopicImage topic = one.join().value();
                 found.put(topic.name(), topic);
               }
               return found;
@@ -268,7 +265,7 @@ final class OffsetResets {
     if (place.hasFailure()) {
       throw new BrokerException(Statuses.errorOf(place.getFailure()));
     }
-    return Answers.valueOf(OffsetChanges.of(request, move.partition(), move.committed(), place));
+    return OffsetChanges.of(request, move.partition(), move.committed(), place).value();
   }
 
   private GroupCommand command(

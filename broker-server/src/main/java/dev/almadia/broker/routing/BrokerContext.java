@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.BrokerImage;
@@ -61,8 +63,8 @@ public interface BrokerContext {
   }
 
   /** Why this broker refuses the calls of clients at present; null if it serves them. */
-  default @Nullable BrokerError refusal() {
-    return null;
+  default Decision<Ok> checkServing() {
+    return Decision.ok();
   }
 
   /** Bounded pool for reads that block. */
@@ -128,8 +130,8 @@ public interface BrokerContext {
   int maxSendBytes();
 
   /** Why writes are refused at the moment (the disk is nearly full); null if they are not. */
-  default @Nullable BrokerError writeRefusal() {
-    return null;
+  default Decision<Ok> checkWritable() {
+    return Decision.ok();
   }
 
   /** How many producers a partition remembers. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import java.util.function.Function;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
@@ -72,6 +74,11 @@ public final class Later {
   public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
         .thenApply(unused -> futures.stream().map(CompletableFuture::join).toList());
+  }
+
+  /** Starts the next step if a check passed; otherwise returns a future that has failed. */
+  public static <T, R> CompletableFuture<R> ifAccepted(Decision<T> check, Function<T, CompletableFuture<R>> next) {
+    return check.isRefused() ? refused(check.error()) : next.apply(check.value());
   }
 
   /** A future that has failed. */

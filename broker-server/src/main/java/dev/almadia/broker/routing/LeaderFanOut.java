@@ -157,8 +157,7 @@ public final class LeaderFanOut<R> {
                     : Decision.refuse(error == null ? steps.noAnswer(place) : error);
             answers.set(place, answer);
             open[place] =
-                answer instanceof Decision.Refused<R> refused
-                    && steps.isRetryable(refused.error(), isOfOther);
+                answer.isRefused() && steps.isRetryable(answer.error(), isOfOther);
           }
           return null;
         });

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.cluster.DiskGuard;
 import dev.almadia.broker.cluster.membership.BrokerClocks;
 import dev.almadia.broker.cluster.membership.ClusterBootstrap;
@@ -458,8 +460,9 @@ public final class RunningBroker implements BrokerContext {
   }
 
   @Override
-  public @Nullable BrokerError refusal() {
-    return readiness.refusal();
+  public Decision<Ok> checkServing() {
+    BrokerError refusal = readiness.refusal();
+    return refusal == null ? Decision.ok() : Decision.refuse(refusal);
   }
 
   /** Why a method of the public API is refused at the moment; null if it is not. */
@@ -727,8 +730,9 @@ public final class RunningBroker implements BrokerContext {
   }
 
   @Override
-  public @Nullable BrokerError writeRefusal() {
-    return disk.refusal();
+  public Decision<Ok> checkWritable() {
+    BrokerError refusal = disk.refusal();
+    return refusal == null ? Decision.ok() : Decision.refuse(refusal);
   }
 
   @Override

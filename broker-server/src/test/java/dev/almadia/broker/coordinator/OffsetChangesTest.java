@@ -76,13 +76,13 @@ class OffsetChangesTest {
     ResetOffsetsRequest named = plain.toBuilder().setRequestId("id").build();
     MetadataImage old = Images.formed(3);
 
-    BrokerError refused = OffsetChanges.refusalOf(named, old);
+    BrokerError refused = OffsetChanges.checkRequestId(named, old).error();
 
     assertThat(refused.reason()).isEqualTo(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED);
     assertThat(refused.metadata()).containsEntry("feature", "reset-request-ids");
-    assertThat(OffsetChanges.refusalOf(plain, old)).isNull();
-    assertThat(OffsetChanges.refusalOf(named.toBuilder().setValidateOnly(true).build(), old))
-        .isNull();
+    assertThat(OffsetChanges.checkRequestId(plain, old)).isEqualTo(Decision.ok());
+    assertThat(OffsetChanges.checkRequestId(named.toBuilder().setValidateOnly(true).build(), old))
+        .isEqualTo(Decision.ok());
   }
 
   @Test

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.v1.ConsumeCredit;
@@ -21,18 +23,18 @@ public final class Credit {
   private long bytes = NEVER_GRANTED;
 
   /** Why this is no credit, null if it is one. */
-  public static @Nullable BrokerError refusalOf(ConsumeCredit credit) {
+  public static Decision<Ok> check(ConsumeCredit credit) {
     if (credit.getRecords() < 0) {
-      return Errors.invalid(
-          "credit.records", String.valueOf(credit.getRecords()), "must not be negative");
+      return Decision.refuse(Errors.invalid(
+          "credit.records", String.valueOf(credit.getRecords()), "must not be negative"));
     }
     if (credit.getBytes() < 0) {
-      return Errors.invalid(
-          "credit.bytes", String.valueOf(credit.getBytes()), "must not be negative");
+      return Decision.refuse(Errors.invalid(
+          "credit.bytes", String.valueOf(credit.getBytes()), "must not be negative"));
     }
     return credit.getRecords() == 0 && credit.getBytes() == 0
-        ? Errors.invalid("credit", "0 records, 0 bytes", "one of the two must be above 0")
-        : null;
+        ? Decision.refuse(Errors.invalid("credit", "0 records, 0 bytes", "one of the two must be above 0"))
+        : Decision.ok();
   }
 
   /** Adds to what is left; neither is negative. */

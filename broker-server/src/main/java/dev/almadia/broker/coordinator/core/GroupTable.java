@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
@@ -229,11 +231,11 @@ final class GroupTable {
     }
     GroupResult.Builder result = GroupResult.newBuilder();
     for (OffsetToCommit offset : commit.getOffsetsList()) {
-      BrokerError error = refusalOf(group, commit.getMemberId(), offset);
-      if (error == null) {
+      Decision<Ok> allowed = checkCommit(group, commit.getMemberId(), offset);
+ if (!allowed.isRefused()) {
         group.commit(offset, command.getTimeMs());
       }
-      result.addOffsets(resultOf(group, offset, error));
+      result.addOffsets(resultOf(group, offset, allowed));
     }
     keepUnlessEmpty(group);
     return result.build();
@@ -260,12 +262,12 @@ final class GroupTable {
     boolean isChanged = false;
     GroupResult.Builder result = GroupResult.newBuilder().setDoneBefore(isDone);
     for (OffsetToCommit offset : reset.getOffsetsList()) {
-      BrokerError error = isDone ? null : refusalOf(group, offset);
-      if (error == null && !isDone) {
+      Decision<Ok> allowed = isDone ? Decision.ok() : checkOffset(group, offset);
+ if (!allowed.isRefused() && !isDone) {
         group.reset(offset, index, command.getTimeMs());
         isChanged = true;
       }
-      result.addOffsets(resultOf(group, offset, error));
+      result.addOffsets(resultOf(group, offset, allowed));
     }
     if (isChanged && !requestId.isEmpty()) {
       group.remember(requestId, command.getTimeMs());
@@ -280,38 +282,36 @@ final class GroupTable {
     }
   }
 
-  private static @Nullable BrokerError refusalOf(
-      ConsumerGroup group, String memberId, OffsetToCommit offset) {
+  private static Decision<Ok> checkCommit(ConsumerGroup group, String memberId, OffsetToCommit offset) {
     PartitionRecord partition = group.partition(PartitionKey.of(offset.getSource()));
     String ownerId = partition == null ? "" : partition.getMemberId();
     long sessionId = partition == null ? 0 : partition.getPartitionSessionId();
     return ownerId.equals(memberId) && sessionId == offset.getPartitionSessionId()
-        ? refusalOf(group, offset)
-        : GroupErrors.commitStale(group.name(), offset.getSource(), memberId, ownerId);
+        ? checkOffset(group, offset)
+        : Decision.refuse(GroupErrors.commitStale(group.name(), offset.getSource(), memberId, ownerId));
   }
 
-  private static @Nullable BrokerError refusalOf(ConsumerGroup group, OffsetToCommit offset) {
+  private static Decision<Ok> checkOffset(ConsumerGroup group, OffsetToCommit offset) {
     if (offset.getOffset() < 0) {
-      return Errors.invalid("offset", String.valueOf(offset.getOffset()), "must be at least 0");
+      return Decision.refuse(Errors.invalid("offset", String.valueOf(offset.getOffset()), "must be at least 0"));
     }
     if (offset.getNote().length() > FrozenLimits.NOTE_CHARS_MAX) {
-      return GroupErrors.limit(group.name(), "characters of a note", FrozenLimits.NOTE_CHARS_MAX);
+      return Decision.refuse(GroupErrors.limit(group.name(), "characters of a note", FrozenLimits.NOTE_CHARS_MAX));
     }
     boolean isNew = group.partition(PartitionKey.of(offset.getSource())) == null;
     return isNew && group.partitionCount() >= FrozenLimits.PARTITIONS_OF_GROUP_MAX
-        ? GroupErrors.limit(group.name(), "partitions", FrozenLimits.PARTITIONS_OF_GROUP_MAX)
-        : null;
+        ? Decision.refuse(GroupErrors.limit(group.name(), "partitions", FrozenLimits.PARTITIONS_OF_GROUP_MAX))
+        : Decision.ok();
   }
 
   private static OffsetResult resultOf(
-      ConsumerGroup group, OffsetToCommit offset, @Nullable BrokerError error) {
+      ConsumerGroup group, OffsetToCommit offset, Decision<Ok> allowed) {
     OffsetResult.Builder result = OffsetResult.newBuilder();
     PartitionRecord partition = group.partition(PartitionKey.of(offset.getSource()));
     if (partition != null && partition.hasCommittedOffset()) {
       result.setCommittedOffset(partition.getCommittedOffset());
     }
-    if (error != null) {
-      result.setFailure(Failures.of(error));
+    if (allowed.isRefused()) { result.setFailure(Failures.of(allowed.error()));
     }
     return result.build();
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import java.util.stream.Stream;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -33,12 +35,11 @@ public final class MemberOptions {
 
   /** The same with all defaults filled in and its topics sorted, or why it is refused. */
   public static Decision<ConsumeOpen> of(ConsumeOpen open) {
-    BrokerError refusal = refusalOf(open);
-    if (refusal != null) {
-      return Decision.refuse(refusal);
-    }
-    return Decision.accept(
-        open.toBuilder()
+    return check(open).map(ok -> withDefaults(open));
+  }
+
+  private static ConsumeOpen withDefaults(ConsumeOpen open) {
+ return open.toBuilder()
             .clearTopics()
             .addAllTopics(new TreeSet<>(open.getTopicsList()))
             .setDelivery(
@@ -48,124 +49,112 @@ public final class MemberOptions {
             .setResumeWindowMs(
                 open.hasResumeWindowMs() ? open.getResumeWindowMs() : WINDOW_MS_DEFAULT)
             .setRevokeTimeoutMs(orDefault(open.getRevokeTimeoutMs(), REVOKE_MS_DEFAULT))
-            .setProgressIntervalMs(orDefault(open.getProgressIntervalMs(), PROGRESS_MS_DEFAULT))
-            .build());
+            .setProgressIntervalMs(orDefault(open.getProgressIntervalMs(), PROGRESS_MS_DEFAULT)).build();
   }
 
   /** What the group keeps of a member with these terms. */
-  public static JoinGroup.Builder join(ConsumeOpen terms) {
+  public static JoinGroup.Builder join(ConsumeOpen options) {
     return JoinGroup.newBuilder()
-        .setMemberId(terms.getMemberId())
-        .setMemberName(terms.getMemberName())
-        .addAllTopics(terms.getTopicsList())
-        .setTopicGlob(terms.getTopicGlob())
-        .setZone(terms.getZone())
-        .setResumeWindowMs(terms.getResumeWindowMs())
-        .setRevokeTimeoutMs(terms.getRevokeTimeoutMs())
-        .setDelivery(terms.getDelivery());
+        .setMemberId(options.getMemberId())
+        .setMemberName(options.getMemberName())
+        .addAllTopics(options.getTopicsList())
+        .setTopicGlob(options.getTopicGlob())
+        .setZone(options.getZone())
+        .setResumeWindowMs(options.getResumeWindowMs())
+        .setRevokeTimeoutMs(options.getRevokeTimeoutMs())
+        .setDelivery(options.getDelivery());
   }
 
   private static int orDefault(int value, int usual) {
     return value == 0 ? usual : value;
   }
 
-  private static @Nullable BrokerError refusalOf(ConsumeOpen open) {
+  private static Decision<Ok> check(ConsumeOpen open) {
     BrokerError badGroup = TopicNames.refusalOf("open.group", open.getGroup());
-    return badGroup != null
-        ? badGroup
-        : firstOf(
-            badText("open.member_id", open.getMemberId()),
-            badText("open.member_name", open.getMemberName()),
-            badText("open.zone", open.getZone()),
-            badTopics(open),
-            badPosition(open.getInitialPosition()),
-            badChoice(open),
-            RecordFilter.refusalOf(open.getFilter()),
-            badNumber("open.resume_window_ms", open.getResumeWindowMs(), HOUR_MS),
-            badNumber("open.revoke_timeout_ms", open.getRevokeTimeoutMs(), HOUR_MS),
-            badNumber("open.stall_limit_ms", open.getStallLimitMs(), Long.MAX_VALUE),
-            badNumber("open.progress_interval_ms", open.getProgressIntervalMs(), PROGRESS_MS_MAX));
+ if (badGroup != null) { return Decision.refuse(badGroup); }
+ return Stream.of(checkText("open.member_id", open.getMemberId()),
+            checkText("open.member_name", open.getMemberName()),
+            checkText("open.zone", open.getZone()),
+            checkTopics(open),
+            checkPosition(open.getInitialPosition()),
+            checkEnums(open),
+            RecordFilter.check(open.getFilter()),
+            checkRange("open.resume_window_ms", open.getResumeWindowMs(), HOUR_MS),
+            checkRange("open.revoke_timeout_ms", open.getRevokeTimeoutMs(), HOUR_MS),
+            checkRange("open.stall_limit_ms", open.getStallLimitMs(), Long.MAX_VALUE),
+            checkRange("open.progress_interval_ms", open.getProgressIntervalMs(), PROGRESS_MS_MAX)).filter(Decision::isRefused).findFirst().orElse(Decision.ok());
   }
 
-  private static @Nullable BrokerError firstOf(@Nullable BrokerError... errors) {
-    for (BrokerError error : errors) {
-      if (error != null) {
-        return error;
-      }
-    }
-    return null;
-  }
-
-  private static @Nullable BrokerError badText(String field, String text) {
+  private static Decision<Ok> checkText(String field, String text) {
     boolean isPrintable = text.chars().noneMatch(Character::isISOControl);
     return text.length() <= CHARS_MAX && isPrintable
-        ? null
-        : Errors.invalid(
+        ? Decision.ok()
+        : Decision.refuse(Errors.invalid(
             field,
             text,
-            "must have at most " + CHARS_MAX + " characters, none of them for control");
+            "must have at most " + CHARS_MAX + " characters, none of them for control"));
   }
 
-  private static @Nullable BrokerError badTopics(ConsumeOpen open) {
+  private static Decision<Ok> checkTopics(ConsumeOpen open) {
     List<String> topics = open.getTopicsList();
     String glob = open.getTopicGlob();
     if (topics.isEmpty() == glob.isEmpty()) {
-      return Errors.invalid(
+      return Decision.refuse(Errors.invalid(
           "open.topics",
           topics.size() + " topics, topic_glob '" + glob + "'",
-          "needs topics or topic_glob, one of the two");
+          "needs topics or topic_glob, one of the two"));
     }
     if (topics.size() > TOPICS_MAX) {
-      return Errors.invalid(
-          "open.topics", topics.size() + " topics", "must be at most " + TOPICS_MAX);
+      return Decision.refuse(Errors.invalid(
+          "open.topics", topics.size() + " topics", "must be at most " + TOPICS_MAX));
     }
     for (String topic : topics) {
       BrokerError badName = TopicNames.refusalOf("open.topics", topic);
       if (badName != null) {
-        return badName;
+        return Decision.refuse(badName);
       }
     }
     return glob.isEmpty() || TopicNames.isValid(glob.replace('*', 'x').replace('?', 'x'))
-        ? null
-        : Errors.invalid(
-            "open.topic_glob", glob, "must be a topic's name with * and ? for some of it");
+        ? Decision.ok()
+        : Decision.refuse(Errors.invalid(
+            "open.topic_glob", glob, "must be a topic's name with * and ? for some of it"));
   }
 
-  private static @Nullable BrokerError badPosition(Position position) {
+  private static Decision<Ok> checkPosition(Position position) {
     return switch (position.getAtCase()) {
       case OFFSET ->
-          Errors.invalid(
+          Decision.refuse(Errors.invalid(
               "open.initial_position.offset",
               String.valueOf(position.getOffset()),
-              "must not be an offset, because partitions differ; commit offsets instead");
+              "must not be an offset, because partitions differ; commit offsets instead"));
       case TAIL_RECORDS ->
-          badNumber(
+          checkRange(
               "open.initial_position.tail_records", position.getTailRecords(), Long.MAX_VALUE);
-      case EARLIEST, LATEST, TIMESTAMP_MS, AT_NOT_SET -> null;
+      case EARLIEST, LATEST, TIMESTAMP_MS, AT_NOT_SET -> Decision.ok();
     };
   }
 
-  private static @Nullable BrokerError badChoice(ConsumeOpen open) {
+  private static Decision<Ok> checkEnums(ConsumeOpen open) {
     if (open.getDelivery() == DeliveryMode.UNRECOGNIZED) {
-      return Errors.invalid(
+      return Decision.refuse(Errors.invalid(
           "open.delivery",
           String.valueOf(open.getDeliveryValue()),
-          "must be DELIVERY_MODE_AT_MOST_ONCE or DELIVERY_MODE_AT_LEAST_ONCE");
+          "must be DELIVERY_MODE_AT_MOST_ONCE or DELIVERY_MODE_AT_LEAST_ONCE"));
     }
     return open.getOnDataLoss() == OnDataLoss.UNRECOGNIZED
-        ? Errors.invalid(
+        ? Decision.refuse(Errors.invalid(
             "open.on_data_loss",
             String.valueOf(open.getOnDataLossValue()),
-            "must be ON_DATA_LOSS_FAIL or ON_DATA_LOSS_SKIP")
-        : null;
+            "must be ON_DATA_LOSS_FAIL or ON_DATA_LOSS_SKIP"))
+        : Decision.ok();
   }
 
-  private static @Nullable BrokerError badNumber(String field, long value, long max) {
+  private static Decision<Ok> checkRange(String field, long value, long max) {
     return value >= 0 && value <= max
-        ? null
-        : Errors.invalid(
+        ? Decision.ok()
+        : Decision.refuse(Errors.invalid(
             field,
             String.valueOf(value),
-            max == Long.MAX_VALUE ? "must not be negative" : "must be from 0 to " + max);
+            max == Long.MAX_VALUE ? "must not be negative" : "must be from 0 to " + max));
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.session;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.coordinator.core.Credit;
 import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
@@ -84,9 +86,9 @@ final class Member implements Membership.Listener, Deliveries.Session {
   }
 
   private void grant(ConsumeCredit credit) {
-    BrokerError refusal = Credit.refusalOf(credit);
-    if (refusal != null) {
-      stream.fail(refusal);
+    Decision<Ok> valid = Credit.check(credit);
+    if (valid.isRefused()) {
+      stream.fail(valid.error());
     } else if (credit.getPartitionSessionId() == 0) {
       deliveries.credit().grant(credit.getRecords(), credit.getBytes());
     } else {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
@@ -21,12 +23,12 @@ record AppendConditions(@Nullable ProducerWrite producer, long expectedNextOffse
   static final AppendConditions NONE = new AppendConditions(null, ANY);
 
   /** Why no such offset can be expected, null if it can, or if none is. */
-  static @Nullable BrokerError refusalOf(boolean isExpected, long offset, boolean hasPartition) {
+  static Decision<Ok> checkExpectedOffset(boolean isExpected, long offset, boolean hasPartition) {
     return isExpected && (offset < 0 || !hasPartition)
-        ? Errors.invalid(
+        ? Decision.refuse(Errors.invalid(
             "expected_next_offset",
             String.valueOf(offset),
-            "must not be negative, and needs a partition")
-        : null;
+            "must not be negative, and needs a partition"))
+        : Decision.ok();
   }
 }

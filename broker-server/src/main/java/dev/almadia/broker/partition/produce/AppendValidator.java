@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.PartitionProducers;
@@ -14,7 +17,6 @@ import dev.almadia.broker.partition.core.recordid.DedupSetting;
 import dev.almadia.broker.partition.core.recordid.IdVerdict;
 import dev.almadia.broker.partition.core.recordid.Originals;
 import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
-import dev.almadia.broker.partition.core.recordid.RecordIdErrors;
 import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.raft.shard.Proposal;
@@ -35,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * that is resent the first batches may be there already: the others are appended without them.
  */
 final class AppendValidator {
+  private static final String IDS_SETTING = "max-record-ids-per-partition";
+
   /**
    * What a partition may remember, and for how long.
    *
@@ -59,7 +63,7 @@ final class AppendValidator {
   /** The same of its record ids. */
   private int idPlace = -1;
 
-  private @Nullable BrokerError refusal;
+  private Decision<Ok> decision = Decision.ok();
   private @Nullable Originals originals;
   private boolean needsIds;
 
@@ -83,7 +87,7 @@ final class AppendValidator {
     }
     long expected = part.terms().expectedNextOffset();
     if (expected != AppendConditions.ANY && expected != at.nextOffset()) {
-      refusal = ProducerErrors.offsetMismatch(expected, at.nextOffset());
+      decision = Decision.refuse(ProducerErrors.offsetMismatch(expected, at.nextOffset()));
       return false;
     }
     return true;
@@ -103,9 +107,8 @@ final class AppendValidator {
     if (verdict instanceof Verdict.Duplicate duplicate) {
       known = duplicate.offsets();
     } else if (verdict instanceof Verdict.Refused refused) {
-      refusal =
-          ProducerErrors.of(
-              refused, write, part.topic().name(), part.partition(), limits.producersMax());
+      decision = Decision.refuse(ProducerErrors.of(
+              refused, write, part.topic().name(), part.partition(), limits.producersMax()));
     }
     return false;
   }
@@ -127,7 +130,7 @@ final class AppendValidator {
     } else if (verdict instanceof IdVerdict.Known some) {
       originals = some.originals();
     } else if (verdict instanceof IdVerdict.Full full) {
-      refusal = RecordIdErrors.limit(full, limits.idsMax(), part.topic().name(), part.partition());
+      decision = Decision.refuse(recordIdLimit(full));
     }
     return false;
   }
@@ -210,8 +213,8 @@ final class AppendValidator {
   }
 
   /** Why it was not appended; null if it is there already. */
-  @Nullable BrokerError refusal() {
-    return refusal;
+  Decision<Ok> decision() {
+ return decision;
   }
 
   /**
@@ -220,5 +223,32 @@ final class AppendValidator {
    */
   List<Long> known() {
     return known;
+  }
+
+  private BrokerError recordIdLimit(IdVerdict.Full full) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_RECORD_ID_LIMIT,
+        "Partition "
+            + part.partition()
+            + " of topic '"
+            + part.topic().name()
+            + "' remembers record ids for "
+            + full.windowMs()
+            + " ms, and has no room for those of this batch; "
+            + IDS_SETTING
+            + " is "
+            + limits.idsMax(),
+        "limit",
+        limits.idsMax(),
+        "setting",
+        IDS_SETTING,
+        "window_ms",
+        full.windowMs(),
+        "oldest_ms",
+        full.oldestMs(),
+        "topic",
+        part.topic().name(),
+        "partition",
+        part.partition());
   }
 }

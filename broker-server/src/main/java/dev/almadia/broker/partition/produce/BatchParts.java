@@ -79,11 +79,8 @@ final class BatchParts {
     }
     Decision<ProducedBatch> check =
         BatchChecks.check(batch, contentOf(batch), topic.name(), topic.config());
-    if (check instanceof Decision.Refused<ProducedBatch> refused) {
-      BrokerError error = refused.error();
-      return Decision.refuse(error);
-    }
-    ProducedBatch checked = ((Decision.Accepted<ProducedBatch>) check).value();
+    if (check.isRefused()) { return Decision.refuse(check.error()); }
+ ProducedBatch checked = check.value();
     if (partition != null) {
       return Decision.accept(List.of(new Part(partition, checked, ALL)));
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -70,10 +71,7 @@ public final class OpenProducerHandler {
   /** A client's call. */
   public CompletableFuture<OpenProducerResponse> open(
       OpenProducerRequest request, CallContext call) {
-    BrokerError badId = ProducerClaim.refusalOf(request.getProducerId());
-    return badId != null
-        ? Later.refused(badId)
-        : topics.find(request.getTopic(), call).thenCompose(topic -> open(topic, request, call));
+    return Later.ifAccepted(ProducerClaim.checkId(request.getProducerId()), ok -> topics.find(request.getTopic(), call).thenCompose(topic -> open(topic, request, call)));
   }
 
   /**
@@ -84,10 +82,7 @@ public final class OpenProducerHandler {
   public CompletableFuture<OpenProducerResponse> open(
       TopicImage topic, OpenProducerRequest request, CallContext call) {
     List<Integer> partitions = ResolveOffsetsHandler.partitions(topic, request.getPartitionsList());
-    BrokerError refusal = refusalOf(topic, partitions);
-    return refusal != null
-        ? Later.refused(refusal)
-        : new Tries(topic, partitions, firstTry(request), call).run();
+    return Later.ifAccepted(checkPartitions(topic, partitions), ok -> new Tries(topic, partitions, firstTry(request), call).run());
   }
 
   /** An opening for nobody. */
@@ -107,14 +102,15 @@ public final class OpenProducerHandler {
                     .build());
   }
 
-  private static @Nullable BrokerError refusalOf(TopicImage topic, List<Integer> partitions) {
+  private static Decision<Ok> checkPartitions(TopicImage topic, List<Integer> partitions) {
     int count = topic.partitions().size();
     for (int partition : partitions) {
       if (partition < 0 || partition >= count) {
-        return Errors.partitionNotFound(topic.name(), partition, count);
+        return Decision.refuse(Errors.partitionNotFound(topic.name(), partition, count));
       }
     }
-    return ResolveOffsetsHandler.refusalOf(partitions);
+    BrokerError badList = ResolveOffsetsHandler.refusalOf(partitions);
+    return badList == null ? Decision.ok() : Decision.refuse(badList);
   }
 
   private ProducerEpochEntry firstTry(OpenProducerRequest request) {
@@ -134,20 +130,13 @@ public final class OpenProducerHandler {
   public CompletableFuture<OpenInPartitionsResponse> openHere(
       OpenInPartitionsRequest request, CallContext call) {
     String id = request.getOpening().getProducerId();
-    BrokerError bad = ProducerClaim.refusalOf(id);
-    if (bad == null && (request.getOpening().getEpoch() < 1 || call.hop() != Hop.FORWARDED)) {
-      bad = Errors.invalid("opening", id, "must have an epoch, and come from a broker");
-    }
-    return bad != null
-        ? Later.refused(bad)
-        : topics.find(request.getTopic(), call).thenCompose(topic -> openHere(topic, request));
+    Decision<Ok> validId = ProducerClaim.checkId(id); if (!validId.isRefused() && (request.getOpening().getEpoch() < 1 || call.hop() != Hop.FORWARDED)) { return Later.refused(Errors.invalid("opening", id, "must have an epoch, and come from a broker")); }
+ return Later.ifAccepted(validId, ok -> topics.find(request.getTopic(), call).thenCompose(topic -> openHere(topic, request)));
   }
 
   private CompletableFuture<OpenInPartitionsResponse> openHere(
       TopicImage topic, OpenInPartitionsRequest request) {
-    BrokerError refusal = refusalOf(topic, request.getPartitionsList());
-    if (refusal != null) {
-      return Later.refused(refusal);
+    Decision<Ok> valid = checkPartitions(topic, request.getPartitionsList()); if (valid.isRefused()) { return Later.refused(valid.error());
     }
     ProducerEpochEntry opening = ProducerEpochEntry.of(request.getOpening());
     return Later.all(
@@ -161,12 +150,10 @@ public final class OpenProducerHandler {
   private CompletableFuture<PartitionOpening> openIn(
       TopicImage topic, int partition, ProducerEpochEntry opening) {
     Route route = leaders.router().route(topic.name(), partition, Hop.FORWARDED);
-    BrokerError refusal = broker.writeRefusal();
     if (!(route instanceof Route.Local local)) {
       return CompletableFuture.completedFuture(PartitionOpening.getDefaultInstance());
     }
-    if (refusal != null) {
-      return Later.refused(refusal);
+ Decision<Ok> writable = broker.checkWritable(); if (writable.isRefused()) { return Later.refused(writable.error());
     }
     CompletableFuture<PartitionOpening> opened = new CompletableFuture<>();
     ProducerEpochProposal.Target target =
@@ -216,12 +203,7 @@ public final class OpenProducerHandler {
       long othersEpoch = 0;
       BrokerError refusal = null;
       for (Decision<PartitionOpening> answer : answers) {
-        if (answer instanceof Decision.Accepted<PartitionOpening> opened) {
-          othersEpoch = Math.max(othersEpoch, opened.value().getCurrentEpoch());
-          response.addPositions(opened.value().getPosition());
-        } else {
-          refusal = ((Decision.Refused<PartitionOpening>) answer).error();
-        }
+        if (answer.isRefused()) { refusal = answer.error(); } else { othersEpoch = Math.max(othersEpoch, answer.value().getCurrentEpoch()); response.addPositions(answer.value().getPosition()); }
       }
       if (refusal != null) {
         return Later.refused(refusal);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
@@ -100,8 +102,8 @@ public final class PartitionAppender {
     @Override
     public Route route() {
       Route route = leaders.route(part.topic(), part.partition(), part.call().hop());
-      BrokerError refusal = route instanceof Route.Local ? broker.writeRefusal() : null;
-      return refusal == null ? route : new Route.Refused(refusal);
+      Decision<Ok> writable = route instanceof Route.Local ? broker.checkWritable() : Decision.ok();
+ return writable.isRefused() ? new Route.Refused(writable.error()) : route;
     }
 
     @Override
@@ -389,9 +391,7 @@ public final class PartitionAppender {
     /** What the judgement rests on is committed. */
     @Override
     public void onSettled() {
-      BrokerError refusal = judgement.refusal();
-      if (refusal != null) {
-        broker.groups().read(groupId, new Confirmation(refusal));
+      Decision<Ok> decision = judgement.decision(); if (decision.isRefused()) {broker.groups().read(groupId, new Confirmation(decision.error()));
         return;
       }
       Originals originals = judgement.originals();

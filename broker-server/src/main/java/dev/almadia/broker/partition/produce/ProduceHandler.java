@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
@@ -112,19 +113,12 @@ public final class ProduceHandler {
       Asked asked,
       Decision<List<BatchParts.Part>> decision,
       CompletableFuture<ProduceResponse> reply) {
-    if (decision instanceof Decision.Refused<List<BatchParts.Part>> refused) {
-      reply.completeExceptionally(new BrokerException(asked.told(refused.error())));
-      return;
-    }
-    List<BatchParts.Part> parts = ((Decision.Accepted<List<BatchParts.Part>>) decision).value();
+    if (decision.isRefused()) { reply.completeExceptionally(new BrokerException(asked.told(decision.error()))); return; }
+ List<BatchParts.Part> parts = decision.value();
     int count = parts.stream().mapToInt(part -> part.batch().count()).sum();
     Decision<Function<BatchParts.Part, AppendConditions>> known = terms(asked, count);
-    if (known instanceof Decision.Refused<Function<BatchParts.Part, AppendConditions>> refused) {
-      reply.completeExceptionally(new BrokerException(refused.error()));
-      return;
-    }
-    Function<BatchParts.Part, AppendConditions> terms =
-        ((Decision.Accepted<Function<BatchParts.Part, AppendConditions>>) known).value();
+    if (known.isRefused()) { reply.completeExceptionally(new BrokerException(known.error())); return; }
+ Function<BatchParts.Part, AppendConditions> terms = known.value();
     if (asked.isForwarded()) {
       BatchParts.Part only = parts.get(0);
       writer.write(partWrite(asked, only, terms.apply(only), result -> forwarded(result, reply)));
@@ -165,24 +159,14 @@ public final class ProduceHandler {
     OpaqueProduceRequest request = asked.request();
     boolean hasExpected = request.hasExpectedNextOffset();
     long offset = request.getExpectedNextOffset();
-    BrokerError badOffset = AppendConditions.refusalOf(hasExpected, offset, request.hasPartition());
-    if (badOffset != null) {
-      return Decision.refuse(badOffset);
+    Decision<Ok> validOffset = AppendConditions.checkExpectedOffset(hasExpected, offset, request.hasPartition()); if (validOffset.isRefused()) { return Decision.refuse(validOffset.error());
     }
     long expected = hasExpected ? offset : AppendConditions.ANY;
     if (asked.isForwarded()) {
-      Decision<ProducerWrite> decision = SequencesForward.read(request.getForwarded(), count);
-      if (decision instanceof Decision.Refused<ProducerWrite> refused) {
-        return Decision.refuse(refused.error());
-      }
-      ProducerWrite write = ((Decision.Accepted<ProducerWrite>) decision).value();
-      AppendConditions terms = new AppendConditions(write, expected);
-      return Decision.accept(part -> terms);
+      return SequencesForward.read(request.getForwarded(), count).map(write -> part -> new AppendConditions(write, expected));
     }
     ProducerClaim claim = asked.claim();
-    BrokerError refusal = claim.refusal(count);
-    if (refusal != null) {
-      return Decision.refuse(refusal);
+    Decision<Ok> validClaim = claim.check(count); if (validClaim.isRefused()) { return Decision.refuse(validClaim.error());
     }
     if (!claim.isNamed()) {
       AppendConditions terms =

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -41,40 +43,32 @@ public final class ProduceStreamOpener {
 
   /** Opens a stream. */
   CompletableFuture<Opened> open(OpaqueProduceStreamOpen request, CallContext call) {
-    BrokerError refusal = refusalOf(request);
     boolean isAttached = request.getProducerId().isEmpty() || request.getProducerEpoch() > 0;
-    return refusal != null
-        ? Later.refused(refusal)
-        : topics
+ return Later.ifAccepted(check(request), ok -> topics
             .find(request.getTopic(), call)
             .thenCompose(
                 topic ->
                     isAttached
                         ? CompletableFuture.completedFuture(attached(topic, request))
-                        : raise(topic, request, call));
+                        : raise(topic, request, call)));
   }
 
-  private static @Nullable BrokerError refusalOf(OpaqueProduceStreamOpen request) {
+  private static Decision<Ok> check(OpaqueProduceStreamOpen request) {
     String id = request.getProducerId();
     long epoch = request.getProducerEpoch();
-    if (!id.isEmpty()) {
-      BrokerError badId = ProducerClaim.refusalOf(id);
-      if (badId != null) {
-        return badId;
-      }
-    }
+    Decision<Ok> validId = id.isEmpty() ? Decision.ok() : ProducerClaim.checkId(id); if (validId.isRefused()) { return validId; }
     if (epoch < 0 || (id.isEmpty() && epoch > 0)) {
-      return Errors.invalid(
+      return Decision.refuse(Errors.invalid(
           "open.producer_epoch",
           String.valueOf(epoch),
-          "must not be negative, and needs a producer_id");
+          "must not be negative, and needs a producer_id"));
     }
     return request.getPartitionsCount() > 0 && (id.isEmpty() || epoch > 0)
-        ? Errors.invalid(
+        ? Decision.refuse(Errors.invalid(
             "open.partitions",
             String.valueOf(request.getPartitionsList()),
-            "needs a producer_id that is opened, and so epoch 0")
-        : null;
+            "needs a producer_id that is opened, and so epoch 0"))
+        : Decision.ok();
   }
 
   private static ProduceStreamOpened.Builder answer(TopicImage topic) {

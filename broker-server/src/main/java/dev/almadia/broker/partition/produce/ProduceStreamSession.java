@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -251,17 +252,9 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       return;
     }
     lastBatchId = batchId;
-    if (decision instanceof Decision.Refused<List<BatchParts.Part>> refused) {
-      refuse(batchId, refused.error());
-      return;
-    }
-    List<BatchParts.Part> parts = ((Decision.Accepted<List<BatchParts.Part>>) decision).value();
     StreamNumbering numbering = known.numbering();
-    BrokerError refusal = refusalOf(numbering, sent, parts);
-    if (refusal != null) {
-      refuse(batchId, refusal);
-      return;
-    }
+ Decision<Ok> valid = decision.then(checked -> takeSequences(numbering, sent, checked)); if (valid.isRefused()) { refuse(batchId, valid.error()); return; }
+ List<BatchParts.Part> parts = decision.value();
     Batch batch =
         new Batch(nextOrder++, batchId, BatchParts.bytesOf(sent.getBatch()), parts.size());
     long expected =
@@ -280,20 +273,16 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
             call.caller(), batch.bytes, () -> sync.execute(() -> taken(present, batch, waiting)));
   }
 
-  private static @Nullable BrokerError refusalOf(
+  private static Decision<Ok> takeSequences(
       @Nullable StreamNumbering numbering,
       OpaqueProduceStreamBatch sent,
       List<BatchParts.Part> parts) {
-    BrokerError badOffset =
-        AppendConditions.refusalOf(
-            sent.hasExpectedNextOffset(), sent.getExpectedNextOffset(), sent.hasPartition());
-    if (badOffset != null) {
-      return badOffset;
+    Decision<Ok> validOffset = AppendConditions.checkExpectedOffset(sent.hasExpectedNextOffset(), sent.getExpectedNextOffset(), sent.hasPartition()); if (validOffset.isRefused()) { return validOffset;
     }
     int count = parts.stream().mapToInt(part -> part.batch().count()).sum();
     long first = sent.getFirstSequence();
     return numbering == null
-        ? new ProducerClaim("", 0, first).refusal(count)
+        ? new ProducerClaim("", 0, first).check(count)
         : numbering.take(first, count, sent.hasPartition() ? sent.getPartition() : null);
   }
 

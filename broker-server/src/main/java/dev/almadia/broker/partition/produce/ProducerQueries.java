@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -53,9 +54,9 @@ public final class ProducerQueries {
 
   /** Where one producer stands. */
   public CompletableFuture<GetProducerResponse> get(GetProducerRequest request, CallContext call) {
-    BrokerError badId = ProducerClaim.refusalOf(request.getProducerId());
-    if (badId != null) {
-      return Later.refused(badId);
+    Decision<Ok> validId = ProducerClaim.checkId(request.getProducerId());
+    if (validId.isRefused()) {
+      return Later.refused(validId.error());
     }
     ProducerStateQuery.Question question =
         new ProducerStateQuery.Question(request.getProducerId(), "", 1);
@@ -168,7 +169,7 @@ public final class ProducerQueries {
                 leaders.broker(), Hop.PROXY, call.context(), leaders.budget(call.deadline())),
             topic.partitions().size(),
             new InPartitions(topic, question, call))
-        .thenApply(answers -> answers.stream().map(Answers::valueOf).toList());
+        .thenApply(answers -> answers.stream().map(Decision::value).toList());
   }
 
   /** One question to all partitions. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -36,9 +37,9 @@ final class SequencesForward {
   static Decision<ProducerWrite> read(ForwardedSequences in, int recordCount) {
     try {
       ProducerStamp stamp = ProducerStamps.decode(ByteSlices.of(in.getStamp()));
-      BrokerError badId = ProducerClaim.refusalOf(stamp.producerId());
-      if (badId != null) {
-        return Decision.refuse(badId);
+      Decision<Ok> validId = ProducerClaim.checkId(stamp.producerId());
+      if (validId.isRefused()) {
+        return Decision.refuse(validId.error());
       }
       List<ProducerWrite.Part> parts = new ArrayList<>(stamp.segments().size());
       long previous = in.getPreviousSequence();

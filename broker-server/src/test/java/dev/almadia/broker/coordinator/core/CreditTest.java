@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.core.Decision;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.v1.ConsumeCredit;
@@ -71,13 +72,13 @@ class CreditTest {
   @ParameterizedTest
   @CsvSource({"-1,5,credit.records", "5,-1,credit.bytes", "0,0,credit"})
   void refusesWhatIsNoCredit(long records, long bytes, String field) {
-    assertThat(Credit.refusalOf(credit(records, bytes)).metadata()).containsEntry("field", field);
+    assertThat(Credit.check(credit(records, bytes)).error().metadata()).containsEntry("field", field);
   }
 
   @Test
   void takesOneOfTheTwoAlone() {
-    assertThat(Credit.refusalOf(credit(1, 0))).isNull();
-    assertThat(Credit.refusalOf(credit(0, 1))).isNull();
+    assertThat(Credit.check(credit(1, 0))).isEqualTo(Decision.ok());
+    assertThat(Credit.check(credit(0, 1))).isEqualTo(Decision.ok());
   }
 
   private static ConsumeCredit credit(long records, long bytes) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.producer;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import java.util.List;
@@ -30,24 +32,22 @@ public record ProducerClaim(String producerId, long epoch, long firstSequence) {
   }
 
   /** Why this cannot be believed of a batch of so many records, null if it can. */
-  public @Nullable BrokerError refusal(int recordCount) {
+  public Decision<Ok> check(int recordCount) {
     if (!isNamed()) {
       if (firstSequence != 0) {
-        return invalid("first_sequence", firstSequence, "needs a producer_id");
+        return Decision.refuse(invalid("first_sequence", firstSequence, "needs a producer_id"));
       }
-      return epoch == 0 ? null : invalid("producer_epoch", epoch, "needs a producer_id");
+      return epoch == 0 ? Decision.ok() : Decision.refuse(invalid("producer_epoch", epoch, "needs a producer_id"));
     }
-    BrokerError badId = refusalOf(producerId);
-    if (badId != null) {
-      return badId;
+    Decision<Ok> validId = checkId(producerId); if (validId.isRefused()) { return validId;
     }
     if (epoch < 0) {
-      return invalid("producer_epoch", epoch, "must not be negative");
+      return Decision.refuse(invalid("producer_epoch", epoch, "must not be negative"));
     }
     return firstSequence < 1 || firstSequence > Long.MAX_VALUE - recordCount
-        ? invalid(
-            "first_sequence", firstSequence, "must be at least 1 and leave room for the batch")
-        : null;
+        ? Decision.refuse(invalid(
+            "first_sequence", firstSequence, "must be at least 1 and leave room for the batch"))
+        : Decision.ok();
   }
 
   private static BrokerError invalid(String field, long value, String rule) {
@@ -55,8 +55,8 @@ public record ProducerClaim(String producerId, long epoch, long firstSequence) {
   }
 
   /** Why this is no name of a producer, null if it is one. */
-  public static @Nullable BrokerError refusalOf(String id) {
-    return isValid(id) ? null : Errors.invalid("producer_id", id, ID_RULE);
+  public static Decision<Ok> checkId(String id) {
+    return isValid(id) ? Decision.ok() : Decision.refuse(Errors.invalid("producer_id", id, ID_RULE));
   }
 
   private static boolean isValid(String id) {

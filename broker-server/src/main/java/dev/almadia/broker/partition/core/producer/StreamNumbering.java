@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.producer;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.core.producer.ProducerState.Numbering;
@@ -90,60 +92,48 @@ public final class StreamNumbering {
    * @param partition as the client named it, null if it did not
    * @return why it cannot be the next one, null if it was taken
    */
-  public @Nullable BrokerError take(long firstSequence, int count, @Nullable Integer partition) {
-    BrokerError refusal =
-        new ProducerClaim(who.producerId(), who.epoch(), firstSequence).refusal(count);
-    if (refusal == null) {
-      refusal =
-          numbering == (partition == null ? Numbering.NAMED : Numbering.ROUTED)
-              ? mixed()
-              : notOpened(partition);
-    }
-    if (refusal == null) {
-      refusal =
-          partition == null
-              ? refusalOfRouted(firstSequence)
-              : refusalOfNamed(firstSequence, partition);
-    }
-    if (refusal != null) {
-      return refusal;
-    }
+  public Decision<Ok> take(long firstSequence, int count, @Nullable Integer partition) {
+    Numbering other = partition == null ? Numbering.NAMED : Numbering.ROUTED;
+Decision<Ok> valid = new ProducerClaim(who.producerId(), who.epoch(), firstSequence).check(count)
+.then(ok -> numbering == other ? Decision.refuse(mixed()) : checkOpened(partition))
+.then(ok -> partition == null ? checkRouted(firstSequence) : checkNamed(firstSequence, partition));
+if (valid.isRefused()) { return valid; }
     if (partition == null && numbering == Numbering.NONE) {
       completeFrom = firstSequence;
     }
     numbering = partition == null ? Numbering.ROUTED : Numbering.NAMED;
     batchFirst = firstSequence;
     next = firstSequence + count;
-    return null;
+    return Decision.ok();
   }
 
-  private @Nullable BrokerError notOpened(@Nullable Integer partition) {
+  private Decision<Ok> checkOpened(@Nullable Integer partition) {
     return partitions.isEmpty() || (partition != null && partitions.contains(partition))
-        ? null
-        : Errors.invalid(
+        ? Decision.ok()
+        : Decision.refuse(Errors.invalid(
             "batch.partition",
             partition == null ? "" : String.valueOf(partition),
-            "must be one of those that the stream was opened for");
+            "must be one of those that the stream was opened for"));
   }
 
-  private @Nullable BrokerError refusalOfNamed(long firstSequence, int partition) {
+  private Decision<Ok> checkNamed(long firstSequence, int partition) {
     Long last = lastSent.get(partition);
-    return last == null ? null : refusal(firstSequence, last);
+    return last == null ? Decision.ok() : checkFollows(firstSequence, last);
   }
 
-  private @Nullable BrokerError refusalOfRouted(long firstSequence) {
+  private Decision<Ok> checkRouted(long firstSequence) {
     if (numbering != Numbering.NONE) {
-      return refusal(firstSequence, next - 1);
+      return checkFollows(firstSequence, next - 1);
     }
-    return firstSequence > firstMax ? refusal(firstSequence, firstMax - 1) : null;
+    return firstSequence > firstMax ? checkFollows(firstSequence, firstMax - 1) : Decision.ok();
   }
 
-  private @Nullable BrokerError refusal(long firstSequence, long last) {
+  private Decision<Ok> checkFollows(long firstSequence, long last) {
     if (firstSequence == last + 1) {
-      return null;
+      return Decision.ok();
     }
     boolean isGap = firstSequence > last;
-    return BrokerError.of(
+    return Decision.refuse(BrokerError.of(
         isGap ? ErrorReason.ERROR_REASON_SEQUENCE_GAP : ErrorReason.ERROR_REASON_SEQUENCE_REGRESSED,
         "Producer '"
             + who.producerId()
@@ -161,7 +151,7 @@ public final class StreamNumbering {
         "got",
         firstSequence,
         "topic",
-        who.topic());
+        who.topic()));
   }
 
   private BrokerError mixed() {

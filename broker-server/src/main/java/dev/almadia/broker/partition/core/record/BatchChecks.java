@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
+import dev.almadia.broker.core.Decision.Ok;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
@@ -58,9 +59,7 @@ public final class BatchChecks {
     if (batch.hasCrc32C() && batch.getCrc32C() != crc) {
       return Decision.refuse(checksumMismatch(batch.getCrc32C(), crc));
     }
-    BrokerError notAllowed = TopicCodecs.refusalOf(topic, config, Codec.CODEC_UNSPECIFIED);
-    if (notAllowed != null) {
-      return Decision.refuse(notAllowed);
+    Decision<Ok> allowed = TopicCodecs.check(topic, config, Codec.CODEC_UNSPECIFIED); if (allowed.isRefused()) { return Decision.refuse(allowed.error());
     }
     RecordSetScanner.Scan scan = RecordSetScanner.scan(records, readsIds(config));
     if (scan instanceof RecordSetScanner.Scan.Unsound unsound) {
@@ -103,19 +102,9 @@ public final class BatchChecks {
     if (batch.hasCrc32C() && batch.getCrc32C() != crc) {
       return Decision.refuse(checksumMismatch(batch.getCrc32C(), crc));
     }
-    BrokerError refusal = CompressedChecks.refusalOf(set, bytesMax);
-    if (refusal == null) {
-      refusal = TopicCodecs.refusalOf(topic, config, set.codec());
-    }
-    if (refusal != null) {
-      return Decision.refuse(refusal);
-    }
-    Decision<RecordSetScanner.Scan.Sound> scan = CompressedChecks.scan(set, readsIds(config));
-    if (scan instanceof Decision.Refused<RecordSetScanner.Scan.Sound> refused) {
-      return Decision.refuse(refused.error());
-    }
-    RecordSetScanner.Scan.Sound sound =
-        ((Decision.Accepted<RecordSetScanner.Scan.Sound>) scan).value();
+    Decision<RecordSetScanner.Scan.Sound> scan = CompressedChecks.checkHeader(set, bytesMax).then(ok -> TopicCodecs.check(topic, config, set.codec())).then(ok -> CompressedChecks.scan(set, readsIds(config)));
+if (scan.isRefused()) { return Decision.refuse(scan.error()); }
+RecordSetScanner.Scan.Sound sound = scan.value();
     if (sound.hasLongTag()) {
       return Decision.refuse(
           RecordSetScanner.malformed("a tag in compressed records has more bytes than it needs"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -22,26 +23,26 @@ final class CompressedChecks {
   private CompressedChecks() {}
 
   /** What is wrong with what is declared; null if it can be inflated. */
-  static @Nullable BrokerError refusalOf(CompressedSet set, long batchBytesMax) {
+  static Decision<Ok> checkHeader(CompressedSet set, long batchBytesMax) {
     if (!Codecs.isKnown(set.codec())) {
-      return Errors.invalid(
+      return Decision.refuse(Errors.invalid(
           "batch.compressed.codec",
           String.valueOf(set.codecNumber()),
-          "must be a codec that this server knows");
+          "must be a codec that this server knows"));
     }
     if (set.count() < 1) {
-      return Errors.invalid(
-          "batch.compressed.record_count", String.valueOf(set.count()), "must be at least 1");
+      return Decision.refuse(Errors.invalid(
+          "batch.compressed.record_count", String.valueOf(set.count()), "must be at least 1"));
     }
     if (set.uncompressedBytes() < 1) {
-      return Errors.invalid(
+      return Decision.refuse(Errors.invalid(
           "batch.compressed.uncompressed_bytes",
           String.valueOf(set.uncompressedBytes()),
-          "must be at least 1");
+          "must be at least 1"));
     }
     return set.uncompressedBytes() > batchBytesMax
-        ? BatchChecks.batchTooLarge(set.uncompressedBytes(), batchBytesMax)
-        : null;
+        ? Decision.refuse(BatchChecks.batchTooLarge(set.uncompressedBytes(), batchBytesMax))
+        : Decision.ok();
   }
 
   /**

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.transport.core.ByteSlice;
@@ -47,17 +49,17 @@ public final class RecordFilter {
   }
 
   /** Why a filter is not allowed, null if it is. */
-  public static @Nullable BrokerError refusalOf(Filter filter) {
+  public static Decision<Ok> check(Filter filter) {
     if (filter.getHeadersCount() > HEADERS_MAX) {
-      return Errors.invalid(
+      return Decision.refuse(Errors.invalid(
           "filter.headers",
           filter.getHeadersCount() + " headers",
-          "must be at most " + HEADERS_MAX);
+          "must be at most " + HEADERS_MAX));
     }
     int bytes = filter.getSerializedSize();
     return bytes <= BYTES_MAX
-        ? null
-        : Errors.invalid("filter", bytes + " bytes", "must have at most " + BYTES_MAX + " bytes");
+        ? Decision.ok()
+        : Decision.refuse(Errors.invalid("filter", bytes + " bytes", "must have at most " + BYTES_MAX + " bytes"));
   }
 
   /**

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.ErrorReason;
@@ -19,7 +21,7 @@ final class TopicCodecs {
    * @param codec CODEC_UNSPECIFIED for a plain batch
    * @return null if it is taken
    */
-  static @Nullable BrokerError refusalOf(String topic, TopicConfig config, Codec codec) {
+  static Decision<Ok> check(String topic, TopicConfig config, Codec codec) {
     TopicCompression allowed = config.getCompression();
     boolean isAllowed =
         switch (allowed) {
@@ -31,7 +33,7 @@ final class TopicCodecs {
           // A setting of a newer version: better refuse than store what it forbids.
           case UNRECOGNIZED -> false;
         };
-    return isAllowed ? null : notAllowed(topic, nameOf(codec), nameOf(allowed));
+    return isAllowed ? Decision.ok() : Decision.refuse(notAllowed(topic, nameOf(codec), nameOf(allowed)));
   }
 
   private static BrokerError notAllowed(String topic, String codec, String allowed) {

@@ -92,7 +92,7 @@ class StreamResendsTest {
     int end = from;
     while (end < batches.size()) {
       Batch batch = batches.get(end);
-      if (stream.take(batch.first(), batch.targets().length, null) != null) {
+      if (stream.take(batch.first(), batch.targets().length, null).isRefused()) {
         break;
       }
       for (int p = 0; p < PARTITIONS; p++) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
+import dev.almadia.broker.core.Decision;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -199,10 +200,10 @@ class RecordFilterTest {
     for (int i = 0; i < 17; i++) {
       many.addHeaders(header("n" + i, "v"));
     }
-    assertThat(RecordFilter.refusalOf(many.build()).metadata())
+    assertThat(RecordFilter.check(many.build()).error().metadata())
         .containsEntry("field", "filter.headers");
     Filter large = Filter.newBuilder().setKeyPrefix(text("k".repeat(5_000))).build();
-    assertThat(RecordFilter.refusalOf(large).metadata()).containsEntry("field", "filter");
-    assertThat(RecordFilter.refusalOf(many.removeHeaders(0).build())).isNull();
+    assertThat(RecordFilter.check(large).error().metadata()).containsEntry("field", "filter");
+    assertThat(RecordFilter.check(many.removeHeaders(0).build())).isEqualTo(Decision.ok());
   }
 }
