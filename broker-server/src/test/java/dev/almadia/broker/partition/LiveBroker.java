@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
@@ -80,6 +81,7 @@ final class LiveBroker implements BrokerContext {
   private final ScheduledExecutorService timers = Executors.newSingleThreadScheduledExecutor();
   private final ExecutorService readPool = Executors.newFixedThreadPool(2);
   private final MeterRegistry meters = new SimpleMeterRegistry();
+  private final AtomicInteger readPoolUses = new AtomicInteger();
   private final DataServices services;
   private final @Nullable ConsumeSessions consuming;
   private final Server server;
@@ -246,7 +248,7 @@ final class LiveBroker implements BrokerContext {
 
   @Override
   public ManagedChannel channelTo(int other) {
-    return cluster.channelTo(other);
+    return new ChecksumChannel(cluster.channelTo(other), () -> {});
   }
 
   @Override
@@ -256,8 +258,11 @@ final class LiveBroker implements BrokerContext {
 
   @Override
   public Executor readPool() {
-    return readPool;
-  }
+    readPoolUses.incrementAndGet();
+ return readPool; }
+
+  /** How often the services asked for the read pool. */
+ int readPoolUses() { return readPoolUses.get(); }
 
   @Override
   public ScheduledExecutorService timers() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -30,6 +31,7 @@ final class BatchChecker {
   private final @Nullable Integer partition;
   private final int keyless;
   private final OpaqueRecordBatch batch;
+  private RecordSetScanner.Scan.@Nullable Sound forwardedScan;
 
   /**
    * A check.
@@ -51,13 +53,19 @@ final class BatchChecker {
     this.batch = batch;
   }
 
+  /** Uses the forwarding broker's scan, if there is one, instead of inflating the batch. */
+  BatchChecker trusting(RecordSetScanner.Scan.@Nullable Sound scan) {
+    forwardedScan = scan;
+    return this;
+  }
+
   /**
    * Does it; a full pool is waited for.
    *
    * @param next hears of the parts once, on this or another thread
    */
   void run(RetryBudget budget, Consumer<Decision<List<BatchParts.Part>>> next) {
-    if (!BatchParts.isLong(batch)) {
+    if (forwardedScan != null || !BatchParts.isLong(batch)) {
       next.accept(parts());
       return;
     }
@@ -73,7 +81,7 @@ final class BatchChecker {
   }
 
   private Decision<List<BatchParts.Part>> parts() {
-    return BatchParts.of(topic, partition, batch, keyless);
+    return BatchParts.of(topic, partition, batch, keyless, forwardedScan);
   }
 
   private Decision<List<BatchParts.Part>> guarded() {

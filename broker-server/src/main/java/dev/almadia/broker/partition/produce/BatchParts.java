@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -72,13 +73,13 @@ final class BatchParts {
    * @param keyless partition for records without a key
    */
   static Decision<List<Part>> of(
-      TopicImage topic, @Nullable Integer partition, OpaqueRecordBatch batch, int keyless) {
+      TopicImage topic, @Nullable Integer partition, OpaqueRecordBatch batch, int keyless, RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
     int partitions = topic.partitions().size();
     if (partition != null && (partition < 0 || partition >= partitions)) {
       return Decision.refuse(Errors.partitionNotFound(topic.name(), partition, partitions));
     }
     Decision<ProducedBatch> check =
-        BatchChecks.check(batch, contentOf(batch), topic.name(), topic.config());
+        BatchChecks.check(batch, contentOf(batch), topic.name(), topic.config(), forwardedScan);
     if (check.isRefused()) { return Decision.refuse(check.error()); }
  ProducedBatch checked = check.value();
     if (partition != null) {

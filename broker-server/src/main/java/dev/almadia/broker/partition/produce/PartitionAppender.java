@@ -286,6 +286,7 @@ public final class PartitionAppender {
             .setTopic(part.topic().name())
             .setPartition(part.partition())
             .setBatch(opaque(part.batch()));
+ if (part.batch().compressed()) { request.setScan(ForwardedScans.of(part.batch())); }
     ProducerWrite write = part.terms().producer();
     if (write != null) {
       request.setForwarded(SequencesForward.of(write));

@@ -81,8 +81,7 @@ public final class ProduceHandler {
             topic,
             request.hasPartition() ? request.getPartition() : null,
             claim.isNamed() ? keyless(claim.producerId(), partitions) : broker.random(partitions),
-            request.getBatch())
-        .run(
+            request.getBatch()).trusting(ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config())).run(
             RetryBudget.of(broker, call.deadline(), retryMs),
             decision -> write(new Asked(topic, request, claim, call), decision, written));
     return written;

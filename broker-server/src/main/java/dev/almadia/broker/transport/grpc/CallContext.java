@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * return, and pass it on.
  *
  * @param hop how far the call may still travel
+ * @param isChecksummed whether it came over the internal port with verified message checksums
  * @param requestedBy who makes it, for people: what its software calls itself, and where it is;
  *     empty outside of calls
  * @param clientBytesMax largest message that the client takes, 0 if it did not say
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param context the call's context: ends with it, and ends what was started in it
  */
 public record CallContext(
-    Hop hop, String requestedBy, int clientBytesMax, long topicId, Object caller, Context context) {
+    Hop hop, boolean isChecksummed, String requestedBy, int clientBytesMax, long topicId, Object caller, Context context) {
   /** Who makes the calls that other brokers pass on, and those of this broker itself. */
   public static final Object BROKERS = new Object();
 
@@ -55,22 +56,22 @@ public record CallContext(
 
   /** A call that this broker makes by itself. */
   public static CallContext ofBroker(long topicId, Context context) {
-    return new CallContext(Hop.PROXY, "", 0, topicId, BROKERS, context);
+    return new CallContext(Hop.PROXY, false, "", 0, topicId, BROKERS, context);
   }
 
   /** The same, about this topic and no other by its name. */
   public CallContext about(long wantedTopicId) {
-    return new CallContext(hop, requestedBy, clientBytesMax, wantedTopicId, caller, context);
+    return new CallContext(hop, isChecksummed, requestedBy, clientBytesMax, wantedTopicId, caller, context);
   }
 
   /** The same, with what is started in it ending with this context. */
   public CallContext in(Context shorter) {
-    return new CallContext(hop, requestedBy, clientBytesMax, topicId, caller, shorter);
+    return new CallContext(hop, isChecksummed, requestedBy, clientBytesMax, topicId, caller, shorter);
   }
 
   /** The same for a session, which passes on whatever its client asks for. */
   public CallContext ofSession() {
-    return new CallContext(Hop.PROXY, requestedBy, clientBytesMax, 0, caller, context);
+    return new CallContext(Hop.PROXY, false, requestedBy, clientBytesMax, 0, caller, context);
   }
 
   /** The call's deadline, null if it has none. */
@@ -107,6 +108,7 @@ public record CallContext(
               isForwarded
                   ? Hop.FORWARDED
                   : DIRECT.equals(headers.get(ROUTING)) ? Hop.DIRECT : Hop.PROXY,
+              isInternal && MessageChecksum.isAnnounced(headers),
               told == null ? describe(address, headers.get(USER_AGENT)) : told,
               bytesOf(headers.get(MESSAGE_BYTES_MAX)),
               topicId == null ? 0 : topicIdOf(topicId),

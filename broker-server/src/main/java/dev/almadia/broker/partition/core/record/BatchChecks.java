@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
+import org.jspecify.annotations.Nullable;
 import dev.almadia.broker.core.Decision.Ok;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.core.BrokerError;
@@ -36,9 +37,19 @@ public final class BatchChecks {
    */
   public static Decision<ProducedBatch> check(
       OpaqueRecordBatch batch, ByteSlice content, String topic, TopicConfig config) {
+    return check(batch, content, topic, config, null);
+  }
+
+  /**
+   * Checks a batch that another broker may have inflated already. Checksum, sizes, codec and
+   * declared record count are checked in either case.
+   *
+   * @param forwardedScan replaces the inflation of a compressed batch; null to inflate it here
+   */
+  public static Decision<ProducedBatch> check(OpaqueRecordBatch batch, ByteSlice content, String topic, TopicConfig config, RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
     return switch (batch.getContentCase()) {
       case RECORDS -> checkPlain(batch, content, topic, config);
-      case COMPRESSED -> checkCompressed(batch, content, topic, config);
+      case COMPRESSED -> checkCompressed(batch, content, topic, config, forwardedScan);
       case CONTENT_NOT_SET -> Decision.refuse(empty());
     };
   }
@@ -88,8 +99,7 @@ public final class BatchChecks {
   }
 
   private static Decision<ProducedBatch> checkCompressed(
-      OpaqueRecordBatch batch, ByteSlice content, String topic, TopicConfig config) {
-    long bytesMax = config.getMaxBatchBytes();
+      OpaqueRecordBatch batch, ByteSlice content, String topic, TopicConfig config, RecordSetScanner.Scan.@Nullable Sound forwardedScan) { long bytesMax = config.getMaxBatchBytes();
     if (content.length() > compressedBytesMax(bytesMax)) {
       return Decision.refuse(batchTooLarge(content.length(), bytesMax));
     }
@@ -102,7 +112,7 @@ public final class BatchChecks {
     if (batch.hasCrc32C() && batch.getCrc32C() != crc) {
       return Decision.refuse(checksumMismatch(batch.getCrc32C(), crc));
     }
-    Decision<RecordSetScanner.Scan.Sound> scan = CompressedChecks.checkHeader(set, bytesMax).then(ok -> TopicCodecs.check(topic, config, set.codec())).then(ok -> CompressedChecks.scan(set, readsIds(config)));
+    Decision<RecordSetScanner.Scan.Sound> scan = CompressedChecks.checkHeader(set, bytesMax).then(ok -> TopicCodecs.check(topic, config, set.codec())).then(ok -> forwardedScan != null ? Decision.accept(forwardedScan) : CompressedChecks.scan(set, readsIds(config)));
 if (scan.isRefused()) { return Decision.refuse(scan.error()); }
 RecordSetScanner.Scan.Sound sound = scan.value();
     if (sound.hasLongTag()) {
@@ -137,7 +147,7 @@ RecordSetScanner.Scan.Sound sound = scan.value();
   }
 
   /** Who remembers no ids does not pay for them. */
-  private static boolean readsIds(TopicConfig config) {
+  public static boolean readsIds(TopicConfig config) {
     return config.getDedupWindowMs() > 0;
   }
 
