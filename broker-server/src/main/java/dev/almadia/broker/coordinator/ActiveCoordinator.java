@@ -36,13 +36,13 @@ final class ActiveCoordinator {
 
   private final long groupId;
   private final long term;
-  private final GroupReconciler keeper = new GroupReconciler();
+  private final GroupReconciler reconciler = new GroupReconciler();
   private final Map<String, List<Watch>> watches = new HashMap<>();
 
   /** By group and member. */
   private final Map<String, Map<String, MemberReport>> reports = new HashMap<>();
 
-  private boolean lookIsDue;
+  private boolean isReconcileDue;
 
   ActiveCoordinator(long groupId, long term) {
     this.groupId = groupId;
@@ -58,15 +58,15 @@ final class ActiveCoordinator {
   }
 
   /** Whether the keeper has to look and nobody has been told so yet. */
-  boolean wantsLook() {
-    boolean isFirst = !lookIsDue;
-    lookIsDue = true;
+  boolean requestReconcile() {
+    boolean isFirst = !isReconcileDue;
+    isReconcileDue = true;
     return isFirst;
   }
 
   /** Tells those who wait for news of the group. */
   void groupChanged(GroupMachine machine, String group) {
-    keeper.groupChanged(group);
+    reconciler.groupChanged(group);
     List<Watch> waiting = watches.remove(group);
     if (waiting != null) {
       for (Watch watch : waiting) {
@@ -81,19 +81,19 @@ final class ActiveCoordinator {
   }
 
   List<GroupCommand> turn(GroupMachine machine, MetadataImage image, GroupReconciler.Now now) {
-    lookIsDue = false;
-    return keeper.turn(machine, image, now);
+    isReconcileDue = false;
+    return reconciler.turn(machine, image, now);
   }
 
   /** A member's broker speaks: what the member has now. */
-  WatchMemberResponse heard(GroupMachine machine, WatchMemberRequest request, long nowMs) {
+  WatchMemberResponse renewLease(GroupMachine machine, WatchMemberRequest request, long nowMs) {
     String group = request.getGroup();
     String memberId = request.getMemberId();
     WatchMemberResponse now = machine.memberView(group, memberId, request.getMemberEpoch());
     if (now.hasFailure()) {
       return now;
     }
-    keeper.heard(group, memberId, request.getMemberEpoch(), nowMs);
+    reconciler.renewLease(group, memberId, request.getMemberEpoch(), nowMs);
     Map<String, MemberReport> said = reports.computeIfAbsent(group, unused -> new HashMap<>());
     if (said.size() >= REPORTS_MAX) {
       said.clear();

@@ -68,12 +68,12 @@ final class Coordinators implements GroupCalls {
 
   @Override
   public CompletableFuture<GroupResult> change(GroupCommand command, @Nullable Deadline deadline) {
-    return whenThere()
-        .thenCompose(there -> changeThere(command, deadline))
+    return ensureTopic()
+        .thenCompose(there -> sendChange(command, deadline))
         .thenApply(ChangeGroupResponse::getResult);
   }
 
-  private CompletableFuture<ChangeGroupResponse> changeThere(
+  private CompletableFuture<ChangeGroupResponse> sendChange(
       GroupCommand command, @Nullable Deadline deadline) {
     if (!hasTopic()) {
       // Nobody here can say yet whose group it is, and the wrong coordinator would take it.
@@ -115,15 +115,15 @@ final class Coordinators implements GroupCalls {
 
   @Override
   public CompletableFuture<ReadGroupsResponse> read(String group, @Nullable Deadline deadline) {
-    return areThere()
+    return topicExists()
         .thenCompose(
             there ->
                 there
-                    ? readThere(group, deadline)
+                    ? sendRead(group, deadline)
                     : CompletableFuture.completedFuture(ReadGroupsResponse.getDefaultInstance()));
   }
 
-  private CompletableFuture<ReadGroupsResponse> readThere(
+  private CompletableFuture<ReadGroupsResponse> sendRead(
       String group, @Nullable Deadline deadline) {
     return hasTopic()
         ? read(
@@ -134,12 +134,12 @@ final class Coordinators implements GroupCalls {
 
   @Override
   public CompletableFuture<List<ReadGroupsResponse>> readAll(@Nullable Deadline deadline) {
-    return areThere()
+    return topicExists()
         .thenCompose(
-            there -> there ? readAllThere(deadline) : CompletableFuture.completedFuture(List.of()));
+            there -> there ? sendReadAll(deadline) : CompletableFuture.completedFuture(List.of()));
   }
 
-  private CompletableFuture<List<ReadGroupsResponse>> readAllThere(@Nullable Deadline deadline) {
+  private CompletableFuture<List<ReadGroupsResponse>> sendReadAll(@Nullable Deadline deadline) {
     TopicImage known = broker.image().topic(TopicNames.GROUPS);
     if (known == null) {
       return Later.refused(noCoordinator(0));
@@ -205,12 +205,12 @@ final class Coordinators implements GroupCalls {
   }
 
   /** A broker that knows of none may have missed how they were made, and so it asks. */
-  private CompletableFuture<Boolean> areThere() {
+  private CompletableFuture<Boolean> topicExists() {
     return hasTopic() ? CompletableFuture.completedFuture(true) : coordinatorTopic.exists();
   }
 
   /** Completes when there are coordinators: they are made for the first who needs them. */
-  private CompletableFuture<?> whenThere() {
+  private CompletableFuture<?> ensureTopic() {
     return hasTopic() ? CompletableFuture.completedFuture(null) : coordinatorTopic.ensure();
   }
 

@@ -53,13 +53,13 @@ final class GroupDescriptions {
   /** Partitions whose topic still is the one that the group read, by topic and number. */
   static List<PartitionRecord> partitionsOf(GroupRecord group, MetadataImage image) {
     return group.getPartitionsList().stream()
-        .filter(one -> isThere(one.getSource(), image))
+        .filter(one -> topicExists(one.getSource(), image))
         .sorted(BY_NAME)
         .toList();
   }
 
   /** A topic that is newer than what is known here is taken to be there. */
-  private static boolean isThere(GroupSource source, MetadataImage image) {
+  private static boolean topicExists(GroupSource source, MetadataImage image) {
     TopicImage topic = image.topic(source.getTopic());
     return source.getTopicId() > image.revision()
         || (topic != null && topic.topicId() == source.getTopicId());

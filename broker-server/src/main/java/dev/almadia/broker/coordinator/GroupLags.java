@@ -22,15 +22,15 @@ import java.util.concurrent.CompletableFuture;
  */
 final class GroupLags {
   /** Shorter than that of others: who looks at a group wants to see what can be seen. */
-  private static final long PATIENCE_MS = 1_500;
+  private static final long BUDGET_MS = 1_500;
 
   private static final Position START =
       Position.newBuilder().setEarliest(Earliest.getDefaultInstance()).build();
 
-  private final OffsetLookup places;
+  private final OffsetLookup offsetLookup;
 
-  GroupLags(OffsetLookup places) {
-    this.places = places;
+  GroupLags(OffsetLookup offsetLookup) {
+    this.offsetLookup = offsetLookup;
   }
 
   /** One for each partition, in their order; never fails, though some of them may have. */
@@ -43,8 +43,8 @@ final class GroupLags {
         wanted.add(new OffsetLookup.Wanted(partition, positionOf(one), true));
       }
     }
-    return places
-        .find(wanted, call, PATIENCE_MS)
+    return offsetLookup
+        .find(wanted, call, BUDGET_MS)
         .thenApply(
             found -> {
               List<GroupLag> lags = new ArrayList<>();

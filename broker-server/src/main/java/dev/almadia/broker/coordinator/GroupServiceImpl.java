@@ -69,13 +69,13 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
       BrokerContext broker,
       Function<Predicate<MetadataImage>, CompletableFuture<Void>> imageWaits,
       GroupCalls calls,
-      OffsetLookup places) {
+      OffsetLookup offsetLookup) {
     this.broker = broker;
     this.imageWaits = imageWaits;
     this.groups = new CheckedGroupCalls(calls);
-    this.lags = new GroupLags(places);
-    this.commits = new OffsetCommits(broker, groups, places);
-    this.resets = new OffsetResets(broker, groups, places);
+    this.lags = new GroupLags(offsetLookup);
+    this.commits = new OffsetCommits(broker, groups, offsetLookup);
+    this.resets = new OffsetResets(broker, groups, offsetLookup);
   }
 
   @Override

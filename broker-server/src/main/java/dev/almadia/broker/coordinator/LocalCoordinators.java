@@ -40,10 +40,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalCoordinators implements GroupMachines.Events {
   /** Pause between two looks of a keeper while nothing happens. */
-  private static final long LOOK_MS = 200;
+  private static final long RECONCILE_MS = 200;
 
   /** Changes of members that come together are looked at together. */
-  private static final long LOOK_SOON_MS = 2;
+  private static final long RECONCILE_SOON_MS = 2;
 
   /** Longest wait of a watch, in milliseconds. */
   private static final int WATCH_MS_MAX = 10_000;
@@ -59,7 +59,7 @@ final class LocalCoordinators implements GroupMachines.Events {
   private final BrokerContext broker;
   private final GroupMachines machines;
   private final ReplicatedCommands<GroupMachine, GroupResult> commands;
-  private final Map<Long, ActiveCoordinator> led = new ConcurrentHashMap<>();
+  private final Map<Long, ActiveCoordinator> active = new ConcurrentHashMap<>();
 
   LocalCoordinators(BrokerContext broker, GroupMachines machines) {
     this.broker = broker;
@@ -79,43 +79,43 @@ final class LocalCoordinators implements GroupMachines.Events {
   /** Begins to look after groups, until the broker's timers end. */
   void start() {
     machines.listen(this);
-    Later.run(broker, this::lookAtAll, LOOK_MS);
+    Later.run(broker, this::reconcileAll, RECONCILE_MS);
   }
 
-  private void lookAtAll() {
-    led.values().forEach(this::look);
-    Later.run(broker, this::lookAtAll, LOOK_MS);
+  private void reconcileAll() {
+    active.values().forEach(this::reconcile);
+    Later.run(broker, this::reconcileAll, RECONCILE_MS);
   }
 
   @Override
   public void groupChanged(long coordinator, String group) {
-    ActiveCoordinator present = led.get(coordinator);
+    ActiveCoordinator present = active.get(coordinator);
     GroupMachine machine = machines.machineOf(coordinator);
     if (present == null || machine == null) {
       return;
     }
     present.groupChanged(machine, group);
-    if (present.wantsLook()) {
-      Later.run(broker, () -> look(present), LOOK_SOON_MS);
+    if (present.requestReconcile()) {
+      Later.run(broker, () -> reconcile(present), RECONCILE_SOON_MS);
     }
   }
 
   @Override
   public void viewChanged(GroupView view) {
-    ActiveCoordinator present = led.get(view.groupId());
+    ActiveCoordinator present = active.get(view.groupId());
     boolean leads = view.role() == Role.LEADER && view.confirmed();
     if (present != null && (!leads || present.term() != view.term())) {
-      led.remove(view.groupId());
+      active.remove(view.groupId());
       present.end(noLeader(view.groupId()));
       present = null;
     }
     if (leads && present == null) {
-      led.put(view.groupId(), new ActiveCoordinator(view.groupId(), view.term()));
+      active.put(view.groupId(), new ActiveCoordinator(view.groupId(), view.term()));
     }
   }
 
   /** Has the keeper look, on the shard's thread: by a proposal that appends nothing. */
-  private void look(ActiveCoordinator coordinator) {
+  private void reconcile(ActiveCoordinator coordinator) {
     broker
         .groups()
         .propose(
@@ -139,7 +139,7 @@ final class LocalCoordinators implements GroupMachines.Events {
               @Override
               public void onSettled() {
                 GroupMachine seen = machine;
-                if (seen != null && led.get(coordinator.groupId()) == coordinator) {
+                if (seen != null && active.get(coordinator.groupId()) == coordinator) {
                   act(coordinator, seen, new GroupReconciler.Now(nowMs(), sinceEpochMs));
                 }
               }
@@ -187,7 +187,7 @@ final class LocalCoordinators implements GroupMachines.Events {
         groupIdOf(request.getCoordinator()),
         answer,
         (present, machine) -> {
-          WatchMemberResponse now = present.heard(machine, request, nowMs());
+          WatchMemberResponse now = present.renewLease(machine, request, nowMs());
           int waitMs = Math.min(WATCH_MS_MAX, request.getMaxWaitMs());
           if (now.hasFailure() || now.getRevision() != request.getKnownRevision() || waitMs <= 0) {
             answer.complete(now);
@@ -223,7 +223,7 @@ final class LocalCoordinators implements GroupMachines.Events {
             new ReadCallback() {
               @Override
               public void onReady(GroupView view) {
-                ActiveCoordinator present = led.get(coordinator);
+                ActiveCoordinator present = active.get(coordinator);
                 GroupMachine machine = machines.machineOf(coordinator);
                 if (present == null || machine == null) {
                   answer.completeExceptionally(noLeader(coordinator));

@@ -42,20 +42,20 @@ final class OffsetCommits {
   /** Longest note, in characters. */
   static final int NOTE_CHARS_MAX = 512;
 
-  private static final long PATIENCE_MS = 5_000;
+  private static final long BUDGET_MS = 5_000;
   private static final Position END =
       Position.newBuilder().setLatest(dev.almadia.v1.Latest.getDefaultInstance()).build();
 
   private final BrokerContext broker;
   private final CheckedGroupCalls groups;
-  private final OffsetLookup places;
+  private final OffsetLookup offsetLookup;
   private final NamedPartitions partitions;
 
-  OffsetCommits(BrokerContext broker, CheckedGroupCalls groups, OffsetLookup places) {
+  OffsetCommits(BrokerContext broker, CheckedGroupCalls groups, OffsetLookup offsetLookup) {
     this.broker = broker;
     this.groups = groups;
-    this.places = places;
-    this.partitions = new NamedPartitions(places);
+    this.offsetLookup = offsetLookup;
+    this.partitions = new NamedPartitions(offsetLookup);
   }
 
   /** Commits what can be committed. */
@@ -113,14 +113,14 @@ final class OffsetCommits {
           ends.add(new OffsetLookup.Wanted(partition.value(), END, false));
         }
       }
-      return whereTheyEnd(known, ends).thenCompose(found -> commit(known, ends, found));
+      return findEnds(known, ends).thenCompose(found -> commit(known, ends, found));
     }
 
     /**
      * Leaders are asked only for ends that the offset may be behind: what the replica here knows to
      * be committed is there, and that is enough for all who commit what they have read.
      */
-    private CompletableFuture<List<FoundPlace>> whereTheyEnd(
+    private CompletableFuture<List<FoundPlace>> findEnds(
         List<Integer> known, List<OffsetLookup.Wanted> ends) {
       List<FoundPlace> found = new ArrayList<>();
       List<Integer> open = new ArrayList<>();
@@ -135,8 +135,8 @@ final class OffsetCommits {
       if (open.isEmpty()) {
         return CompletableFuture.completedFuture(found);
       }
-      return places
-          .find(open.stream().map(ends::get).toList(), call, PATIENCE_MS)
+      return offsetLookup
+          .find(open.stream().map(ends::get).toList(), call, BUDGET_MS)
           .thenApply(
               asked -> {
                 for (int i = 0; i < open.size(); i++) {

@@ -92,7 +92,7 @@ public final class LeaderCall<R> {
         Later.whenDone(
             steps.there(forward.brokerId()), (answer, thrown) -> ended(answer, thrown, true));
       } else if (route instanceof Route.NoLeader none) {
-        again(none.error());
+        retry(none.error());
       } else {
         fail(((Route.Refused) route).error());
       }
@@ -113,13 +113,13 @@ public final class LeaderCall<R> {
       done.completeExceptionally(
           thrown == null ? new IllegalStateException("no answer") : Statuses.unwrap(thrown));
     } else if (steps.isRetryable(error, isOfOther)) {
-      again(error);
+      retry(error);
     } else {
       fail(error);
     }
   }
 
-  private void again(BrokerError error) {
+  private void retry(BrokerError error) {
     long groupId = steps.groupId();
     GroupView seen = groupId < 0 ? null : broker.groups().view(groupId);
     boolean isForwarded = hop == Hop.FORWARDED;

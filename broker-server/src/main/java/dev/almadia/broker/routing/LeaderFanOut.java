@@ -130,9 +130,9 @@ public final class LeaderFanOut<R> {
       }
       List<CompletableFuture<?>> calls = new ArrayList<>();
       if (!local.isEmpty()) {
-        calls.add(note(local, steps.here(local), false));
+        calls.add(storeAnswers(local, steps.here(local), false));
       }
-      remote.forEach((id, places) -> calls.add(note(places, steps.there(id, places), true)));
+      remote.forEach((id, places) -> calls.add(storeAnswers(places, steps.there(id, places), true)));
       Later.whenDone(
           CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)),
           (unused, thrown) -> ended());
@@ -144,7 +144,7 @@ public final class LeaderFanOut<R> {
   }
 
   /** Ends when the answers are written down; never fails. */
-  private CompletableFuture<?> note(
+  private CompletableFuture<?> storeAnswers(
       List<Integer> places, CompletableFuture<List<Decision<R>>> call, boolean isOfOther) {
     return call.handle(
         (told, thrown) -> {

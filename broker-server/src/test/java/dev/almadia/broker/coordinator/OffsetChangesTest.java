@@ -57,7 +57,7 @@ class OffsetChangesTest {
 
   private static OffsetChange change(ResetOffsetsRequest request, Long committed, long offset) {
     var decision = OffsetChanges.of(request, PARTITION, committed, place(offset));
-    return ((Decision.Accepted<OffsetChange>) decision).value();
+    return decision.value();
   }
 
   private static ResetOffsetsRequest to(long offset) {
@@ -126,7 +126,7 @@ class OffsetChangesTest {
   void anOffsetOutsideOfTheLogIsRefused() {
     for (long offset : new long[] {START - 1, END + 1}) {
       var decision = OffsetChanges.of(to(offset), PARTITION, 150L, place(offset));
-      BrokerError error = ((Decision.Refused<OffsetChange>) decision).error();
+      BrokerError error = decision.error();
       assertThat(error.reason()).isEqualTo(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
     }
   }

@@ -135,7 +135,7 @@ public final class LiveCluster implements AutoCloseable {
                 .build(),
             new TopicCommands.CreateLimits(1000, id -> true),
             System.currentTimeMillis());
-    apply(((Decision.Accepted<MetadataCommand>) decision).value());
+    apply(decision.value());
     for (var partition : image.topic(name).partitions()) {
       MetadataImage.PartitionOfTopic placed = image.partitionOf(partition.groupId());
       brokers.values().forEach(broker -> broker.open(placed));
@@ -156,7 +156,7 @@ public final class LiveCluster implements AutoCloseable {
                 .setUpdateMask(FieldMask.newBuilder().addPaths("config.dedup_window_ms"))
                 .build(),
             System.currentTimeMillis());
-    apply(((Decision.Accepted<MetadataCommand>) decision).value());
+    apply(decision.value());
   }
 
   /** Shows all brokers the metadata as they were, as if they had not heard of what came since. */

@@ -28,7 +28,7 @@ final class AssignmentPlan {
   private final ConsumerGroup group;
   private final MetadataImage image;
   private final List<MemberRecord> members;
-  private final Map<String, Integer> places = new HashMap<>();
+  private final Map<String, Integer> memberIndexes = new HashMap<>();
 
   /** Places of the connected members by what they read, the same for all who read the same. */
   private final List<List<Integer>> readersBySubscription = new ArrayList<>();
@@ -63,14 +63,14 @@ final class AssignmentPlan {
     AssignmentPlan plan = new AssignmentPlan(group, image);
     plan.findReaders();
     plan.chooseMembers();
-    return plan.isNews() ? plan.command() : null;
+    return plan.isChanged() ? plan.command() : null;
   }
 
   private void findReaders() {
     Map<Subscription, List<Integer>> readers = new LinkedHashMap<>();
     for (int place = 0; place < members.size(); place++) {
       MemberRecord member = members.get(place);
-      places.put(member.getJoin().getMemberId(), place);
+      memberIndexes.put(member.getJoin().getMemberId(), place);
       List<Integer> those =
           readers.computeIfAbsent(Subscription.of(member.getJoin()), unused -> new ArrayList<>());
       if (!member.getAway()) {
@@ -83,7 +83,7 @@ final class AssignmentPlan {
           readersBySubscription.add(those);
           subscription.among(image.topics()).forEach(topic -> addTopic(topic, number));
         });
-    leaveOutWhatIsTooMuch();
+    dropTopicsOverLimit();
   }
 
   private void addTopic(TopicImage topic, int subscription) {
@@ -96,7 +96,7 @@ final class AssignmentPlan {
   }
 
   /** Beyond the limit no topic is read; the oldest topics come first. */
-  private void leaveOutWhatIsTooMuch() {
+  private void dropTopicsOverLimit() {
     int partitions = 0;
     for (ReadTopic read : List.copyOf(topics.values())) {
       partitions += read.targets().length;
@@ -160,17 +160,17 @@ final class AssignmentPlan {
     if (partition == null) {
       return Assignor.NOBODY;
     }
-    int next = places.getOrDefault(partition.getNextMemberId(), Assignor.NOBODY);
+    int next = memberIndexes.getOrDefault(partition.getNextMemberId(), Assignor.NOBODY);
     return next != Assignor.NOBODY && !isAway(next)
         ? next
-        : places.getOrDefault(partition.getMemberId(), Assignor.NOBODY);
+        : memberIndexes.getOrDefault(partition.getMemberId(), Assignor.NOBODY);
   }
 
   private boolean isAway(int place) {
     return place != Assignor.NOBODY && members.get(place).getAway();
   }
 
-  private boolean isNews() {
+  private boolean isChanged() {
     int wantedCount = 0;
     for (ReadTopic read : topics.values()) {
       for (int number = 0; number < read.targets().length; number++) {

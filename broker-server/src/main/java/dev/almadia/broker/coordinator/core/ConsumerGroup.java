@@ -171,7 +171,7 @@ final class ConsumerGroup {
   }
 
   /** Why a membership is over; null if it is not. */
-  @Nullable String causeOfEnd(String memberId, long memberEpoch) {
+  @Nullable String fencingCause(String memberId, long memberEpoch) {
     MemberRecord member = members.get(memberId);
     if (member != null) {
       return member.getMemberEpoch() == memberEpoch ? null : "replaced";
@@ -232,14 +232,14 @@ final class ConsumerGroup {
     }
     partitionsOf(memberId).forEach(partition -> give(partition, partition.getNextMemberId()));
     if (revokingCount > 0) {
-      forgetPromisesTo(memberId);
+      clearNextOwner(memberId);
     }
     membersRevision = index;
     revision = index;
   }
 
   /** What was to be its is still let go by those who have it: they were told so. */
-  private void forgetPromisesTo(String memberId) {
+  private void clearNextOwner(String memberId) {
     for (PartitionRecord partition : List.copyOf(partitions.values())) {
       if (partition.getNextMemberId().equals(memberId)) {
         put(partition.toBuilder().clearNextMemberId().build());
@@ -259,13 +259,13 @@ final class ConsumerGroup {
     for (TopicTargets topic : assignment.getTopicsList()) {
       partitionCounts.put(topic.getTopicId(), topic.getMembersCount());
       for (int number = 0; number < topic.getMembersCount(); number++) {
-        isChanged |= aim(partitionAt(topic, number), memberAt(assignment, topic, number));
+        isChanged |= setNextOwner(partitionAt(topic, number), memberAt(assignment, topic, number));
       }
     }
     for (PartitionRecord partition : List.copyOf(partitions.values())) {
       GroupSource source = partition.getSource();
       if (source.getPartition() >= partitionCounts.getOrDefault(source.getTopicId(), 0)) {
-        isChanged |= aim(partition, "");
+        isChanged |= setNextOwner(partition, "");
       }
     }
     if (isChanged) {
@@ -294,7 +294,7 @@ final class ConsumerGroup {
   }
 
   /** Says who is to have a partition; whether that is news. */
-  private boolean aim(PartitionRecord partition, String memberId) {
+  private boolean setNextOwner(PartitionRecord partition, String memberId) {
     String nextId = members.containsKey(memberId) ? memberId : "";
     String ownerId = partition.getMemberId();
     if (ownerId.isEmpty()) {

@@ -84,7 +84,7 @@ public final class GroupMachine implements StateMachine {
     WatchMemberResponse.Builder view =
         WatchMemberResponse.newBuilder().setRevision(revisionOf(group));
     ConsumerGroup known = table.find(group);
-    String cause = table.causeOfEnd(group, memberId, memberEpoch);
+    String cause = table.fencingCause(group, memberId, memberEpoch);
     if (cause == null && known != null && known.isAway(memberId)) {
       // Its partitions wait for it to join again. To answer would let it believe that it has them.
       cause = "expired";

@@ -42,24 +42,24 @@ public final class GroupReconciler {
   /**
    * The clock on the wall may be set: pauses are looked at this often at least, in milliseconds.
    */
-  static final long PAUSE_LOOK_MS = 60_000;
+  static final long PAUSE_CHECK_MS = 60_000;
 
   /** Pause before a look at metadata that were behind, in milliseconds. */
-  static final long METADATA_LOOK_MS = 100;
+  static final long METADATA_CHECK_MS = 100;
 
   /**
    * Members, partitions and topics looked at in one turn, about; the rest waits for the next one.
    * About 10 ms, so that the other groups of the shard are not held up when a new topic concerns
    * thousands of consumer groups.
    */
-  static final int LOOKS_PER_TURN = 100_000;
+  static final int WORK_PER_TURN = 100_000;
 
-  private final Map<String, GroupTimers> watches = new HashMap<>();
+  private final Map<String, GroupTimers> timersByGroup = new HashMap<>();
   private final Set<String> changed = new LinkedHashSet<>();
   private final NavigableSet<Due> dues =
       new TreeSet<>(Comparator.comparingLong(Due::atMs).thenComparing(Due::group));
   private Map<String, TopicImage> topics = Map.of();
-  private long topicsNumber;
+  private long topicsVersion;
 
   /**
    * What time it is.
@@ -76,10 +76,10 @@ public final class GroupReconciler {
   public GroupReconciler() {}
 
   /** A member's broker was heard (WatchMember), at this monotonic time. */
-  public void heard(String group, String memberId, long memberEpoch, long nowMs) {
-    GroupTimers watch = watches.get(group);
-    if (watch != null) {
-      watch.heard(memberId, memberEpoch, nowMs);
+  public void renewLease(String group, String memberId, long memberEpoch, long nowMs) {
+    GroupTimers timers = timersByGroup.get(group);
+    if (timers != null) {
+      timers.renewLease(memberId, memberEpoch, nowMs);
     }
   }
 
@@ -93,8 +93,8 @@ public final class GroupReconciler {
    * are due, and at all when there are other topics.
    */
   public List<GroupCommand> turn(GroupMachine machine, MetadataImage image, Now now) {
-    if (topicsNumber == 0 || areOthers(image.topics())) {
-      topicsNumber++;
+    if (topicsVersion == 0 || topicsChanged(image.topics())) {
+      topicsVersion++;
       machine.groups().forEach(group -> changed.add(group.name()));
     }
     topics = image.topics();
@@ -103,28 +103,28 @@ public final class GroupReconciler {
       dues.remove(dues.first());
     }
     List<GroupCommand> commands = new ArrayList<>();
-    int looks = 0;
+    int work = 0;
     Iterator<String> names = changed.iterator();
-    while (names.hasNext() && looks < LOOKS_PER_TURN) {
+    while (names.hasNext() && work < WORK_PER_TURN) {
       String name = names.next();
       names.remove();
-      GroupTimers watch = watches.computeIfAbsent(name, unused -> new GroupTimers());
-      dues.remove(new Due(watch.dueMs(), name));
+      GroupTimers timers = timersByGroup.computeIfAbsent(name, unused -> new GroupTimers());
+      dues.remove(new Due(timers.dueMs(), name));
       ConsumerGroup group = machine.find(name);
       if (group == null) {
-        watches.remove(name);
+        timersByGroup.remove(name);
         continue;
       }
-      looks += 1 + group.memberCount();
-      looks += watch.isPlanned(group, topicsNumber) ? 0 : group.partitionCount() + topics.size();
-      commands.addAll(watch.review(group, image, topicsNumber, now));
-      dues.add(new Due(watch.dueMs(), name));
+      work += 1 + group.memberCount();
+      work += timers.isPlanned(group, topicsVersion) ? 0 : group.partitionCount() + topics.size();
+      commands.addAll(timers.review(group, image, topicsVersion, now));
+      dues.add(new Due(timers.dueMs(), name));
     }
     return commands;
   }
 
   /** Whether topics or partitions came or went; moves of replicas are nothing to groups. */
-  private boolean areOthers(Map<String, TopicImage> present) {
+  private boolean topicsChanged(Map<String, TopicImage> present) {
     if (present == topics) {
       return false;
     }

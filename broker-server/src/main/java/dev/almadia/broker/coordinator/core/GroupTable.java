@@ -116,14 +116,14 @@ final class GroupTable {
         yield GroupResult.getDefaultInstance();
       }
       case AWAY, ASSIGN, RELEASE, FORGET_TOPICS ->
-          group == null ? GroupResult.getDefaultInstance() : settle(group, index, command);
+          group == null ? GroupResult.getDefaultInstance() : applyUnlessStale(group, index, command);
       case COMMAND_NOT_SET ->
           refused(Errors.invalid("command", "", "must be one that this version knows"));
     };
   }
 
   /** What is ignored if it comes too late. */
-  private static GroupResult settle(ConsumerGroup group, long index, GroupCommand command) {
+  private static GroupResult applyUnlessStale(ConsumerGroup group, long index, GroupCommand command) {
     if (command.hasAway()) {
       group.away(command.getAway().getMemberId(), command.getAway().getMemberEpoch(), index);
     } else if (command.hasRelease()) {
@@ -151,7 +151,7 @@ final class GroupTable {
     if (join.getMemberId().isEmpty()) {
       return refused(Errors.invalid("member_id", "", "must not be empty"));
     }
-    ConsumerGroup group = findOrBegin(index, command, join.getMetadataRevision());
+    ConsumerGroup group = findOrCreate(index, command, join.getMetadataRevision());
     if (group == null) {
       return refused(
           GroupErrors.limit(
@@ -173,7 +173,7 @@ final class GroupTable {
   }
 
   /** The group, or one that is not kept yet; null if there are too many. */
-  private @Nullable ConsumerGroup findOrBegin(
+  private @Nullable ConsumerGroup findOrCreate(
       long index, GroupCommand command, long metadataRevision) {
     ConsumerGroup known = groups.get(command.getGroup());
     if (known != null || groups.size() >= FrozenLimits.GROUPS_OF_COORDINATOR_MAX) {
@@ -216,12 +216,12 @@ final class GroupTable {
   private GroupResult commit(long index, GroupCommand command) {
     CommitGroupOffsets commit = command.getCommit();
     if (!commit.getMemberId().isEmpty()) {
-      String cause = causeOfEnd(command.getGroup(), commit.getMemberId(), commit.getMemberEpoch());
+      String cause = fencingCause(command.getGroup(), commit.getMemberId(), commit.getMemberEpoch());
       if (cause != null) {
         return refused(GroupErrors.memberFenced(command.getGroup(), commit.getMemberId(), cause));
       }
     }
-    ConsumerGroup group = findOrBegin(index, command, commit.getMetadataRevision());
+    ConsumerGroup group = findOrCreate(index, command, commit.getMetadataRevision());
     if (group == null) {
       return refused(
           GroupErrors.limit(
@@ -242,14 +242,14 @@ final class GroupTable {
   }
 
   /** Why a membership is over, null if it is not. */
-  @Nullable String causeOfEnd(String name, String memberId, long memberEpoch) {
+  @Nullable String fencingCause(String name, String memberId, long memberEpoch) {
     ConsumerGroup group = groups.get(name);
-    return group == null ? "removed" : group.causeOfEnd(memberId, memberEpoch);
+    return group == null ? "removed" : group.fencingCause(memberId, memberEpoch);
   }
 
   private GroupResult reset(long index, GroupCommand command) {
     ResetGroupOffsets reset = command.getReset();
-    ConsumerGroup group = findOrBegin(index, command, reset.getMetadataRevision());
+    ConsumerGroup group = findOrCreate(index, command, reset.getMetadataRevision());
     if (group == null) {
       return refused(
           GroupErrors.limit(

@@ -46,7 +46,7 @@ final class GroupTimers {
   }
 
   /** A member's broker was heard. Who is away has to join again. */
-  void heard(String memberId, long memberEpoch, long nowMs) {
+  void renewLease(String memberId, long memberEpoch, long nowMs) {
     Presence known = presences.get(memberId);
     if (known != null && known.memberEpoch() == memberEpoch && !known.isAway()) {
       presences.put(memberId, new Presence(memberEpoch, false, nowMs));
@@ -77,7 +77,7 @@ final class GroupTimers {
     if (!isPlanned(group, topics)) {
       if (image.revision() < group.assignedMetadataRevision()) {
         // This broker's metadata are behind: what it does not know of is not gone.
-        dueBy(now.monotonicMs() + GroupReconciler.METADATA_LOOK_MS);
+        dueBy(now.monotonicMs() + GroupReconciler.METADATA_CHECK_MS);
       } else if (!plan(group, image, wanted)) {
         plannedRevision = group.revision();
         plannedTopics = topics;
@@ -127,9 +127,9 @@ final class GroupTimers {
         presence = new Presence(member.getMemberEpoch(), member.getAway(), sinceMs);
         presences.put(memberId, presence);
       }
-      long patienceMs =
+      long timeoutMs =
           member.getAway() ? member.getJoin().getResumeWindowMs() : GroupReconciler.MEMBER_LEASE_MS;
-      if (isOver(presence.sinceMs() + patienceMs, nowMs)) {
+      if (isOver(presence.sinceMs() + timeoutMs, nowMs)) {
         wanted.add(member.getAway() ? expire(group, member) : away(group, member));
       }
     }
@@ -161,10 +161,10 @@ final class GroupTimers {
       MemberRecord member = group.member(partition.getMemberId());
       long sessionId = partition.getPartitionSessionId();
       sinceMs.put(sessionId, revokingSinceMs.getOrDefault(sessionId, nowMs));
-      long patienceMs =
+      long timeoutMs =
           GroupReconciler.REVOKE_MARGIN_MS
               + (member == null ? 0 : member.getJoin().getRevokeTimeoutMs());
-      if (isOver(sinceMs.get(sessionId) + patienceMs, nowMs)) {
+      if (isOver(sinceMs.get(sessionId) + timeoutMs, nowMs)) {
         late.computeIfAbsent(
                 partition.getMemberId(), id -> ReleasePartitions.newBuilder().setMemberId(id))
             .addPartitionSessionIds(sessionId);
@@ -185,7 +185,7 @@ final class GroupTimers {
       return;
     }
     long leftMs = untilMs - now.sinceEpochMs();
-    dueBy(now.monotonicMs() + Math.min(leftMs, GroupReconciler.PAUSE_LOOK_MS));
+    dueBy(now.monotonicMs() + Math.min(leftMs, GroupReconciler.PAUSE_CHECK_MS));
   }
 
   /** Follows members and topics; whether there was something to do. */

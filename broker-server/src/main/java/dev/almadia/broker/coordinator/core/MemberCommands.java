@@ -36,18 +36,18 @@ public final class MemberCommands {
   /** Offsets in one command, unless a single commit has more. */
   static final int OFFSETS_MAX = 1_000;
 
-  private sealed interface Wish {}
+  private sealed interface Request {}
 
   private record Commit(List<OffsetToCommit> offsets, Consumer<List<OffsetResult>> answer)
-      implements Wish {}
+      implements Request {}
 
-  private record LetGo(long sessionId, Consumer<GroupResult> answer) implements Wish {}
+  private record Release(long sessionId, Consumer<GroupResult> answer) implements Request {}
 
   private final String group;
   private final String memberId;
   private final long memberEpoch;
-  private final Deque<Wish> waiting = new ArrayDeque<>();
-  private List<Wish> underWay = List.of();
+  private final Deque<Request> waiting = new ArrayDeque<>();
+  private List<Request> inFlight = List.of();
   private List<OffsetToCommit> committing = List.of();
 
   /** Commands of a membership. */
@@ -69,31 +69,31 @@ public final class MemberCommands {
 
   /** Lets a partition go, behind all commits that were asked for before. */
   public void letGo(long sessionId, Consumer<GroupResult> answer) {
-    waiting.add(new LetGo(sessionId, answer));
+    waiting.add(new Release(sessionId, answer));
   }
 
   /** Whether nothing is under way and nothing waits. */
   public boolean isEmpty() {
-    return underWay.isEmpty() && waiting.isEmpty();
+    return inFlight.isEmpty() && waiting.isEmpty();
   }
 
   /** The next command, which is under way from now on; null if there is none to be sent now. */
   public @Nullable GroupCommand next() {
-    if (!underWay.isEmpty() || waiting.isEmpty()) {
+    if (!inFlight.isEmpty() || waiting.isEmpty()) {
       return null;
     }
-    underWay = new ArrayList<>();
+    inFlight = new ArrayList<>();
     GroupCommand.Builder command = GroupCommand.newBuilder().setGroup(group);
     return waiting.element() instanceof Commit
         ? command.setCommit(takeCommits()).build()
-        : command.setRelease(takeLetGo()).build();
+        : command.setRelease(takeReleases()).build();
   }
 
   private CommitGroupOffsets takeCommits() {
     Map<Long, OffsetToCommit> offsets = new LinkedHashMap<>();
     while (waiting.peek() instanceof Commit commit
-        && (underWay.isEmpty() || offsets.size() + commit.offsets().size() <= OFFSETS_MAX)) {
-      underWay.add(waiting.remove());
+        && (inFlight.isEmpty() || offsets.size() + commit.offsets().size() <= OFFSETS_MAX)) {
+      inFlight.add(waiting.remove());
       merge(offsets, commit);
     }
     committing = List.copyOf(offsets.values());
@@ -126,8 +126,8 @@ public final class MemberCommands {
   /** All commits that wait, for a session that ends and hears no answer; null if there are none. */
   public @Nullable GroupCommand rest() {
     Map<Long, OffsetToCommit> offsets = new LinkedHashMap<>();
-    for (Wish wish : waiting) {
-      if (wish instanceof Commit commit) {
+    for (Request request : waiting) {
+      if (request instanceof Commit commit) {
         merge(offsets, commit);
       }
     }
@@ -137,10 +137,10 @@ public final class MemberCommands {
         : GroupCommand.newBuilder().setGroup(group).setCommit(commitOf(offsets.values())).build();
   }
 
-  private ReleasePartitions.Builder takeLetGo() {
+  private ReleasePartitions.Builder takeReleases() {
     ReleasePartitions.Builder release = ReleasePartitions.newBuilder().setMemberId(memberId);
-    while (waiting.peek() instanceof LetGo letGo) {
-      underWay.add(waiting.remove());
+    while (waiting.peek() instanceof Release letGo) {
+      inFlight.add(waiting.remove());
       release.addPartitionSessionIds(letGo.sessionId());
     }
     return release;
@@ -148,19 +148,19 @@ public final class MemberCommands {
 
   /** What the command under way did. Answers, in the order in which they were asked for. */
   public void done(GroupResult result) {
-    List<Wish> done = underWay;
+    List<Request> done = inFlight;
     Map<Long, OffsetResult> results = results(result);
-    underWay = List.of();
+    inFlight = List.of();
     committing = List.of();
-    for (Wish wish : done) {
-      if (wish instanceof Commit commit) {
+    for (Request request : done) {
+      if (request instanceof Commit commit) {
         commit
             .answer()
             .accept(
                 commit.offsets().stream()
                     .map(offset -> resultOf(results, offset.getPartitionSessionId()))
                     .toList());
-      } else if (wish instanceof LetGo letGo) {
+      } else if (request instanceof Release letGo) {
         letGo.answer().accept(result);
       }
     }

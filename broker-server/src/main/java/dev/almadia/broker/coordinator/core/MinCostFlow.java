@@ -44,14 +44,14 @@ final class MinCostFlow {
   /** Cost of unevenness: above that of all partitions of a group being moved. */
   private static final long LOAD = MOVE << 16;
 
-  private static final long NO_WAY = Long.MAX_VALUE;
+  private static final long NO_PATH = Long.MAX_VALUE;
 
   /**
    * Steps looked at in all, so that a shard is never held up for long. Only hundreds of members
    * whose subscriptions all differ and overlap need more. What was found by then is valid, and the
    * next assignment goes on from there.
    */
-  private static final long LOOKS_MAX = 5_000_000;
+  private static final long ARC_VISITS_MAX = 5_000_000;
 
   // Nodes are pools, then members, then the sink. Arcs lead from pools to members, then on.
   private final int poolCount;
@@ -75,7 +75,7 @@ final class MinCostFlow {
   private final long[] cost;
 
   private final boolean[] isTried;
-  private long looks;
+  private long arcVisits;
 
   MinCostFlow(int memberCount, List<Pool> pools) {
     poolCount = pools.size();
@@ -158,7 +158,7 @@ final class MinCostFlow {
 
   /** Takes all surplus to where something is missing. */
   void settle() {
-    while (looks < LOOKS_MAX && findWays()) {
+    while (arcVisits < ARC_VISITS_MAX && findPaths()) {
       Arrays.fill(isTried, false);
       for (int node = 0; node <= sink; node++) {
         if (surplus[node] > 0) {
@@ -175,10 +175,10 @@ final class MinCostFlow {
    * Finds what the cheapest way from any surplus to each node costs (Bellman and Ford); whether one
    * leads to where something is missing.
    */
-  private boolean findWays() {
+  private boolean findPaths() {
     NodeQueue open = new NodeQueue(sink + 1);
     for (int node = 0; node <= sink; node++) {
-      cost[node] = surplus[node] > 0 ? 0 : NO_WAY;
+      cost[node] = surplus[node] > 0 ? 0 : NO_PATH;
       if (surplus[node] > 0) {
         open.add(node);
       }
@@ -188,13 +188,13 @@ final class MinCostFlow {
       int node = open.poll();
       for (int arc : arcsOf[node]) {
         int next = fromOf[arc] + toOf[arc] - node;
-        if (roomOf(arc, node) > 0 && cost[node] + STEP + costOf(arc, node) < cost[next]) {
+        if (capacityOf(arc, node) > 0 && cost[node] + STEP + costOf(arc, node) < cost[next]) {
           cost[next] = cost[node] + STEP + costOf(arc, node);
           isFound |= surplus[next] < 0;
           open.add(next);
         }
       }
-      looks += arcsOf[node].length;
+      arcVisits += arcsOf[node].length;
     }
     return isFound;
   }
@@ -213,14 +213,14 @@ final class MinCostFlow {
     int left = amount;
     for (int arc : arcsOf[node]) {
       int next = fromOf[arc] + toOf[arc] - node;
-      int room = Math.min(left, roomOf(arc, node));
+      int room = Math.min(left, capacityOf(arc, node));
       if (room > 0 && !isTried[next] && cost[node] + STEP + costOf(arc, node) == cost[next]) {
         int taken = push(next, room);
         flow[arc] += node == fromOf[arc] ? taken : -taken;
         left -= taken;
       }
     }
-    looks += arcsOf[node].length;
+    arcVisits += arcsOf[node].length;
     isTried[node] = left > 0;
     return amount - left;
   }
@@ -238,7 +238,7 @@ final class MinCostFlow {
   }
 
   /** How many units cost the same. */
-  private int roomOf(int arc, int node) {
+  private int capacityOf(int arc, int node) {
     boolean isBack = node != fromOf[arc];
     if (arc >= drainArc) {
       return isBack && flow[arc] == 0 ? 0 : 1;

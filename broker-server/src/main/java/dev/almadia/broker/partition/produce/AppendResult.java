@@ -15,15 +15,15 @@ sealed interface AppendResult {
    *
    * @param appended of all that was appended together, with the offset of its first record; of
    *     nothing if all was there already
-   * @param known offsets of the first records of the producer's batches that were there already,
+   * @param duplicateOffsets offsets of the first records of the producer's batches that were there already,
    *     which come first; -1 where they are not known any more
    */
-  record Applied(PartitionResult appended, List<Long> known) implements AppendResult {
+  record Applied(PartitionResult appended, List<Long> duplicateOffsets) implements AppendResult {
     /** As it travels between brokers: the other one knows which batches it is about. */
     List<PartitionResult> forwarded() {
-      List<PartitionResult> results = new ArrayList<>(1 + known.size());
+      List<PartitionResult> results = new ArrayList<>(1 + duplicateOffsets.size());
       results.add(appended);
-      for (long offset : known) {
+      for (long offset : duplicateOffsets) {
         results.add(PartitionResult.newBuilder().setFirstOffset(offset).build());
       }
       return results;
@@ -31,11 +31,11 @@ sealed interface AppendResult {
 
     /** From {@link #forwarded}. */
     static Applied of(List<PartitionResult> forwarded) {
-      List<Long> known = new ArrayList<>(forwarded.size() - 1);
+      List<Long> duplicateOffsets = new ArrayList<>(forwarded.size() - 1);
       for (PartitionResult one : forwarded.subList(1, forwarded.size())) {
-        known.add(one.getFirstOffset());
+        duplicateOffsets.add(one.getFirstOffset());
       }
-      return new Applied(forwarded.get(0), known);
+      return new Applied(forwarded.get(0), duplicateOffsets);
     }
   }
 

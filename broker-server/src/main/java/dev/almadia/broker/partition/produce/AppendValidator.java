@@ -58,20 +58,20 @@ final class AppendValidator {
   private long term;
 
   /** Where it was appended among what is not applied yet, -1 if it was not. */
-  private int place = -1;
+  private int producerMark = -1;
 
   /** The same of its record ids. */
-  private int idPlace = -1;
+  private int recordIdMark = -1;
 
   private Decision<Ok> decision = Decision.ok();
   private @Nullable Originals originals;
   private boolean needsIds;
 
   /** Offsets of the producer's parts that are there already, which come first. */
-  private List<Long> known = List.of();
+  private List<Long> duplicateOffsets = List.of();
 
   /** The records of the others; null if nobody asked yet. */
-  private @Nullable ProducedBatch rest;
+  private @Nullable ProducedBatch newRecords;
 
   AppendValidator(PartitionAppend part, Limits limits) {
     this.part = part;
@@ -82,10 +82,10 @@ final class AppendValidator {
   boolean mayAppend(Proposal.Place at, StateMachine machine) {
     term = at.term();
     PartitionMachine partition = (PartitionMachine) machine;
-    if (!mayByProducer(partition.producers()) || !mayByIds(at, partition.recordIds())) {
+    if (!passesSequences(partition.producers()) || !passesRecordIds(at, partition.recordIds())) {
       return false;
     }
-    long expected = part.terms().expectedNextOffset();
+    long expected = part.conditions().expectedNextOffset();
     if (expected != AppendConditions.ANY && expected != at.nextOffset()) {
       decision = Decision.refuse(ProducerErrors.offsetMismatch(expected, at.nextOffset()));
       return false;
@@ -93,19 +93,19 @@ final class AppendValidator {
     return true;
   }
 
-  private boolean mayByProducer(PartitionProducers table) {
-    ProducerWrite write = part.terms().producer();
+  private boolean passesSequences(PartitionProducers table) {
+    ProducerWrite write = part.conditions().producer();
     if (write == null) {
       return true;
     }
     producers = table;
-    Verdict verdict = table.judge(term, write, limits.producersMax());
+    Verdict verdict = table.validate(term, write, limits.producersMax());
     if (verdict instanceof Verdict.Append append) {
-      known = append.offsets();
+      duplicateOffsets = append.offsets();
       return true;
     }
     if (verdict instanceof Verdict.Duplicate duplicate) {
-      known = duplicate.offsets();
+      duplicateOffsets = duplicate.offsets();
     } else if (verdict instanceof Verdict.Refused refused) {
       decision = Decision.refuse(ProducerErrors.of(
               refused, write, part.topic().name(), part.partition(), limits.producersMax()));
@@ -113,15 +113,15 @@ final class AppendValidator {
     return false;
   }
 
-  private boolean mayByIds(Proposal.Place at, PartitionRecordIds index) {
+  private boolean passesRecordIds(Proposal.Place at, PartitionRecordIds index) {
     recordIds = index;
     ProducedBatch batch = batch();
-    boolean isJudged = part.terms().producer() == null;
+    boolean isDeduplicated = part.conditions().producer() == null;
     IdVerdict verdict =
-        index.judge(
+        index.validate(
             term,
-            new PartitionRecordIds.Asked(batch.ids(), batch.count(), isJudged),
-            new PartitionRecordIds.Terms(limits.dedup(), at.nowMs(), limits.idsMax()));
+            new PartitionRecordIds.Batch(batch.ids(), batch.count(), isDeduplicated),
+            new PartitionRecordIds.Limits(limits.dedup(), at.nowMs(), limits.idsMax()));
     if (verdict instanceof IdVerdict.Append) {
       return true;
     }
@@ -137,20 +137,20 @@ final class AppendValidator {
 
   /** The records to append: all, but for those that are there already. */
   ProducedBatch batch() {
-    ProducerWrite write = part.terms().producer();
-    if (write == null || known.isEmpty()) {
+    ProducerWrite write = part.conditions().producer();
+    if (write == null || duplicateOffsets.isEmpty()) {
       return part.batch();
     }
-    ProducedBatch cut = rest;
-    if (cut == null) {
-      int there = 0;
-      for (ProducerWrite.Part first : write.parts().subList(0, known.size())) {
-        there += first.segment().count();
+    ProducedBatch remaining = newRecords;
+    if (remaining == null) {
+      int duplicates = 0;
+      for (ProducerWrite.Part first : write.parts().subList(0, duplicateOffsets.size())) {
+        duplicates += first.segment().count();
       }
-      cut = part.batch().from(there);
-      rest = cut;
+      remaining = part.batch().from(duplicates);
+      newRecords = remaining;
     }
-    return cut;
+    return remaining;
   }
 
   /** They are appended; returns what their entry says beside them. */
@@ -159,13 +159,13 @@ final class AppendValidator {
   }
 
   private ByteSlice appendProducer(Proposal.Place at) {
-    ProducerWrite write = part.terms().producer();
+    ProducerWrite write = part.conditions().producer();
     PartitionProducers table = producers;
     if (write == null || table == null) {
       return ByteSlice.EMPTY;
     }
-    ProducerStamp stamp = write.stampFrom(known.size());
-    place = table.appended(stamp, at.nextOffset(), at.nowMs());
+    ProducerStamp stamp = write.stampFrom(duplicateOffsets.size());
+    producerMark = table.appended(stamp, at.nextOffset(), at.nowMs());
     return ProducerStamps.encode(stamp);
   }
 
@@ -176,7 +176,7 @@ final class AppendValidator {
     if (index == null || stamp == null) {
       return ByteSlice.EMPTY;
     }
-    idPlace = index.appended(stamp, at.nextOffset(), at.nowMs());
+    recordIdMark = index.appended(stamp, at.nextOffset(), at.nowMs());
     return stamp.encode(batch.count());
   }
 
@@ -191,14 +191,14 @@ final class AppendValidator {
       return;
     }
     PartitionProducers table = producers;
-    if (table != null && place >= 0) {
-      table.takeBack(term, place);
-      place = -1;
+    if (table != null && producerMark >= 0) {
+      table.rollBack(term, producerMark);
+      producerMark = -1;
     }
     PartitionRecordIds index = recordIds;
-    if (index != null && idPlace >= 0) {
-      index.takeBack(term, idPlace);
-      idPlace = -1;
+    if (index != null && recordIdMark >= 0) {
+      index.rollBack(term, recordIdMark);
+      recordIdMark = -1;
     }
   }
 
@@ -221,8 +221,8 @@ final class AppendValidator {
    * Offsets of the first records of the producer's batches that are there already, which come
    * first; -1 where they are not known any more.
    */
-  List<Long> known() {
-    return known;
+  List<Long> duplicateOffsets() {
+    return duplicateOffsets;
   }
 
   private BrokerError recordIdLimit(IdVerdict.Full full) {

@@ -50,10 +50,10 @@ final class AppliedParts {
 
   private PartitionResult next(Batch batch) {
     PartitionResult.Builder result = applied.appended().toBuilder().setRecordCount(batch.count());
-    if (place < applied.known().size()) {
+    if (place < applied.duplicateOffsets().size()) {
       result
           .setOutcome(WriteOutcome.WRITE_OUTCOME_DUPLICATE)
-          .setFirstOffset(applied.known().get(place))
+          .setFirstOffset(applied.duplicateOffsets().get(place))
           .setAppendTimeMs(0);
     } else {
       result.setFirstOffset(nextOffset);

@@ -65,7 +65,7 @@ final class BatchChecker {
    * @param next hears of the parts once, on this or another thread
    */
   void run(RetryBudget budget, Consumer<Decision<List<BatchParts.Part>>> next) {
-    if (forwardedScan != null || !BatchParts.isLong(batch)) {
+    if (forwardedScan != null || !BatchParts.isSlow(batch)) {
       next.accept(parts());
       return;
     }

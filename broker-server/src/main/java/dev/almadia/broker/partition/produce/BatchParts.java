@@ -52,8 +52,8 @@ final class BatchParts {
   }
 
   /** Whether {@link #of} takes too long for an event loop. */
-  static boolean isLong(OpaqueRecordBatch batch) {
-    return batch.hasCompressed() && BatchChecks.isLong(batch, contentOf(batch));
+  static boolean isSlow(OpaqueRecordBatch batch) {
+    return batch.hasCompressed() && BatchChecks.isSlow(batch, contentOf(batch));
   }
 
   /** Bytes of the records as they came. */

@@ -82,7 +82,7 @@ public final class OpenProducerHandler {
   public CompletableFuture<OpenProducerResponse> open(
       TopicImage topic, OpenProducerRequest request, CallContext call) {
     List<Integer> partitions = ResolveOffsetsHandler.partitions(topic, request.getPartitionsList());
-    return Later.ifAccepted(checkPartitions(topic, partitions), ok -> new Tries(topic, partitions, firstTry(request), call).run());
+    return Later.ifAccepted(checkPartitions(topic, partitions), ok -> new EpochAttempts(topic, partitions, firstTry(request), call).run());
   }
 
   /** An opening for nobody. */
@@ -164,7 +164,7 @@ public final class OpenProducerHandler {
   }
 
   /** One call, with all epochs that it tries. */
-  private final class Tries {
+  private final class EpochAttempts {
     private final TopicImage topic;
     private final List<Integer> partitions;
     private final CallContext call;
@@ -172,7 +172,7 @@ public final class OpenProducerHandler {
     private ProducerEpochEntry opening;
     private int epochsTried;
 
-    private Tries(
+    private EpochAttempts(
         TopicImage topic, List<Integer> partitions, ProducerEpochEntry opening, CallContext call) {
       this.topic = topic;
       this.partitions = partitions;
@@ -216,13 +216,13 @@ public final class OpenProducerHandler {
     }
 
     private CompletableFuture<OpenProducerResponse> tryAbove(long othersEpoch) {
-      BrokerError inTheWay = ProducerErrors.openedByOthers(opening, othersEpoch, topic.name());
+      BrokerError conflict = ProducerErrors.openedByOthers(opening, othersEpoch, topic.name());
       long pauseMs = epochsTried == 1 ? 0 : budget.nextPauseMs();
       if (epochsTried == EPOCHS_MAX
           || othersEpoch == Long.MAX_VALUE
           || pauseMs < 0
           || call.context().isCancelled()) {
-        return Later.refused(inTheWay);
+        return Later.refused(conflict);
       }
       opening = new ProducerEpochEntry(opening.producerId(), othersEpoch + 1, opening.session());
       return Later.pause(broker, pauseMs).thenCompose(unused -> run());

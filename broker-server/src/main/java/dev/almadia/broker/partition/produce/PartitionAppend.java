@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * @param topic the topic as it was when the call came
  * @param partition its number, which exists
  * @param batch the records, checked
- * @param terms on which they may be appended
+ * @param conditions on which they may be appended
  * @param call the call that it is done for
  * @param waitsWhenOverloaded a full queue is waited for, instead of failing with THROTTLED
  * @param done hears of the end, once, on any thread
@@ -21,12 +21,12 @@ record PartitionAppend(
     TopicImage topic,
     int partition,
     ProducedBatch batch,
-    AppendConditions terms,
+    AppendConditions conditions,
     CallContext call,
     boolean waitsWhenOverloaded,
     Consumer<AppendResult> done) {
   /** The same with other records. */
   PartitionAppend with(ProducedBatch other) {
-    return new PartitionAppend(topic, partition, other, terms, call, waitsWhenOverloaded, done);
+    return new PartitionAppend(topic, partition, other, conditions, call, waitsWhenOverloaded, done);
   }
 }

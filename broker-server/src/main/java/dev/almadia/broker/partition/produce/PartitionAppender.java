@@ -77,7 +77,7 @@ public final class PartitionAppender {
     Later.whenDone(
         write.start(),
         result -> part.done().accept(write.ofWholeBatch(result)),
-        error -> part.done().accept(new AppendResult.Failed(write.named(error))));
+        error -> part.done().accept(new AppendResult.Failed(write.withPartition(error))));
   }
 
   /** One write; one step at a time, each on the thread that ended the last. */
@@ -124,43 +124,43 @@ public final class PartitionAppender {
       BatchProposal proposal =
           new BatchProposal(part, now == null ? part.topic() : now, local.groupId());
       broker.groups().propose(local.groupId(), proposal);
-      return proposal.judged.thenCompose(this::goOn);
+      return proposal.validated.thenCompose(this::afterValidation);
     }
 
-    private CompletableFuture<AppendResult> goOn(Judged judged) {
-      if (judged instanceof Judged.Found found) {
+    private CompletableFuture<AppendResult> afterValidation(Validated validated) {
+      if (validated instanceof Validated.Found found) {
         return found(found);
       }
-      return judged instanceof Judged.Written written
+      return validated instanceof Validated.Written written
           ? CompletableFuture.completedFuture(written.result())
-          : remake(ProducedBatch::withIds);
+          : rebuild(ProducedBatch::withIds);
     }
 
     /**
      * Some records are in the log already, which is certain by now whatever becomes of the others.
      */
-    private CompletableFuture<AppendResult> found(Judged.Found found) {
+    private CompletableFuture<AppendResult> found(Validated.Found found) {
       Originals known = originals;
       originals = known == null ? found.originals() : known.with(found.originals());
       return found.originals().newCount() == 0
           ? CompletableFuture.completedFuture(
-              new AppendResult.ById(RecordOutcomes.none(found.like())))
-          : remake(batch -> batch.only(found.originals().newRecords()));
+              new AppendResult.ById(RecordOutcomes.none(found.template())))
+          : rebuild(batch -> batch.only(found.originals().newRecords()));
     }
 
     /** Goes on with another batch, which takes too long to make for a thread that others share. */
-    private CompletableFuture<AppendResult> remake(UnaryOperator<ProducedBatch> change) {
-      CompletableFuture<PartitionAppend> remade = new CompletableFuture<>();
+    private CompletableFuture<AppendResult> rebuild(UnaryOperator<ProducedBatch> change) {
+      CompletableFuture<PartitionAppend> rebuilt = new CompletableFuture<>();
       try {
         broker
             .readPool()
             .execute(
                 () -> {
                   try {
-                    remade.complete(part.with(change.apply(part.batch())));
+                    rebuilt.complete(part.with(change.apply(part.batch())));
                   } catch (RuntimeException e) {
                     LOG.error("a batch for topic {} was not remade", part.topic().name(), e);
-                    remade.completeExceptionally(
+                    rebuilt.completeExceptionally(
                         new BrokerException(Errors.internal(broker.brokerId())));
                   }
                 });
@@ -168,9 +168,9 @@ public final class PartitionAppender {
         long pauseMs = budget.nextPauseMs();
         return pauseMs < 0
             ? Later.refused(Errors.throttled("read pool", 0))
-            : Later.pause(broker, pauseMs).thenCompose(unused -> remake(change));
+            : Later.pause(broker, pauseMs).thenCompose(unused -> rebuild(change));
       }
-      return remade.thenCompose(
+      return rebuilt.thenCompose(
           next -> {
             part = next;
             return start();
@@ -198,7 +198,7 @@ public final class PartitionAppender {
               Leaders.at(brokerId, part.topic()),
               DataMethods.PRODUCE,
               forwardedRequest(part),
-              part.terms().producer() == null
+              part.conditions().producer() == null
                   ? Forwarder.Effect.WRITE
                   : Forwarder.Effect.WRITE_ONCE,
               part.call().deadline())
@@ -210,7 +210,7 @@ public final class PartitionAppender {
       // In another partition: a leader of an earlier version finds no flipped bits.
       boolean isForeign = results.isEmpty() || results.get(0).getPartition() != part.partition();
       if (!isForeign
-          && part.terms().producer() == null
+          && part.conditions().producer() == null
           && RecordOutcomes.areOf(results, part.batch().count())) {
         return new AppendResult.ById(RecordOutcomes.of(results));
       }
@@ -222,25 +222,25 @@ public final class PartitionAppender {
     }
 
     /** An error with the partition that it is about. */
-    private BrokerError named(BrokerError error) {
+    private BrokerError withPartition(BrokerError error) {
       return error.with("topic", part.topic().name()).with("partition", part.partition());
     }
   }
 
   /** What the leader makes of a batch, once that is certain. */
-  private sealed interface Judged {
+  private sealed interface Validated {
     /** All of it is in the log. */
-    record Written(AppendResult result) implements Judged {}
+    record Written(AppendResult result) implements Validated {}
 
     /**
      * Some records were in the log before.
      *
-     * @param like what the results have in common
+     * @param template what the results have in common
      */
-    record Found(Originals originals, PartitionResult like) implements Judged {}
+    record Found(Originals originals, PartitionResult template) implements Validated {}
 
     /** The ids of its records are needed. */
-    record NeedsIds() implements Judged {}
+    record NeedsIds() implements Validated {}
   }
 
   private BrokerError errorOf(PartitionAppend part, ProposalFailure failure, long term) {
@@ -287,11 +287,11 @@ public final class PartitionAppender {
             .setPartition(part.partition())
             .setBatch(opaque(part.batch()));
  if (part.batch().compressed()) { request.setScan(ForwardedScans.of(part.batch())); }
-    ProducerWrite write = part.terms().producer();
+    ProducerWrite write = part.conditions().producer();
     if (write != null) {
       request.setForwarded(SequencesForward.of(write));
     }
-    long expected = part.terms().expectedNextOffset();
+    long expected = part.conditions().expectedNextOffset();
     if (expected != AppendConditions.ANY) {
       request.setExpectedNextOffset(expected);
     }
@@ -300,7 +300,7 @@ public final class PartitionAppender {
 
   /** Batches of a producer with a name. */
   private static int batchesOf(PartitionAppend part) {
-    ProducerWrite write = part.terms().producer();
+    ProducerWrite write = part.conditions().producer();
     return write == null ? 0 : write.parts().size();
   }
 
@@ -310,9 +310,9 @@ public final class PartitionAppender {
     private final long groupId;
 
     /** Completed once; fails with a refusal, or if the batch did not get into the log. */
-    private final CompletableFuture<Judged> judged = new CompletableFuture<>();
+    private final CompletableFuture<Validated> validated = new CompletableFuture<>();
 
-    private final AppendValidator judgement;
+    private final AppendValidator validator;
     private long firstOffset;
     private long appendTimeMs;
     private long term;
@@ -320,7 +320,7 @@ public final class PartitionAppender {
     private BatchProposal(PartitionAppend part, TopicImage topic, long groupId) {
       this.part = part;
       this.groupId = groupId;
-      this.judgement =
+      this.validator =
           new AppendValidator(
               part,
               new AppendValidator.Limits(
@@ -331,7 +331,7 @@ public final class PartitionAppender {
 
     @Override
     public int costBytes() {
-      ProducerWrite write = part.terms().producer();
+      ProducerWrite write = part.conditions().producer();
       int producerBytes =
           write == null ? 0 : PRODUCER_BYTES_MAX + write.parts().size() * SEQUENCES_BYTES_MAX;
       return part.batch().records().length()
@@ -352,13 +352,13 @@ public final class PartitionAppender {
               offered.nextOffset(),
               offered.lastMaxTimestampMs(),
               growth.timeOf(term, offered.nowMs()));
-      if (!judgement.mayAppend(place, machine)) {
+      if (!validator.mayAppend(place, machine)) {
         return null;
       }
-      ProducedBatch batch = judgement.batch();
+      ProducedBatch batch = validator.batch();
       firstOffset = place.nextOffset();
       appendTimeMs = place.nowMs();
-      AppendValidator.Stamps stamps = judgement.append(place);
+      AppendValidator.Stamps stamps = validator.append(place);
       byte[] payload =
           StoredBatches.write(
               new StoredBatches.Stored(
@@ -382,7 +382,7 @@ public final class PartitionAppender {
 
     @Override
     public void onCommitted(long index, long committedTerm) {
-      meters.duplicates(part.batch().count() - judgement.batch().count());
+      meters.duplicates(part.batch().count() - validator.batch().count());
       applied(
           result(WriteOutcome.WRITE_OUTCOME_APPLIED)
               .setFirstOffset(firstOffset)
@@ -392,16 +392,16 @@ public final class PartitionAppender {
     /** What the judgement rests on is committed. */
     @Override
     public void onSettled() {
-      Decision<Ok> decision = judgement.decision(); if (decision.isRefused()) {broker.groups().read(groupId, new Confirmation(decision.error()));
+      Decision<Ok> decision = validator.decision(); if (decision.isRefused()) {broker.groups().read(groupId, new Confirmation(decision.error()));
         return;
       }
-      Originals originals = judgement.originals();
+      Originals originals = validator.originals();
       if (originals != null) {
         meters.duplicates(part.batch().count() - originals.newCount());
-        judged.complete(
-            new Judged.Found(originals, result(WriteOutcome.WRITE_OUTCOME_DUPLICATE).build()));
-      } else if (judgement.needsIds()) {
-        judged.complete(new Judged.NeedsIds());
+        validated.complete(
+            new Validated.Found(originals, result(WriteOutcome.WRITE_OUTCOME_DUPLICATE).build()));
+      } else if (validator.needsIds()) {
+        validated.complete(new Validated.NeedsIds());
       } else {
         meters.duplicates(part.batch().count());
         applied(result(WriteOutcome.WRITE_OUTCOME_DUPLICATE));
@@ -409,8 +409,8 @@ public final class PartitionAppender {
     }
 
     private void applied(PartitionResult.Builder appended) {
-      judged.complete(
-          new Judged.Written(new AppendResult.Applied(appended.build(), judgement.known())));
+      validated.complete(
+          new Validated.Written(new AppendResult.Applied(appended.build(), validator.duplicateOffsets())));
     }
 
     /**
@@ -428,7 +428,7 @@ public final class PartitionAppender {
       public void onReady(GroupView view) {
         if (view.term() == term) {
           meters.refused(refusal);
-          judged.completeExceptionally(new BrokerException(refusal));
+          validated.completeExceptionally(new BrokerException(refusal));
         } else {
           fail(ProposalFailure.NOT_LEADER);
         }
@@ -452,12 +452,12 @@ public final class PartitionAppender {
 
     @Override
     public void onFailed(ProposalFailure failure) {
-      judgement.failed(failure);
+      validator.failed(failure);
       fail(failure);
     }
 
     private void fail(ProposalFailure failure) {
-      judged.completeExceptionally(new BrokerException(errorOf(part, failure, term)));
+      validated.completeExceptionally(new BrokerException(errorOf(part, failure, term)));
     }
   }
 }

@@ -35,7 +35,7 @@ import java.util.function.Function;
 public final class ProduceHandler {
   private final BrokerContext broker;
   private final TopicLookup topics;
-  private final PartitionAppender writer;
+  private final PartitionAppender appender;
   private final ByteBudget budget;
   private final ProduceMeters meters;
   private final long retryMs;
@@ -43,12 +43,12 @@ public final class ProduceHandler {
   public ProduceHandler(
       BrokerContext broker,
       TopicLookup topics,
-      PartitionAppender writer,
+      PartitionAppender appender,
       ByteBudget budget,
       long retryMs) {
     this.broker = broker;
     this.topics = topics;
-    this.writer = writer;
+    this.appender = appender;
     this.budget = budget;
     this.retryMs = retryMs;
     this.meters = new ProduceMeters(broker.meters());
@@ -83,12 +83,12 @@ public final class ProduceHandler {
             claim.isNamed() ? keyless(claim.producerId(), partitions) : broker.random(partitions),
             request.getBatch()).trusting(ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config())).run(
             RetryBudget.of(broker, call.deadline(), retryMs),
-            decision -> write(new Asked(topic, request, claim, call), decision, written));
+            decision -> write(new ProduceCall(topic, request, claim, call), decision, written));
     return written;
   }
 
   /** A call that came. */
-  private record Asked(
+  private record ProduceCall(
       TopicImage topic, OpaqueProduceRequest request, ProducerClaim claim, CallContext call) {
     /** Whether a broker has checked and cut it already, for one partition. */
     boolean isForwarded() {
@@ -100,7 +100,7 @@ public final class ProduceHandler {
      * wrong here, bits flipped between the two, and it sends the batch again. One that knows no
      * checksums of messages would tell its client else, who did nothing wrong.
      */
-    BrokerError told(BrokerError refusal) {
+    BrokerError errorForCaller(BrokerError refusal) {
       return call.hop() == Hop.FORWARDED
               && refusal.reason() == ErrorReason.ERROR_REASON_CHECKSUM_MISMATCH
           ? Errors.noLeader(topic.name(), request.getPartition())
@@ -109,33 +109,33 @@ public final class ProduceHandler {
   }
 
   private void write(
-      Asked asked,
+      ProduceCall incoming,
       Decision<List<BatchParts.Part>> decision,
       CompletableFuture<ProduceResponse> reply) {
-    if (decision.isRefused()) { reply.completeExceptionally(new BrokerException(asked.told(decision.error()))); return; }
+    if (decision.isRefused()) { reply.completeExceptionally(new BrokerException(incoming.errorForCaller(decision.error()))); return; }
  List<BatchParts.Part> parts = decision.value();
     int count = parts.stream().mapToInt(part -> part.batch().count()).sum();
-    Decision<Function<BatchParts.Part, AppendConditions>> known = terms(asked, count);
+    Decision<Function<BatchParts.Part, AppendConditions>> known = conditions(incoming, count);
     if (known.isRefused()) { reply.completeExceptionally(new BrokerException(known.error())); return; }
- Function<BatchParts.Part, AppendConditions> terms = known.value();
-    if (asked.isForwarded()) {
+ Function<BatchParts.Part, AppendConditions> conditions = known.value();
+    if (incoming.isForwarded()) {
       BatchParts.Part only = parts.get(0);
-      writer.write(partWrite(asked, only, terms.apply(only), result -> forwarded(result, reply)));
+      appender.write(appendOf(incoming, only, conditions.apply(only), result -> forwarded(result, reply)));
       return;
     }
-    List<AppendConditions> all = parts.stream().map(terms).toList();
-    Gathering gathering = new Gathering(parts, all, reply);
+    List<AppendConditions> all = parts.stream().map(conditions).toList();
+    ResultCollector collector = new ResultCollector(parts, all, reply);
     for (int i = 0; i < parts.size(); i++) {
       int place = i;
-      writer.write(
-          partWrite(asked, parts.get(i), all.get(i), result -> gathering.add(place, result)));
+      appender.write(
+          appendOf(incoming, parts.get(i), all.get(i), result -> collector.add(place, result)));
     }
   }
 
-  private static PartitionAppend partWrite(
-      Asked asked, BatchParts.Part part, AppendConditions terms, Consumer<AppendResult> done) {
+  private static PartitionAppend appendOf(
+      ProduceCall incoming, BatchParts.Part part, AppendConditions conditions, Consumer<AppendResult> done) {
     return new PartitionAppend(
-        asked.topic(), part.partition(), part.batch(), terms, asked.call(), false, done);
+        incoming.topic(), part.partition(), part.batch(), conditions, incoming.call(), false, done);
   }
 
   private static void forwarded(AppendResult result, CompletableFuture<ProduceResponse> reply) {
@@ -153,26 +153,26 @@ public final class ProduceHandler {
   }
 
   /** On which terms each part may be appended, or why none may. */
-  private static Decision<Function<BatchParts.Part, AppendConditions>> terms(
-      Asked asked, int count) {
-    OpaqueProduceRequest request = asked.request();
+  private static Decision<Function<BatchParts.Part, AppendConditions>> conditions(
+      ProduceCall incoming, int count) {
+    OpaqueProduceRequest request = incoming.request();
     boolean hasExpected = request.hasExpectedNextOffset();
     long offset = request.getExpectedNextOffset();
     Decision<Ok> validOffset = AppendConditions.checkExpectedOffset(hasExpected, offset, request.hasPartition()); if (validOffset.isRefused()) { return Decision.refuse(validOffset.error());
     }
     long expected = hasExpected ? offset : AppendConditions.ANY;
-    if (asked.isForwarded()) {
+    if (incoming.isForwarded()) {
       return SequencesForward.read(request.getForwarded(), count).map(write -> part -> new AppendConditions(write, expected));
     }
-    ProducerClaim claim = asked.claim();
+    ProducerClaim claim = incoming.claim();
     Decision<Ok> validClaim = claim.check(count); if (validClaim.isRefused()) { return Decision.refuse(validClaim.error());
     }
     if (!claim.isNamed()) {
-      AppendConditions terms =
+      AppendConditions conditions =
           expected == AppendConditions.ANY
               ? AppendConditions.NONE
               : new AppendConditions(null, expected);
-      return Decision.accept(part -> terms);
+      return Decision.accept(part -> conditions);
     }
     return Decision.accept(
         part ->
@@ -182,19 +182,19 @@ public final class ProduceHandler {
   }
 
   /** Waits for all parts. Any thread. */
-  private static final class Gathering {
+  private static final class ResultCollector {
     private final List<BatchParts.Part> parts;
-    private final List<AppendConditions> terms;
+    private final List<AppendConditions> conditions;
     private final CompletableFuture<ProduceResponse> reply;
     private final AtomicReferenceArray<AppendResult> results;
     private final AtomicInteger missing;
 
-    private Gathering(
+    private ResultCollector(
         List<BatchParts.Part> parts,
-        List<AppendConditions> terms,
+        List<AppendConditions> conditions,
         CompletableFuture<ProduceResponse> reply) {
       this.parts = parts;
-      this.terms = terms;
+      this.conditions = conditions;
       this.reply = reply;
       this.results = new AtomicReferenceArray<>(parts.size());
       this.missing = new AtomicInteger(parts.size());
@@ -231,7 +231,7 @@ public final class ProduceHandler {
                       .build()));
         } else {
           applied = true;
-          ProducerWrite producer = terms.get(i).producer();
+          ProducerWrite producer = conditions.get(i).producer();
           Segment segment = producer == null ? null : producer.parts().get(0).segment();
           AppliedParts.Batch batch = new AppliedParts.Batch(part.batch().count(), segment);
           for (PartitionResult one : AppliedParts.of(result, List.of(batch)).get(0)) {

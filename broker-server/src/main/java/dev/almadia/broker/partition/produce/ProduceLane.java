@@ -79,7 +79,7 @@ final class ProduceLane {
     }
 
     /** On which terms they may be appended. */
-    AppendConditions terms(@Nullable StreamNumbering numbering) {
+    AppendConditions conditions(@Nullable StreamNumbering numbering) {
       long expected = parts.get(0).expectedNextOffset();
       if (numbering == null) {
         return expected == AppendConditions.ANY
@@ -91,7 +91,7 @@ final class ProduceLane {
   }
 
   private final Deque<Waiting> waiting = new ArrayDeque<>();
-  private boolean underWay;
+  private boolean inFlight;
 
   /** Up to this batch, all parts go out alone. */
   private long aloneThrough = -1;
@@ -101,16 +101,16 @@ final class ProduceLane {
   }
 
   boolean mayStart() {
-    return !underWay && !waiting.isEmpty();
+    return !inFlight && !waiting.isEmpty();
   }
 
   void ended() {
-    underWay = false;
+    inFlight = false;
   }
 
   /** Takes what goes out next. */
   Write start(long bytesMax) {
-    underWay = true;
+    inFlight = true;
     List<Waiting> parts = new ArrayList<>();
     long limit = Math.min(bytesMax, MERGED_BYTES_MAX);
     long bytes = 0;

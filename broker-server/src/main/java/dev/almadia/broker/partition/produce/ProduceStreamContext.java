@@ -4,9 +4,9 @@ package dev.almadia.broker.partition.produce;
 /**
  * What the ProduceStreams of a broker share.
  *
- * @param opening opens them
- * @param writer brings their batches into the logs
+ * @param opener opens them
+ * @param appender brings their batches into the logs
  * @param budget bounds what they hold, together with unary calls
  */
 public record ProduceStreamContext(
-    ProduceStreamOpener opening, PartitionAppender writer, ByteBudget budget) {}
+    ProduceStreamOpener opener, PartitionAppender appender, ByteBudget budget) {}

@@ -78,9 +78,9 @@ public final class ProduceStreamOpener {
         .setMaxBatchBytes(topic.config().getMaxBatchBytes());
   }
 
-  private static StreamNumbering.Who who(
+  private static StreamNumbering.Owner owner(
       TopicImage topic, OpaqueProduceStreamOpen request, long epoch) {
-    return new StreamNumbering.Who(topic.name(), request.getProducerId(), epoch);
+    return new StreamNumbering.Owner(topic.name(), request.getProducerId(), epoch);
   }
 
   private static Opened attached(TopicImage topic, OpaqueProduceStreamOpen request) {
@@ -89,7 +89,7 @@ public final class ProduceStreamOpener {
         topic,
         request.getProducerId().isEmpty()
             ? null
-            : StreamNumbering.attached(who(topic, request, epoch)),
+            : StreamNumbering.attached(owner(topic, request, epoch)),
         answer(topic).setProducerEpoch(epoch).build());
   }
 
@@ -112,7 +112,7 @@ public final class ProduceStreamOpener {
               return new Opened(
                   topic,
                   StreamNumbering.opened(
-                      who(topic, request, epoch), request.getPartitionsList(), last),
+                      owner(topic, request, epoch), request.getPartitionsList(), last),
                   answer(topic)
                       .setProducerEpoch(epoch)
                       .addAllPositions(opened.getPositionsList())

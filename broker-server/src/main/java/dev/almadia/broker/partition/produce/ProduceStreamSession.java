@@ -63,9 +63,9 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     /** Of each part; empty where it has no results yet. */
     private final List<List<PartitionResult>> results;
 
-    private int missing;
+    private int partsPending;
     private @Nullable BrokerError error;
-    private boolean counted = true;
+    private boolean holdsBudget = true;
     private long takenNanos;
 
     private Batch(long order, long batchId, long bytes, int parts) {
@@ -73,7 +73,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       this.batchId = batchId;
       this.bytes = bytes;
       this.results = new ArrayList<>(Collections.nCopies(parts, List.of()));
-      this.missing = parts;
+      this.partsPending = parts;
     }
 
     /** Number of the batch on the stream. */
@@ -83,18 +83,18 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   private final BrokerContext broker;
-  private final PartitionAppender writer;
-  private final ProduceStreamOpener opening;
+  private final PartitionAppender appender;
+  private final ProduceStreamOpener opener;
   private final ByteBudget budget;
   private final DataLimits limits;
   private final CallContext call;
   private final ServerCallStreamObserver<ProduceStreamResponse> out;
   private final SynchronizationContext sync =
-      new SynchronizationContext((thread, thrown) -> broke(thrown));
+      new SynchronizationContext((thread, thrown) -> onDefect(thrown));
 
   // Set before the first batch is asked for, read by the event loop that brings it.
   private volatile ProduceStreamOpener.@Nullable Opened opened;
-  private boolean opensOnce;
+  private boolean openReceived;
   private final Map<Integer, ProduceLane> lanes = new TreeMap<>();
   private final Deque<Batch> pending = new ArrayDeque<>();
   private long nextOrder;
@@ -105,7 +105,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   private boolean taking;
   private ByteBudget.@Nullable Turn turn;
   private boolean halfClosed;
-  private final GoAwayNotifier farewell;
+  private final GoAwayNotifier goAway;
   // Written in the synchronization context; the ticker reads it to forget the session.
   private volatile boolean ended;
 
@@ -116,13 +116,13 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       CallContext call,
       ServerCallStreamObserver<ProduceStreamResponse> out) {
     this.broker = broker;
-    this.writer = streaming.writer();
-    this.opening = streaming.opening();
+    this.appender = streaming.appender();
+    this.opener = streaming.opener();
     this.budget = streaming.budget();
     this.limits = limits;
     this.call = call;
     this.out = out;
-    this.farewell = new GoAwayNotifier(broker);
+    this.goAway = new GoAwayNotifier(broker);
   }
 
   public boolean ended() {
@@ -133,11 +133,11 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   public void tick() {
     sync.execute(
         () -> {
-          GoingAway message = opened == null || ended ? null : farewell.turn();
+          GoingAway message = opened == null || ended ? null : goAway.turn();
           if (message != null) {
             send(ProduceStreamResponse.newBuilder().setGoingAway(message).build());
           }
-          settle();
+          sendAcks();
         });
   }
 
@@ -176,19 +176,19 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     sync.execute(
         () -> {
           halfClosed = true;
-          settle();
+          sendAcks();
         });
   }
 
   private void open(OpaqueProduceStreamOpen request) {
-    if (opensOnce) {
+    if (openReceived) {
       end(Errors.invalid("message", "open", "must be the first message, and only that"));
       return;
     }
-    opensOnce = true;
+    openReceived = true;
     taking = true;
     Later.whenDone(
-        opening.open(request, call),
+        opener.open(request, call),
         found -> sync.execute(() -> opened(found)),
         error -> sync.execute(() -> end(error)));
   }
@@ -209,7 +209,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
                             .setMaxUnackedBatches(limits.streamBatchesMax())))
             .build());
     out.request(1);
-    settle();
+    sendAcks();
   }
 
   /** Checks a batch, with the topic's present limits. */
@@ -300,11 +300,11 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       int partition = part.part().partition();
       ProduceLane lane = lanes.computeIfAbsent(partition, p -> new ProduceLane());
       lane.add(part);
-      pump(present, partition, lane);
+      writeNext(present, partition, lane);
     }
     owesRequest = true;
     requestWithinWindow();
-    settle();
+    sendAcks();
   }
 
   /**
@@ -318,18 +318,18 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   /** Ends the stream behind the batches that came before this one. */
   private void refuse(long batchId, BrokerError error) {
     Batch refused = new Batch(nextOrder++, batchId, 0, 0);
-    refused.counted = false;
+    refused.holdsBudget = false;
     refused.error = error;
     pending.add(refused);
     failFrom(refused.order);
-    settle();
+    sendAcks();
   }
 
   private void requestWithinWindow() {
     if (owesRequest
         && !ended
         && failedFrom == Long.MAX_VALUE
-        && !farewell.isOver()
+        && !goAway.isOver()
         && out.isReady()
         && unackedBytes < limits.streamBytesMax()
         && pending.size() < limits.streamBatchesMax()) {
@@ -338,17 +338,17 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     }
   }
 
-  private void pump(TopicImage present, int partition, ProduceLane lane) {
+  private void writeNext(TopicImage present, int partition, ProduceLane lane) {
     if (ended || !lane.mayStart()) {
       return;
     }
     ProduceLane.Write write = lane.start(present.config().getMaxBatchBytes());
-    writer.write(
+    appender.write(
         new PartitionAppend(
             present,
             partition,
             write.batch(),
-            write.terms(numbering()),
+            write.conditions(numbering()),
             call,
             true,
             result -> sync.execute(() -> written(present, partition, write, result))));
@@ -361,18 +361,18 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       throw new IllegalStateException("no lane for partition " + partition);
     }
     lane.ended();
-    if (write.parts().size() > 1 && isOfOne(result)) {
+    if (write.parts().size() > 1 && mayConcernOneBatch(result)) {
       lane.putBack(write.parts());
       dropFrom(ended ? Long.MIN_VALUE : failedFrom);
     } else {
       written(write, result);
     }
-    settle();
-    pump(present, partition, lane);
+    sendAcks();
+    writeNext(present, partition, lane);
   }
 
   /** Whether a write was refused for what may be wrong with one of its batches only. */
-  private static boolean isOfOne(AppendResult result) {
+  private static boolean mayConcernOneBatch(AppendResult result) {
     if (!(result instanceof AppendResult.Failed failed)) {
       return false;
     }
@@ -427,15 +427,15 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   private void partEnded(Batch batch) {
-    batch.missing--;
-    if (ended && batch.missing == 0) {
+    batch.partsPending--;
+    if (ended && batch.partsPending == 0) {
       release(batch);
     }
   }
 
   private void release(Batch batch) {
-    if (batch.counted) {
-      batch.counted = false;
+    if (batch.holdsBudget) {
+      batch.holdsBudget = false;
       long tookNanos = broker.nanoTime() - batch.takenNanos;
       long restMs =
           TimeUnit.NANOSECONDS.toMillis(budget.restNanos(call.caller(), batch.bytes, tookNanos));
@@ -448,10 +448,10 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   /** Sends what can be sent in order: acks, then the failure or the end. */
-  private void settle() {
-    while (!ended && !pending.isEmpty() && pending.element().missing == 0) {
+  private void sendAcks() {
+    while (!ended && !pending.isEmpty() && pending.element().partsPending == 0) {
       Batch first = pending.remove();
-      unackedBytes -= first.counted ? first.bytes : 0;
+      unackedBytes -= first.holdsBudget ? first.bytes : 0;
       release(first);
       BrokerError error = first.error;
       if (error != null) {
@@ -473,7 +473,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       Answers.quietly(out::onCompleted);
     }
     // Not before the last answer, unless the broker is gone first.
-    if (farewell.isOver() && !taking && pending.isEmpty()) {
+    if (goAway.isOver() && !taking && pending.isEmpty()) {
       end(Errors.stopping(broker.brokerId()));
     }
   }
@@ -518,7 +518,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     }
     dropFrom(Long.MIN_VALUE);
     for (Batch batch : pending) {
-      if (batch.missing == 0) {
+      if (batch.partsPending == 0) {
         release(batch);
       }
     }
@@ -528,7 +528,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     }
   }
 
-  private void broke(Throwable thrown) {
+  private void onDefect(Throwable thrown) {
     LOG.error("a produce stream broke", thrown);
     sync.execute(
         () ->

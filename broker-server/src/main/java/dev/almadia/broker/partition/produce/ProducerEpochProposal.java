@@ -41,7 +41,7 @@ final class ProducerEpochProposal implements Proposal {
   private long term;
 
   /** Where it was appended among what is not applied yet, -1 if it was not. */
-  private int place = -1;
+  private int pendingMark = -1;
 
   /**
    * A proposal.
@@ -67,10 +67,10 @@ final class ProducerEpochProposal implements Proposal {
     producers = known;
     term = at.term();
     Verdict verdict =
-        known.judgeOpening(
+        known.validateOpening(
             term, opening.producerId(), opening.epoch(), opening.session(), target.producersMax());
     if (verdict instanceof Verdict.Append) {
-      place = known.opened(opening.producerId(), opening.epoch(), opening.session());
+      pendingMark = known.opened(opening.producerId(), opening.epoch(), opening.session());
       return new EntryDraft(
           EntryKind.CONTROL, at.nextOffset(), at.lastMaxTimestampMs(), opening.encode());
     }
@@ -84,7 +84,7 @@ final class ProducerEpochProposal implements Proposal {
 
   @Override
   public void onCommitted(long index, long committedTerm) {
-    tell();
+    respond();
   }
 
   /** It is there already, or another is in the way: as the log now says. */
@@ -94,11 +94,11 @@ final class ProducerEpochProposal implements Proposal {
     if (known != null) {
       reply.completeExceptionally(new BrokerException(known));
     } else {
-      tell();
+      respond();
     }
   }
 
-  private void tell() {
+  private void respond() {
     PartitionProducers known = producers;
     if (known == null) {
       throw new IllegalStateException("an opening that was never drafted has an end");
@@ -124,8 +124,8 @@ final class ProducerEpochProposal implements Proposal {
           case OUTCOME_UNKNOWN, NO_SUCH_GROUP, STOPPING -> false;
         };
     PartitionProducers known = producers;
-    if (isRefused && known != null && place >= 0) {
-      known.takeBack(term, place);
+    if (isRefused && known != null && pendingMark >= 0) {
+      known.rollBack(term, pendingMark);
     }
     // The same opening may be there twice, so it does not matter whether it is there now.
     reply.complete(PartitionOpening.getDefaultInstance());

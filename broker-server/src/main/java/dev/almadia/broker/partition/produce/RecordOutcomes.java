@@ -14,20 +14,20 @@ import java.util.List;
  */
 final class RecordOutcomes {
   /** What all results have in common. */
-  private final PartitionResult like;
+  private final PartitionResult template;
 
   private final long[] offsets;
-  private final boolean[] wereThere;
+  private final boolean[] duplicates;
 
-  private RecordOutcomes(PartitionResult like, long[] offsets, boolean[] wereThere) {
-    this.like = like;
+  private RecordOutcomes(PartitionResult template, long[] offsets, boolean[] duplicates) {
+    this.template = template;
     this.offsets = offsets;
-    this.wereThere = wereThere;
+    this.duplicates = duplicates;
   }
 
   /** Of no records. */
-  static RecordOutcomes none(PartitionResult like) {
-    return new RecordOutcomes(like, new long[0], new boolean[0]);
+  static RecordOutcomes none(PartitionResult template) {
+    return new RecordOutcomes(template, new long[0], new boolean[0]);
   }
 
   /** Whether these results of a write of so many records say something of single ones. */
@@ -53,10 +53,10 @@ final class RecordOutcomes {
     int count = results.stream().mapToInt(PartitionResult::getRecordCount).sum();
     RecordOutcomes all = new RecordOutcomes(results.get(0), new long[count], new boolean[count]);
     for (PartitionResult result : results) {
-      boolean isThere = result.getOutcome() == WriteOutcome.WRITE_OUTCOME_DUPLICATE;
+      boolean isDuplicate = result.getOutcome() == WriteOutcome.WRITE_OUTCOME_DUPLICATE;
       for (int i = 0; i < result.getRecordCount(); i++) {
         int record = result.getRecordIndexesCount() == 0 ? i : result.getRecordIndexes(i);
-        all.wereThere[record] = isThere;
+        all.duplicates[record] = isDuplicate;
         all.offsets[record] =
             result.getRecordOffsetsCount() == 0
                 ? result.getFirstOffset() + i
@@ -72,17 +72,17 @@ final class RecordOutcomes {
     boolean[] there = new boolean[all.length];
     int at = 0;
     for (int record = 0; record < there.length; record++) {
-      there[record] = !originals.isNew(record) || wereThere[at++];
+      there[record] = !originals.isNew(record) || duplicates[at++];
     }
-    return new RecordOutcomes(like, all, there);
+    return new RecordOutcomes(template, all, there);
   }
 
   /** Of some of the records. */
   RecordOutcomes part(int from, int count) {
     return new RecordOutcomes(
-        like,
+        template,
         Arrays.copyOfRange(offsets, from, from + count),
-        Arrays.copyOfRange(wereThere, from, from + count));
+        Arrays.copyOfRange(duplicates, from, from + count));
   }
 
   /** One result if all fared alike, else one for those that are new and one for the others. */
@@ -93,12 +93,12 @@ final class RecordOutcomes {
     return results;
   }
 
-  private void add(List<PartitionResult> results, boolean isThere) {
+  private void add(List<PartitionResult> results, boolean isDuplicate) {
     List<Integer> records = new ArrayList<>();
     List<Long> at = new ArrayList<>();
     boolean isDense = true;
     for (int record = 0; record < offsets.length; record++) {
-      if (wereThere[record] == isThere) {
+      if (duplicates[record] == isDuplicate) {
         isDense &= at.isEmpty() || at.get(at.size() - 1) + 1 == offsets[record];
         records.add(record);
         at.add(offsets[record]);
@@ -108,14 +108,14 @@ final class RecordOutcomes {
       return;
     }
     PartitionResult.Builder result =
-        like.toBuilder()
+        template.toBuilder()
             .clearRecordIndexes()
             .clearRecordOffsets()
             .setOutcome(
-                isThere ? WriteOutcome.WRITE_OUTCOME_DUPLICATE : WriteOutcome.WRITE_OUTCOME_APPLIED)
+                isDuplicate ? WriteOutcome.WRITE_OUTCOME_DUPLICATE : WriteOutcome.WRITE_OUTCOME_APPLIED)
             .setFirstOffset(at.get(0))
             .setRecordCount(records.size());
-    if (isThere) {
+    if (isDuplicate) {
       result.setAppendTimeMs(0);
     }
     if (records.size() < offsets.length) {

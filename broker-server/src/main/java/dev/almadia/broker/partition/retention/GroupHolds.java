@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
  * little; until something was heard, everything is kept up to the topic's bound. Any thread.
  */
 final class GroupHolds {
-  private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final Function<String, CompletableFuture<ReadGroupsResponse>> groups;
   private final LongSupplier nanoTime;
@@ -34,9 +34,9 @@ final class GroupHolds {
    * @param askedNanos when it was asked for last
    * @param offsets committed offsets by topic id and partition
    */
-  private record Progress(long askedNanos, Map<Place, Long> offsets) {}
+  private record Progress(long askedNanos, Map<PartitionId, Long> offsets) {}
 
-  private record Place(long topicId, int partition) {}
+  private record PartitionId(long topicId, int partition) {}
 
   /**
    * Knows nothing yet.
@@ -56,7 +56,7 @@ final class GroupHolds {
     if (group.isEmpty()) {
       return RetentionHold.NONE;
     }
-    Place place = new Place(partition.topic().topicId(), partition.partition().partition());
+    PartitionId place = new PartitionId(partition.topic().topicId(), partition.partition().partition());
     long bytes = config.getRetentionGroupMaxBytes();
     return new RetentionHold(
         progress(group).offsets().getOrDefault(place, 0L), bytes < 0 ? Long.MAX_VALUE : bytes);
@@ -65,7 +65,7 @@ final class GroupHolds {
   private Progress progress(String group) {
     long now = nanoTime.getAsLong();
     Progress progress = known.get(group);
-    if (progress != null && now - progress.askedNanos() < ASK_NANOS) {
+    if (progress != null && now - progress.askedNanos() < REFRESH_NANOS) {
       return progress;
     }
     Progress asked = new Progress(now, progress == null ? Map.of() : progress.offsets());
@@ -77,14 +77,14 @@ final class GroupHolds {
     return asked;
   }
 
-  private static Map<Place, Long> offsetsOf(ReadGroupsResponse answer) {
-    Map<Place, Long> offsets = new HashMap<>();
+  private static Map<PartitionId, Long> offsetsOf(ReadGroupsResponse answer) {
+    Map<PartitionId, Long> offsets = new HashMap<>();
     for (GroupRecord group : answer.getGroupsList()) {
       for (PartitionRecord partition : group.getPartitionsList()) {
         GroupSource source = partition.getSource();
         if (partition.hasCommittedOffset()) {
           offsets.put(
-              new Place(source.getTopicId(), source.getPartition()),
+              new PartitionId(source.getTopicId(), source.getPartition()),
               partition.getCommittedOffset());
         }
       }

@@ -26,7 +26,7 @@ public final class PartitionLogs {
   /** By less than this times of leaders differ. */
   private static final long FUTURE_MS_MIN = 1000;
 
-  private final BrokerContext context;
+  private final BrokerContext broker;
 
   /** By group. */
   private final Map<Long, First> firsts = new ConcurrentHashMap<>();
@@ -36,13 +36,13 @@ public final class PartitionLogs {
    *
    * @param startOffset where the log started then
    * @param batch with the time that counts
-   * @param appendedBy what is known of the batches behind it
+   * @param timeBounds what is known of the batches behind it
    */
-  private record First(long startOffset, LoggedBatch batch, AppendTimeBounds appendedBy) {}
+  private record First(long startOffset, LoggedBatch batch, AppendTimeBounds timeBounds) {}
 
   /** Remembers nothing yet. */
-  public PartitionLogs(BrokerContext context) {
-    this.context = context;
+  public PartitionLogs(BrokerContext broker) {
+    this.broker = broker;
   }
 
   /**
@@ -53,8 +53,8 @@ public final class PartitionLogs {
     return of(view, AppendTimeBounds.ITSELF);
   }
 
-  private PartitionLog of(GroupView view, AppendTimeBounds appendedBy) {
-    LogStore store = context.store();
+  private PartitionLog of(GroupView view, AppendTimeBounds timeBounds) {
+    LogStore store = broker.store();
     long groupId = view.groupId();
     long last = Math.min(view.appliedIndex(), view.durableIndex());
     long end;
@@ -70,11 +70,11 @@ public final class PartitionLogs {
         last,
         view.logStartOffset(),
         end,
-        offset -> appendedBy.of(batchAt(groupId, offset)));
+        offset -> timeBounds.of(batchAt(groupId, offset)));
   }
 
   private LoggedBatch batchAt(long groupId, long offset) {
-    LogStore store = context.store();
+    LogStore store = broker.store();
     long index = store.indexOfOffset(groupId, offset);
     if (index != 0) {
       Entry entry = store.read(groupId, index, index, 1).get(0);
@@ -102,19 +102,19 @@ public final class PartitionLogs {
     if (known != null || view.logStartOffset() == view.highWatermark()) {
       return known;
     }
-    return look(view);
+    return readFirst(view);
   }
 
-  private LoggedBatch look(GroupView view) {
+  private LoggedBatch readFirst(GroupView view) {
     LoggedBatch found = batchAt(view.groupId(), view.logStartOffset());
     PartitionLog log = of(view);
     if (log.isEmpty()) {
       return found; // it is not on this disk yet
     }
-    AppendTimeBounds appendedBy =
-        AppendTimeBounds.of(log, found, context.wallMillis() + FUTURE_MS_MIN);
-    LoggedBatch first = appendedBy.of(found);
-    firsts.put(view.groupId(), new First(view.logStartOffset(), first, appendedBy));
+    AppendTimeBounds timeBounds =
+        AppendTimeBounds.of(log, found, broker.wallMillis() + FUTURE_MS_MIN);
+    LoggedBatch first = timeBounds.of(found);
+    firsts.put(view.groupId(), new First(view.logStartOffset(), first, timeBounds));
     return first;
   }
 
@@ -127,7 +127,7 @@ public final class PartitionLogs {
     LoggedBatch first = first(view);
     return first == null
         ? 0
-        : Math.max(0, context.loggedBytes(view.groupId()) - first.startBytes());
+        : Math.max(0, broker.loggedBytes(view.groupId()) - first.startBytes());
   }
 
   /** What of a partition that is led here is outside of these limits now. Read pool only. */
@@ -135,16 +135,16 @@ public final class PartitionLogs {
     // Also tells by when the others were appended.
     LoggedBatch unused = first(view);
     First known = firsts.get(view.groupId());
-    AppendTimeBounds appendedBy = known == null ? AppendTimeBounds.ITSELF : known.appendedBy();
-    return TrimPoint.beyond(of(view, appendedBy), limits, end(view, limits), hold);
+    AppendTimeBounds timeBounds = known == null ? AppendTimeBounds.ITSELF : known.timeBounds();
+    return TrimPoint.beyond(of(view, timeBounds), limits, end(view, limits), hold);
   }
 
   /** Where limits count from. Any thread. */
   RetentionLimits.LogEnd end(GroupView view, RetentionLimits limits) {
     return new RetentionLimits.LogEnd(
         view.highWatermark(),
-        context.loggedBytes(view.groupId()),
-        context.agingMillis(limits.timeMs()));
+        broker.loggedBytes(view.groupId()),
+        broker.agingMillis(limits.timeMs()));
   }
 
   /** Forgets a partition that is not led here. */

@@ -47,20 +47,20 @@ public final class RetentionLoop {
 
   private static final int BUSY_TURNS = 25;
 
-  private static final long REST_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long COOLDOWN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** Partitions whose logs are read in one turn. */
   private static final int READ_MAX = 500;
 
-  private final BrokerContext context;
+  private final BrokerContext broker;
   private final PartitionLogs logs;
   private final GroupHolds holds;
-  private final Counter cuts;
+  private final Counter trims;
   private final Counter records;
   private final Counter bytes;
 
   /** By group. Used by one turn at a time, which ends with its reads. */
-  private final Map<Long, Rest> rests = new HashMap<>();
+  private final Map<Long, Cooldown> cooldowns = new HashMap<>();
 
   /**
    * A partition that was looked at a moment ago.
@@ -68,7 +68,7 @@ public final class RetentionLoop {
    * @param untilNanos monotonic time
    * @param failed its log could not be read
    */
-  private record Rest(long untilNanos, boolean failed) {}
+  private record Cooldown(long untilNanos, boolean failed) {}
 
   // Set by a turn, unset by the read pool when its reads are done: orders what turns remember.
   private volatile boolean reading;
@@ -82,22 +82,22 @@ public final class RetentionLoop {
    * @param groups reads a consumer group by its name
    */
   public RetentionLoop(
-      BrokerContext context,
+      BrokerContext broker,
       PartitionLogs logs,
       Function<String, CompletableFuture<ReadGroupsResponse>> groups) {
-    this.context = context;
+    this.broker = broker;
     this.logs = logs;
-    this.holds = new GroupHolds(groups, context::nanoTime);
-    this.cuts = Metric.RETENTION_CUTS.counter(context.meters());
-    this.records = Metric.RETENTION_RECORDS.counter(context.meters());
-    this.bytes = Metric.RETENTION_BYTES.counter(context.meters());
+    this.holds = new GroupHolds(groups, broker::nanoTime);
+    this.trims = Metric.RETENTION_CUTS.counter(broker.meters());
+    this.records = Metric.RETENTION_RECORDS.counter(broker.meters());
+    this.bytes = Metric.RETENTION_BYTES.counter(broker.meters());
   }
 
   /** Begins to take turns, until the broker's timers end. */
   public void start() {
     try {
       ScheduledFuture<?> unused =
-          context
+          broker
               .timers()
               .schedule(
                   this::turnQuietly,
@@ -118,22 +118,22 @@ public final class RetentionLoop {
   }
 
   private void turn() {
-    if (context.isStopping()) {
+    if (broker.isStopping()) {
       return;
     }
     if (reading) {
       return;
     }
-    MetadataImage image = context.image();
+    MetadataImage image = broker.image();
     List<GroupView> due = new ArrayList<>();
-    for (GroupView view : context.groups().views()) {
+    for (GroupView view : broker.groups().views()) {
       PartitionOfTopic partition =
           view.groupId() < MetadataImage.FIRST_PARTITION_GROUP
               ? null
               : image.partitionOf(view.groupId());
       if (partition == null || view.role() != Role.LEADER || !view.confirmed()) {
         logs.forget(view.groupId());
-        rests.remove(view.groupId());
+        cooldowns.remove(view.groupId());
       } else if (due.size() < READ_MAX && isDue(view, partition)) {
         due.add(view);
       }
@@ -147,9 +147,9 @@ public final class RetentionLoop {
 
   /** Whether its log has to be read. No read, no lock: asked of every partition all the time. */
   private boolean isDue(GroupView view, PartitionOfTopic partition) {
-    Rest rest = rests.get(view.groupId());
-    boolean isResting = rest != null && rest.untilNanos() - context.nanoTime() > 0;
-    if (rest != null && rest.failed() && isResting) {
+    Cooldown cooldown = cooldowns.get(view.groupId());
+    boolean isCoolingDown = cooldown != null && cooldown.untilNanos() - broker.nanoTime() > 0;
+    if (cooldown != null && cooldown.failed() && isCoolingDown) {
       return false;
     }
     if (view.logStartOffset() == view.highWatermark()) {
@@ -161,19 +161,19 @@ public final class RetentionLoop {
     }
     RetentionLimits limits = RetentionLimits.of(partition.topic().config());
     RetentionLimits.LogEnd end = logs.end(view, limits);
-    return (isResting ? limits.withSlack() : limits).isOutside(first, end)
+    return (isCoolingDown ? limits.withSlack() : limits).isOutside(first, end)
         && !holds.of(partition).keeps(first, end);
   }
 
   private void read(MetadataImage image, List<GroupView> due) {
     reading = true;
     try {
-      context
+      broker
           .readPool()
           .execute(
               () -> {
                 try {
-                  due.forEach(view -> cutQuietly(image, view));
+                  due.forEach(view -> trimQuietly(image, view));
                 } finally {
                   reading = false;
                 }
@@ -183,39 +183,39 @@ public final class RetentionLoop {
     }
   }
 
-  private void cutQuietly(MetadataImage image, GroupView view) {
+  private void trimQuietly(MetadataImage image, GroupView view) {
     try {
       PartitionOfTopic partition = image.partitionOf(view.groupId());
-      if (partition != null && !context.isStopping()) {
-        cut(view, partition);
+      if (partition != null && !broker.isStopping()) {
+        trim(view, partition);
       }
     } catch (StoreException e) {
       if (e.reason() != StoreException.Reason.NOT_FOUND) {
-        rest(view, true);
-        LOG.error("group {} cannot be read, and is not cut", view.groupId(), e);
+        cooldown(view, true);
+        LOG.error("group {} cannot be read, and is not trimmed", view.groupId(), e);
       }
     }
   }
 
-  private void cut(GroupView view, PartitionOfTopic partition) {
+  private void trim(GroupView view, PartitionOfTopic partition) {
     LoggedBatch first = logs.first(view);
     if (first != null && !isDue(view, partition)) {
       return; // nothing was known of it but that it is there
     }
     RetentionLimits limits = RetentionLimits.of(partition.topic().config());
-    TrimPoint cut = logs.beyond(view, limits, holds.of(partition));
-    if (cut.index() == 0) {
+    TrimPoint trim = logs.beyond(view, limits, holds.of(partition));
+    if (trim.index() == 0) {
       return;
     }
-    context.groups().advanceLogStart(view.groupId(), cut.index());
-    rest(view, false);
-    cuts.increment();
-    records.increment((double) cut.records());
-    bytes.increment((double) cut.bytes());
-    LOG.debug("group {} forgets {}", view.groupId(), cut);
+    broker.groups().advanceLogStart(view.groupId(), trim.index());
+    cooldown(view, false);
+    trims.increment();
+    records.increment((double) trim.records());
+    bytes.increment((double) trim.bytes());
+    LOG.debug("group {} is trimmed to {}", view.groupId(), trim);
   }
 
-  private void rest(GroupView view, boolean failed) {
-    rests.put(view.groupId(), new Rest(context.nanoTime() + REST_NANOS, failed));
+  private void cooldown(GroupView view, boolean failed) {
+    cooldowns.put(view.groupId(), new Cooldown(broker.nanoTime() + COOLDOWN_NANOS, failed));
   }
 }

@@ -92,7 +92,7 @@ class GroupReconcilerTest {
     toy.join("b");
     assertThat(turn()).isEmpty();
     image = present;
-    nowMs += GroupReconciler.METADATA_LOOK_MS;
+    nowMs += GroupReconciler.METADATA_CHECK_MS;
     settle();
     assertThat(toy.record().getBalancing()).isTrue();
   }
@@ -113,7 +113,7 @@ class GroupReconcilerTest {
     long epoch = toy.apply(command().setJoin(patient).build()).getMemberEpoch();
     settle();
     nowMs += GroupReconciler.MEMBER_LEASE_MS - 1;
-    keeper.heard(GROUP, "a", epoch, nowMs);
+    keeper.renewLease(GROUP, "a", epoch, nowMs);
 
     nowMs += GroupReconciler.MEMBER_LEASE_MS - 1;
     settle();
@@ -199,8 +199,8 @@ class GroupReconcilerTest {
     settle();
 
     nowMs += 499 + GroupReconciler.REVOKE_MARGIN_MS;
-    keeper.heard(GROUP, "a", a, nowMs - 1);
-    keeper.heard(GROUP, "b", b, nowMs - 1);
+    keeper.renewLease(GROUP, "a", a, nowMs - 1);
+    keeper.renewLease(GROUP, "b", b, nowMs - 1);
     settle();
     assertThat(countOf("b")).isZero();
     nowMs++;

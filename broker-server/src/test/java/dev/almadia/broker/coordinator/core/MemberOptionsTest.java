@@ -94,7 +94,7 @@ class MemberOptionsTest {
   @ParameterizedTest
   @MethodSource("mistakes")
   void saysWhichFieldIsWrong(String field, ConsumeOpen open) {
-    var refused = (Decision.Refused<ConsumeOpen>) MemberOptions.of(open);
+    Decision<ConsumeOpen> refused = MemberOptions.of(open);
 
     assertThat(refused.error().reason()).isEqualTo(ErrorReason.ERROR_REASON_INVALID_ARGUMENT);
     assertThat(refused.error().metadata()).containsEntry("field", field);
@@ -109,6 +109,6 @@ class MemberOptionsTest {
   }
 
   private static ConsumeOpen accepted(ConsumeOpen open) {
-    return ((Decision.Accepted<ConsumeOpen>) MemberOptions.of(open)).value();
+    return MemberOptions.of(open).value();
   }
 }

@@ -149,7 +149,7 @@ class SettlingGroupTest {
       sessions.remove(member);
       return;
     }
-    keeper.heard(GROUP, member, epoch, nowMs);
+    keeper.renewLease(GROUP, member, epoch, nowMs);
     for (MemberPartition partition : view.getPartitionsList()) {
       if (partition.getRevoking() && random.nextInt(4) == 0) {
         toy.release(member, partition.getPartitionSessionId());

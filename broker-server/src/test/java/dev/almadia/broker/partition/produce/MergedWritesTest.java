@@ -44,7 +44,7 @@ class MergedWritesTest {
                 .build(),
             List.of(-1L, 30L));
     AppendResult.Applied travelled = AppendResult.Applied.of(applied.forwarded());
-    assertThat(travelled.known()).isEqualTo(applied.known());
+    assertThat(travelled.duplicateOffsets()).isEqualTo(applied.duplicateOffsets());
 
     for (AppendResult.Applied one : List.of(applied, travelled)) {
       List<PartitionResult> results =

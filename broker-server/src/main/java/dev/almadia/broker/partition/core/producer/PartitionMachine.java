@@ -141,8 +141,8 @@ public final class PartitionMachine implements StateMachine {
   @Override
   public void viewChanged(GroupView view) {
     if (view.role() != Role.LEADER) {
-      producers.forgetAppended();
-      recordIds.forgetAppended();
+      producers.clearPending();
+      recordIds.clearPending();
     }
     views.accept(view);
   }

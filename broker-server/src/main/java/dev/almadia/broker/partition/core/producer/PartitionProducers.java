@@ -20,21 +20,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionProducers {
   /** Something appended, and what was known before it beside the table: null for nothing. */
-  private record Pending(String producerId, @Nullable Ahead before) {}
+  private record Pending(String producerId, @Nullable PendingState before) {}
 
   /** A state with all that is appended, and how many entries of the producer that is. */
-  private record Ahead(ProducerState state, int entries) {}
+  private record PendingState(ProducerState state, int entries) {}
 
   private final ProducerTable table;
 
   /** Producers that have something pending. */
-  private final Map<String, Ahead> ahead = new HashMap<>();
+  private final Map<String, PendingState> pendingStates = new HashMap<>();
 
   /** In the order of the log. */
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
   /** Lasting producers with something pending that the table does not have. */
-  private int newAhead;
+  private int pendingNewProducers;
 
   /** Term in which all of that was appended. */
   private long term;
@@ -49,25 +49,25 @@ public final class PartitionProducers {
   }
 
   /** What the leader of a term says to a write. */
-  public Verdict judge(long leaderTerm, ProducerWrite write, int producersMax) {
+  public Verdict validate(long leaderTerm, ProducerWrite write, int producersMax) {
     enterTerm(leaderTerm);
-    Verdict verdict = ProducerRules.judge(state(write.producerId()), write);
+    Verdict verdict = ProducerRules.validate(state(write.producerId()), write);
     return limited(verdict, write.producerId(), producersMax);
   }
 
   /** What the leader of a term says to an opening. */
-  public Verdict judgeOpening(
+  public Verdict validateOpening(
       long leaderTerm, String producerId, long epoch, long session, int producersMax) {
     enterTerm(leaderTerm);
-    Verdict verdict = ProducerRules.judgeOpening(state(producerId), epoch, session);
+    Verdict verdict = ProducerRules.validateOpening(state(producerId), epoch, session);
     return limited(verdict, producerId, producersMax);
   }
 
   private Verdict limited(Verdict verdict, String producerId, int producersMax) {
-    boolean isNew = isNewLasting(producerId) && !ahead.containsKey(producerId);
+    boolean isNew = isNewLasting(producerId) && !pendingStates.containsKey(producerId);
     return verdict instanceof Verdict.Append
             && isNew
-            && table.lastingSize() + newAhead >= producersMax
+            && table.lastingSize() + pendingNewProducers >= producersMax
         ? new Verdict.Refused(Refusal.LIMIT, ProducerState.NEW)
         : verdict;
   }
@@ -79,20 +79,20 @@ public final class PartitionProducers {
 
   private void enterTerm(long leaderTerm) {
     if (leaderTerm != term) {
-      forgetAppended();
+      clearPending();
       term = leaderTerm;
     }
   }
 
   private ProducerState state(String producerId) {
-    Ahead known = ahead.get(producerId);
+    PendingState known = pendingStates.get(producerId);
     return known == null ? table.state(producerId) : known.state();
   }
 
   /**
    * The leader appends records of a producer.
    *
-   * @return to be given to {@link #takeBack} should the log not take them
+   * @return to be given to {@link #rollBack} should the log not take them
    */
   public int appended(ProducerStamp stamp, long firstOffset, long appendMs) {
     String id = stamp.producerId();
@@ -105,14 +105,14 @@ public final class PartitionProducers {
   }
 
   private int push(String producerId, ProducerState after) {
-    int place = pending.size();
-    Ahead before = ahead.get(producerId);
-    ahead.put(producerId, new Ahead(after, before == null ? 1 : before.entries() + 1));
+    int mark = pending.size();
+    PendingState before = pendingStates.get(producerId);
+    pendingStates.put(producerId, new PendingState(after, before == null ? 1 : before.entries() + 1));
     if (before == null && isNewLasting(producerId)) {
-      newAhead++;
+      pendingNewProducers++;
     }
     pending.addLast(new Pending(producerId, before));
-    return place;
+    return mark;
   }
 
   /**
@@ -121,27 +121,27 @@ public final class PartitionProducers {
    *
    * @param leaderTerm term in which it was to be appended
    */
-  public void takeBack(long leaderTerm, int place) {
+  public void rollBack(long leaderTerm, int mark) {
     if (leaderTerm != term) {
       return;
     }
-    while (pending.size() > place) {
+    while (pending.size() > mark) {
       Pending last = pending.removeLast();
-      Ahead before = last.before();
+      PendingState before = last.before();
       if (before != null) {
-        ahead.put(last.producerId(), before);
+        pendingStates.put(last.producerId(), before);
       } else {
-        ahead.remove(last.producerId());
-        newAhead -= isNewLasting(last.producerId()) ? 1 : 0;
+        pendingStates.remove(last.producerId());
+        pendingNewProducers -= isNewLasting(last.producerId()) ? 1 : 0;
       }
     }
   }
 
   /** The leadership ended. */
-  public void forgetAppended() {
-    ahead.clear();
+  public void clearPending() {
+    pendingStates.clear();
     pending.clear();
-    newAhead = 0;
+    pendingNewProducers = 0;
     term = 0;
   }
 
@@ -168,12 +168,12 @@ public final class PartitionProducers {
       throw new IllegalStateException(
           "applied records of " + producerId + ", appended were those of " + first.producerId());
     }
-    newAhead -= wasNew ? 1 : 0;
-    Ahead left = ahead.get(producerId);
+    pendingNewProducers -= wasNew ? 1 : 0;
+    PendingState left = pendingStates.get(producerId);
     if (left == null || left.entries() == 1) {
-      ahead.remove(producerId);
+      pendingStates.remove(producerId);
     } else {
-      ahead.put(producerId, new Ahead(left.state(), left.entries() - 1));
+      pendingStates.put(producerId, new PendingState(left.state(), left.entries() - 1));
     }
   }
 
@@ -209,7 +209,7 @@ public final class PartitionProducers {
 
   /** Takes what {@link #checkpoint} gave. */
   public void restore(byte[] state) {
-    forgetAppended();
+    clearPending();
     table.replace(ProducerTableCodec.decode(state));
   }
 }

@@ -15,7 +15,7 @@ final class ProducerRules {
   private ProducerRules() {}
 
   /** All parts or none are appended, but for those at the beginning that are there already. */
-  static Verdict judge(ProducerState state, ProducerWrite write) {
+  static Verdict validate(ProducerState state, ProducerWrite write) {
     if (write.epoch() < state.epoch()) {
       return new Verdict.Refused(Refusal.FENCED, state);
     }
@@ -33,7 +33,7 @@ final class ProducerRules {
       Segment segment = part.segment();
       if (segment.lastSequence() <= state.lastSequence()) {
         long offset = state.offsetOf(segment);
-        if (offset < 0 && !isThere(state, write, segment)) {
+        if (offset < 0 && !isInLog(state, write, segment)) {
           return new Verdict.Refused(Refusal.REGRESSED, state);
         }
         offsets.add(offset);
@@ -58,7 +58,7 @@ final class ProducerRules {
    *   two calls at once, routed: 6..10 comes first and is appended; 1..5 comes, and is refused
    * </pre>
    */
-  private static boolean isThere(ProducerState state, ProducerWrite write, Segment segment) {
+  private static boolean isInLog(ProducerState state, ProducerWrite write, Segment segment) {
     return !write.routed() || state.isComplete(segment);
   }
 
@@ -66,7 +66,7 @@ final class ProducerRules {
    * An opening takes an epoch that is above the present one. The same again, with the same session,
    * is the same opening sent twice.
    */
-  static Verdict judgeOpening(ProducerState state, long epoch, long session) {
+  static Verdict validateOpening(ProducerState state, long epoch, long session) {
     if (epoch > state.epoch()) {
       return new Verdict.Append(List.of());
     }

@@ -35,9 +35,9 @@ public final class StreamNumbering {
    * @param producerId name of the producer
    * @param epoch its epoch
    */
-  public record Who(String topic, String producerId, long epoch) {}
+  public record Owner(String topic, String producerId, long epoch) {}
 
-  private final Who who;
+  private final Owner owner;
 
   /** Partitions that the stream may write to; empty for all. */
   private final List<Integer> partitions;
@@ -59,8 +59,8 @@ public final class StreamNumbering {
   /** Last sequence that was sent to a partition. */
   private final Map<Integer, Long> lastSent = new TreeMap<>();
 
-  private StreamNumbering(Who who, List<Integer> partitions, long firstMax) {
-    this.who = who;
+  private StreamNumbering(Owner owner, List<Integer> partitions, long firstMax) {
+    this.owner = owner;
     this.partitions = List.copyOf(partitions);
     this.firstMax = firstMax;
   }
@@ -71,18 +71,18 @@ public final class StreamNumbering {
    * @param partitions those in which it opened it; empty for all
    * @param lastSequence the highest sequence in these
    */
-  public static StreamNumbering opened(Who who, List<Integer> partitions, long lastSequence) {
-    return new StreamNumbering(who, partitions, lastSequence + 1);
+  public static StreamNumbering opened(Owner owner, List<Integer> partitions, long lastSequence) {
+    return new StreamNumbering(owner, partitions, lastSequence + 1);
   }
 
   /** Of a stream that goes on with an epoch that was opened before. */
-  public static StreamNumbering attached(Who who) {
-    return new StreamNumbering(who, List.of(), Long.MAX_VALUE);
+  public static StreamNumbering attached(Owner owner) {
+    return new StreamNumbering(owner, List.of(), Long.MAX_VALUE);
   }
 
   /** Name of the producer. */
   public String producerId() {
-    return who.producerId();
+    return owner.producerId();
   }
 
   /**
@@ -94,7 +94,7 @@ public final class StreamNumbering {
    */
   public Decision<Ok> take(long firstSequence, int count, @Nullable Integer partition) {
     Numbering other = partition == null ? Numbering.NAMED : Numbering.ROUTED;
-Decision<Ok> valid = new ProducerClaim(who.producerId(), who.epoch(), firstSequence).check(count)
+Decision<Ok> valid = new ProducerClaim(owner.producerId(), owner.epoch(), firstSequence).check(count)
 .then(ok -> numbering == other ? Decision.refuse(mixed()) : checkOpened(partition))
 .then(ok -> partition == null ? checkRouted(firstSequence) : checkNamed(firstSequence, partition));
 if (valid.isRefused()) { return valid; }
@@ -136,38 +136,38 @@ if (valid.isRefused()) { return valid; }
     return Decision.refuse(BrokerError.of(
         isGap ? ErrorReason.ERROR_REASON_SEQUENCE_GAP : ErrorReason.ERROR_REASON_SEQUENCE_REGRESSED,
         "Producer '"
-            + who.producerId()
+            + owner.producerId()
             + "' of '"
-            + who.topic()
+            + owner.topic()
             + "' sent "
             + firstSequence
             + (isGap ? " after only " : " after ")
             + last
             + ": on a stream each batch follows the one before",
         "producer_id",
-        who.producerId(),
+        owner.producerId(),
         "last_sequence",
         last,
         "got",
         firstSequence,
         "topic",
-        who.topic()));
+        owner.topic()));
   }
 
   private BrokerError mixed() {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_PRODUCER_NUMBERING_MIXED,
         "Producer '"
-            + who.producerId()
+            + owner.producerId()
             + "' of '"
-            + who.topic()
+            + owner.topic()
             + (numbering == Numbering.ROUTED
                 ? "' left the partition to the broker before on this stream, and names it now"
                 : "' named the partition before on this stream, and does not now"),
         "producer_id",
-        who.producerId(),
+        owner.producerId(),
         "topic",
-        who.topic());
+        owner.topic());
   }
 
   /**
@@ -190,6 +190,6 @@ if (valid.isRefused()) { return valid; }
   /** Parts of one partition, in order, to be written together. */
   public ProducerWrite write(List<ProducerWrite.Part> parts) {
     return new ProducerWrite(
-        who.producerId(), who.epoch(), numbering == Numbering.ROUTED, completeFrom, parts);
+        owner.producerId(), owner.epoch(), numbering == Numbering.ROUTED, completeFrom, parts);
   }
 }

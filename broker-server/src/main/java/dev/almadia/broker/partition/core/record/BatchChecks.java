@@ -30,7 +30,7 @@ public final class BatchChecks {
   /**
    * Checks a batch. The size comes first, so that nothing large is worked on in vain; the checksum
    * before the content, because flipped bits are not the producer's garbage. A compressed batch is
-   * inflated for it, which takes up to some 10 ms a mebibyte: see {@link #isLong}.
+   * inflated for it, which takes up to some 10 ms a mebibyte: see {@link #isSlow}.
    *
    * @param content the bytes of its field records or compressed
    * @param topic name of the topic, for errors
@@ -55,7 +55,7 @@ public final class BatchChecks {
   }
 
   /** Whether the check takes too long for a thread that many calls share. */
-  public static boolean isLong(OpaqueRecordBatch batch, ByteSlice content) {
+  public static boolean isSlow(OpaqueRecordBatch batch, ByteSlice content) {
     return batch.hasCompressed()
         && CompressedSet.read(content) instanceof CompressedSet.Reading.Sound sound
         && sound.set().uncompressedBytes() > SHORT_BYTES_MAX;
@@ -79,7 +79,7 @@ public final class BatchChecks {
     RecordSetScanner.Scan.Sound sound = (RecordSetScanner.Scan.Sound) scan;
     if (sound.hasLongTag()) {
       return checkPlain(
-          batch.toBuilder().clearCrc32C().build(), writtenAnew(records), topic, config);
+          batch.toBuilder().clearCrc32C().build(), reserialized(records), topic, config);
     }
     if (!isCount(batch.getRecordCount(), sound.count())) {
       return Decision.refuse(countMismatch(batch.getRecordCount(), sound.count()));
@@ -137,7 +137,7 @@ RecordSetScanner.Scan.Sound sound = scan.value();
   }
 
   /** The same records, as protobuf writes them. */
-  private static ByteSlice writtenAnew(ByteSlice records) {
+  private static ByteSlice reserialized(ByteSlice records) {
     try {
       ByteBuffer bytes = ByteBuffer.wrap(records.array(), records.offset(), records.length());
       return ByteSlice.of(RecordSet.parseFrom(bytes).toByteArray());

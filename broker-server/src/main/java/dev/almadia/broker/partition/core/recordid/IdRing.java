@@ -68,7 +68,7 @@ final class IdRing {
   /**
    * Whoever is from a later time than this is from then: the log's time was wrong, and has fallen.
    */
-  void noneIsAfter(long timeMs) {
+  void clampTimesTo(long timeMs) {
     for (int i = size - 1; i >= 0 && times[place(i)] > timeMs; i--) {
       times[place(i)] = timeMs;
     }

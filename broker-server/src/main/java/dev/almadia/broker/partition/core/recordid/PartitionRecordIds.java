@@ -24,10 +24,10 @@ public final class PartitionRecordIds {
    *
    * @param ids of the batch
    * @param recordCount its number of records
-   * @param isJudged false if its producer numbers its records: then sequences say what is there,
+   * @param isDeduplicated false if its producer numbers its records: then sequences say what is there,
    *     and the ids are only to be remembered
    */
-  public record Asked(RecordIds ids, int recordCount, boolean isJudged) {}
+  public record Batch(RecordIds ids, int recordCount, boolean isDeduplicated) {}
 
   /**
    * What a leader goes by.
@@ -36,38 +36,38 @@ public final class PartitionRecordIds {
    * @param nowMs the log's time if a batch is appended now, milliseconds since 1970
    * @param idsMax how many ids the partition may remember
    */
-  public record Terms(DedupSetting setting, long nowMs, int idsMax) {}
+  public record Limits(DedupSetting setting, long nowMs, int idsMax) {}
 
   private final RecordIdIndex index = new RecordIdIndex();
-  private final IdRing ahead = new IdRing();
+  private final IdRing pendingIds = new IdRing();
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
   /** Term in which all of that was appended. */
   private long term;
 
   /** What the leader of a term says to a batch. */
-  public IdVerdict judge(long leaderTerm, Asked asked, Terms terms) {
+  public IdVerdict validate(long leaderTerm, Batch batch, Limits limits) {
     enterTerm(leaderTerm);
-    DedupSetting setting = setting().newest(terms.setting());
+    DedupSetting setting = setting().newest(limits.setting());
     if (!setting.isOn()) {
       return new IdVerdict.Append();
     }
-    RecordIds ids = asked.ids();
+    RecordIds ids = batch.ids();
     if (!ids.isRead()) {
       return new IdVerdict.Unread();
     }
     // What is from then or before is not known any more.
-    long forgottenMs = LogGrowth.timeAfter(timeMs(), terms.nowMs()) - setting.windowMs();
-    if (asked.isJudged()) {
-      Originals originals = originals(asked, forgottenMs);
+    long expiredMs = LogGrowth.timeAfter(timeMs(), limits.nowMs()) - setting.windowMs();
+    if (batch.isDeduplicated()) {
+      Originals originals = originals(batch, expiredMs);
       if (originals != null) {
         return new IdVerdict.Known(originals);
       }
     }
-    int held = index.ring().size() + ahead.size();
-    if (ids.size() > 0 && held + (long) ids.size() > terms.idsMax()) {
-      int gone = index.ring().countUpTo(forgottenMs) + ahead.countUpTo(forgottenMs);
-      if (held - gone + (long) ids.size() > terms.idsMax()) {
+    int held = index.ring().size() + pendingIds.size();
+    if (ids.size() > 0 && held + (long) ids.size() > limits.idsMax()) {
+      int gone = index.ring().countUpTo(expiredMs) + pendingIds.countUpTo(expiredMs);
+      if (held - gone + (long) ids.size() > limits.idsMax()) {
         return new IdVerdict.Full(setting.windowMs(), oldestMs(gone));
       }
     }
@@ -76,7 +76,7 @@ public final class PartitionRecordIds {
 
   private void enterTerm(long leaderTerm) {
     if (leaderTerm != term) {
-      forgetAppended();
+      clearPending();
       term = leaderTerm;
     }
   }
@@ -97,21 +97,21 @@ public final class PartitionRecordIds {
       return ring.timeMs(ring.place(gone));
     }
     int goneAhead = gone - ring.size();
-    return goneAhead < ahead.size() ? ahead.timeMs(ahead.place(goneAhead)) : -1;
+    return goneAhead < pendingIds.size() ? pendingIds.timeMs(pendingIds.place(goneAhead)) : -1;
   }
 
   /** Null if no record is known. */
-  private @Nullable Originals originals(Asked asked, long forgottenMs) {
-    RecordIds ids = asked.ids();
+  private @Nullable Originals originals(Batch batch, long expiredMs) {
+    RecordIds ids = batch.ids();
     long[] places = null;
     for (int id = 0; id < ids.size(); id++) {
-      long original = original(ids.high(id), ids.low(id), forgottenMs);
+      long original = original(ids.high(id), ids.low(id), expiredMs);
       int first = ids.firstOf(id);
       if (original < 0 && first == id) {
         continue;
       }
       if (places == null) {
-        places = new long[asked.recordCount()];
+        places = new long[batch.recordCount()];
         Arrays.fill(places, Originals.NEW);
       }
       places[ids.position(id)] = original >= 0 ? original : -1L - ids.position(first);
@@ -119,19 +119,19 @@ public final class PartitionRecordIds {
     return places == null ? null : new Originals(places);
   }
 
-  private long original(long high, long low, long forgottenMs) {
-    int place = ahead.find(high, low);
-    IdRing ring = ahead;
+  private long original(long high, long low, long expiredMs) {
+    int place = pendingIds.find(high, low);
+    IdRing ring = pendingIds;
     if (place == IdRing.NONE) {
       ring = index.ring();
       place = ring.find(high, low);
     }
-    return place == IdRing.NONE || ring.timeMs(place) <= forgottenMs ? -1 : ring.offset(place);
+    return place == IdRing.NONE || ring.timeMs(place) <= expiredMs ? -1 : ring.offset(place);
   }
 
   /**
    * What the entry of a batch is to say of its ids; null if nothing. To be asked after {@link
-   * #judge}, in the same term.
+   * #validate}, in the same term.
    */
   public @Nullable RecordIdStamp stamp(RecordIds ids, DedupSetting known) {
     DedupSetting before = setting();
@@ -146,15 +146,15 @@ public final class PartitionRecordIds {
   /**
    * The leader appends an entry with a stamp.
    *
-   * @return to be given to {@link #takeBack} should the log not take it
+   * @return to be given to {@link #rollBack} should the log not take it
    */
   public int appended(RecordIdStamp stamp, long firstOffset, long appendMs) {
     int place = pending.size();
     long timeMs = LogGrowth.timeAfter(timeMs(), appendMs);
-    ahead.noneIsAfter(timeMs);
+    pendingIds.clampTimesTo(timeMs);
     RecordIds ids = stamp.ids();
     for (int id = 0; id < ids.size(); id++) {
-      ahead.add(ids.high(id), ids.low(id), firstOffset + ids.position(id), timeMs);
+      pendingIds.add(ids.high(id), ids.low(id), firstOffset + ids.position(id), timeMs);
     }
     pending.addLast(new Pending(ids.size(), setting().newest(stamp.setting()), timeMs));
     return place;
@@ -166,7 +166,7 @@ public final class PartitionRecordIds {
    *
    * @param leaderTerm term in which it was to be appended
    */
-  public void takeBack(long leaderTerm, int place) {
+  public void rollBack(long leaderTerm, int place) {
     if (leaderTerm != term) {
       return;
     }
@@ -174,12 +174,12 @@ public final class PartitionRecordIds {
     while (pending.size() > place) {
       ids += pending.removeLast().ids();
     }
-    ahead.dropNewest(ids);
+    pendingIds.dropNewest(ids);
   }
 
   /** The leadership ended. */
-  public void forgetAppended() {
-    ahead.clear();
+  public void clearPending() {
+    pendingIds.clear();
     pending.clear();
     term = 0;
   }
@@ -195,7 +195,7 @@ public final class PartitionRecordIds {
       throw new IllegalStateException(
           "applied " + stamp.ids().size() + " record ids, appended were " + first.ids());
     }
-    ahead.dropOldest(first.ids());
+    pendingIds.dropOldest(first.ids());
   }
 
   /** Number of ids that are applied. */
@@ -219,7 +219,7 @@ public final class PartitionRecordIds {
    * @param from where it begins; it goes to the end
    */
   public void restore(byte[] bytes, int from) {
-    forgetAppended();
+    clearPending();
     if (!RecordIdCodec.decode(bytes, from, index)) {
       throw new IllegalStateException("no record ids in " + bytes.length + " bytes");
     }

@@ -25,7 +25,7 @@ final class RecordIdIndex {
       ring.clear();
       return;
     }
-    ring.noneIsAfter(timeMs);
+    ring.clampTimesTo(timeMs);
     ring.dropOldest(ring.countUpTo(timeMs - setting.windowMs()));
     RecordIds ids = stamp.ids();
     for (int id = 0; id < ids.size(); id++) {

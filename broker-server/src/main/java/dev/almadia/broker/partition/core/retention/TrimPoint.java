@@ -57,12 +57,12 @@ public record TrimPoint(long index, long startOffset, long records, long bytes) 
    * and to look at one is to read it.
    *
    * @param guess given the first batch, an offset near which the first one is that stays
-   * @param goes true of some first batches, and of none behind them
+   * @param isTrimmed true of some first batches, and of none behind them
    */
   private static TrimPoint of(
-      PartitionLog log, ToLongFunction<LoggedBatch> guess, Predicate<LoggedBatch> goes) {
+      PartitionLog log, ToLongFunction<LoggedBatch> guess, Predicate<LoggedBatch> isTrimmed) {
     LoggedBatch first = log.batches().at(log.startOffset());
-    if (!goes.test(first)) {
+    if (!isTrimmed.test(first)) {
       return nothing(log);
     }
     LoggedBatch last = first;
@@ -72,7 +72,7 @@ public record TrimPoint(long index, long startOffset, long records, long bytes) 
     long step = 1;
     while (last.nextOffset() < end) {
       LoggedBatch found = log.batches().at(Math.max(last.nextOffset(), Math.min(next, end - 1)));
-      boolean isGone = goes.test(found);
+      boolean isGone = isTrimmed.test(found);
       if (isGone) {
         last = found;
       } else {

@@ -44,12 +44,12 @@ class PartitionProducersTest {
     nextOffset += stamp.segments().stream().mapToInt(Segment::count).sum();
   }
 
-  private Verdict judge(ProducerWrite write) {
-    return producers.judge(2, write, MAX);
+  private Verdict validate(ProducerWrite write) {
+    return producers.validate(2, write, MAX);
   }
 
   private void assertRefused(ProducerWrite write, Refusal refusal) {
-    assertThat(judge(write))
+    assertThat(validate(write))
         .isInstanceOfSatisfying(
             Verdict.Refused.class, refused -> assertThat(refused.refusal()).isEqualTo(refusal));
   }
@@ -60,9 +60,9 @@ class PartitionProducersTest {
     nextOffset += 10;
     apply(named(6, 3));
 
-    assertThat(judge(named(1, 5))).isEqualTo(new Verdict.Duplicate(List.of(0L)));
-    assertThat(judge(named(6, 3))).isEqualTo(new Verdict.Duplicate(List.of(15L)));
-    assertThat(judge(named(9, 1))).isEqualTo(new Verdict.Append(List.of()));
+    assertThat(validate(named(1, 5))).isEqualTo(new Verdict.Duplicate(List.of(0L)));
+    assertThat(validate(named(6, 3))).isEqualTo(new Verdict.Duplicate(List.of(15L)));
+    assertThat(validate(named(9, 1))).isEqualTo(new Verdict.Append(List.of()));
   }
 
   @Test
@@ -71,16 +71,16 @@ class PartitionProducersTest {
 
     assertRefused(named(7, 1), Refusal.GAP);
     assertRefused(named(4, 3), Refusal.REGRESSED);
-    assertThat(judge(named(2, 2))).isEqualTo(new Verdict.Duplicate(List.of(1L)));
+    assertThat(validate(named(2, 2))).isEqualTo(new Verdict.Duplicate(List.of(1L)));
   }
 
   @Test
   void routedRecordsHaveGapsButMissNothingThatTheStreamKnowsOf() {
     apply(routed(3, 9, 2, 0));
 
-    assertThat(judge(routed(3, 9, 2, 0))).isEqualTo(new Verdict.Duplicate(List.of(0L)));
-    assertThat(judge(routed(20, 20, 1, 9))).isEqualTo(new Verdict.Append(List.of()));
-    assertThat(judge(routed(20, 20, 1, 0))).isEqualTo(new Verdict.Append(List.of()));
+    assertThat(validate(routed(3, 9, 2, 0))).isEqualTo(new Verdict.Duplicate(List.of(0L)));
+    assertThat(validate(routed(20, 20, 1, 9))).isEqualTo(new Verdict.Append(List.of()));
+    assertThat(validate(routed(20, 20, 1, 0))).isEqualTo(new Verdict.Append(List.of()));
     assertRefused(routed(20, 20, 1, 15), Refusal.GAP);
     assertRefused(named(10, 1), Refusal.NUMBERING_MIXED);
   }
@@ -92,7 +92,7 @@ class PartitionProducersTest {
     apply(routed(21, 25, 5, 10));
     assertRefused(routed(11, 15, 5, 10), Refusal.REGRESSED);
 
-    assertThat(judge(routed(6, 10, 5, 0))).isEqualTo(new Verdict.Duplicate(List.of(0L)));
+    assertThat(validate(routed(6, 10, 5, 0))).isEqualTo(new Verdict.Duplicate(List.of(0L)));
   }
 
   @Test
@@ -102,9 +102,9 @@ class PartitionProducersTest {
       apply(streamed(1, 1 + 3L * i, 2 + 3L * i));
     }
 
-    assertThat(judge(streamed(1, 1, 2))).isEqualTo(new Verdict.Duplicate(List.of(-1L)));
-    assertThat(judge(routed(1, 2, 2, 0))).isEqualTo(new Verdict.Duplicate(List.of(-1L)));
-    assertThat(judge(streamed(1, 4, 5))).isEqualTo(new Verdict.Duplicate(List.of(2L)));
+    assertThat(validate(streamed(1, 1, 2))).isEqualTo(new Verdict.Duplicate(List.of(-1L)));
+    assertThat(validate(routed(1, 2, 2, 0))).isEqualTo(new Verdict.Duplicate(List.of(-1L)));
+    assertThat(validate(streamed(1, 4, 5))).isEqualTo(new Verdict.Duplicate(List.of(2L)));
   }
 
   @Test
@@ -118,8 +118,8 @@ class PartitionProducersTest {
     assertRefused(streamed(1, 5, 6), Refusal.REGRESSED);
     assertRefused(streamed(1, 2, 4), Refusal.REGRESSED);
     assertRefused(streamed(1, 10, 11), Refusal.REGRESSED);
-    assertThat(judge(streamed(1, 1, 2))).isEqualTo(new Verdict.Duplicate(List.of(-1L)));
-    assertThat(judge(streamed(1, 11, 12))).isEqualTo(new Verdict.Duplicate(List.of(-1L)));
+    assertThat(validate(streamed(1, 1, 2))).isEqualTo(new Verdict.Duplicate(List.of(-1L)));
+    assertThat(validate(streamed(1, 11, 12))).isEqualTo(new Verdict.Duplicate(List.of(-1L)));
   }
 
   @Test
@@ -130,7 +130,7 @@ class PartitionProducersTest {
     }
 
     assertRefused(streamed(1, 1, 2), Refusal.REGRESSED);
-    assertThat(judge(streamed(11, 11, 12))).isEqualTo(new Verdict.Duplicate(List.of(-1L)));
+    assertThat(validate(streamed(11, 11, 12))).isEqualTo(new Verdict.Duplicate(List.of(-1L)));
   }
 
   @Test
@@ -141,7 +141,7 @@ class PartitionProducersTest {
     assertRefused(named(6, 1), Refusal.FENCED);
     Segment next = new Segment(6, 6, 1);
     assertRefused(ProducerWrite.of("p", 2, false, next, 5), Refusal.UNKNOWN_EPOCH);
-    assertThat(judge(ProducerWrite.of("p", 1, false, next, 5)))
+    assertThat(validate(ProducerWrite.of("p", 1, false, next, 5)))
         .isEqualTo(new Verdict.Append(List.of()));
     assertThat(producers.applied("p").lastSequence()).isEqualTo(5);
     assertThat(producers.applied("p").lastOffset()).isEqualTo(4);
@@ -151,9 +151,9 @@ class PartitionProducersTest {
   void ofTwoOpeningsWithOneEpochTheFirstWins() {
     producers.applyOpening(1, "p", 1, 77);
 
-    assertThat(producers.judgeOpening(2, "p", 1, 77, MAX)).isInstanceOf(Verdict.Duplicate.class);
-    assertThat(producers.judgeOpening(2, "p", 1, 78, MAX)).isInstanceOf(Verdict.Refused.class);
-    assertThat(producers.judgeOpening(2, "p", 2, 78, MAX)).isInstanceOf(Verdict.Append.class);
+    assertThat(producers.validateOpening(2, "p", 1, 77, MAX)).isInstanceOf(Verdict.Duplicate.class);
+    assertThat(producers.validateOpening(2, "p", 1, 78, MAX)).isInstanceOf(Verdict.Refused.class);
+    assertThat(producers.validateOpening(2, "p", 2, 78, MAX)).isInstanceOf(Verdict.Append.class);
     producers.applyOpening(1, "p", 1, 78);
     assertThat(producers.applied("p").session()).isEqualTo(77);
   }
@@ -162,15 +162,15 @@ class PartitionProducersTest {
   void onlySoManyProducersAreTakenAlsoOfThoseOnTheirWay() {
     apply(named(1, 5));
     ProducerStamp stamp = new ProducerStamp("q", 0, false, 0, List.of(new Segment(1, 1, 1)));
-    assertThat(judge(named(6, 1))).isInstanceOf(Verdict.Append.class);
+    assertThat(validate(named(6, 1))).isInstanceOf(Verdict.Append.class);
     int place = producers.appended(stamp, 5, 1000);
 
     ProducerWrite third = ProducerWrite.of("r", 0, false, new Segment(1, 1, 1), 0);
-    assertThat(producers.judge(2, third, 2))
+    assertThat(producers.validate(2, third, 2))
         .isEqualTo(new Verdict.Refused(Refusal.LIMIT, ProducerState.NEW));
-    assertThat(producers.judge(2, named(6, 1), 2)).isInstanceOf(Verdict.Append.class);
-    producers.takeBack(2, place);
-    assertThat(producers.judge(2, third, 2)).isInstanceOf(Verdict.Append.class);
+    assertThat(producers.validate(2, named(6, 1), 2)).isInstanceOf(Verdict.Append.class);
+    producers.rollBack(2, place);
+    assertThat(producers.validate(2, third, 2)).isInstanceOf(Verdict.Append.class);
   }
 
   @Test
@@ -180,7 +180,7 @@ class PartitionProducersTest {
     ProducerWrite.Part next = new ProducerWrite.Part(new Segment(6, 6, 1), 5);
     ProducerWrite.Part behindAGap = new ProducerWrite.Part(new Segment(8, 8, 1), 7);
 
-    assertThat(judge(new ProducerWrite("p", 0, false, 0, List.of(known, next))))
+    assertThat(validate(new ProducerWrite("p", 0, false, 0, List.of(known, next))))
         .isEqualTo(new Verdict.Append(List.of(3L)));
     assertRefused(
         new ProducerWrite("p", 0, false, 0, List.of(known, next, behindAGap)), Refusal.GAP);
@@ -189,11 +189,11 @@ class PartitionProducersTest {
   @Test
   void aNewTermForgetsWhatWasAppendedInTheOneBefore() {
     ProducerStamp stamp = new ProducerStamp("p", 0, false, 0, List.of(new Segment(1, 3, 3)));
-    assertThat(judge(named(1, 3))).isInstanceOf(Verdict.Append.class);
+    assertThat(validate(named(1, 3))).isInstanceOf(Verdict.Append.class);
     int unused = producers.appended(stamp, 0, 1000);
 
-    assertThat(producers.judge(2, named(1, 3), MAX)).isInstanceOf(Verdict.Duplicate.class);
-    assertThat(producers.judge(3, named(1, 3), MAX)).isInstanceOf(Verdict.Append.class);
+    assertThat(producers.validate(2, named(1, 3), MAX)).isInstanceOf(Verdict.Duplicate.class);
+    assertThat(producers.validate(3, named(1, 3), MAX)).isInstanceOf(Verdict.Append.class);
   }
 
   @Test
@@ -277,7 +277,7 @@ class PartitionProducersTest {
     /** What was appended may be committed by the next leader, up to some place. */
     private void loseLeadership() {
       if (random.nextBoolean()) {
-        real.forgetAppended();
+        real.clearPending();
       }
       commitSome();
       uncommitted.clear();
@@ -289,13 +289,13 @@ class PartitionProducersTest {
       String id = producer();
       long epoch = Math.max(1, ahead.epoch(id) + random.nextInt(3) - 1);
       long session = random.nextInt(4) == 0 ? ahead.session(id) : random.nextLong();
-      ProducerTwin.Said said = ahead.judgeOpening(id, epoch, session);
-      Verdict verdict = real.judgeOpening(term, id, epoch, session, MAX);
+      ProducerTwin.Said said = ahead.validateOpening(id, epoch, session);
+      Verdict verdict = real.validateOpening(term, id, epoch, session, MAX);
       compare(verdict, said, List.of());
       if (verdict instanceof Verdict.Append) {
         int place = real.opened(id, epoch, session);
         if (random.nextInt(5) == 0) {
-          real.takeBack(term, place);
+          real.rollBack(term, place);
           return;
         }
         ahead.open(id, epoch, session);
@@ -309,8 +309,8 @@ class PartitionProducersTest {
 
     private void write() {
       ProducerWrite write = nextWrite(producer());
-      ProducerTwin.Said said = ahead.judge(write);
-      Verdict verdict = real.judge(term, write, MAX);
+      ProducerTwin.Said said = ahead.validate(write);
+      Verdict verdict = real.validate(term, write, MAX);
       List<Segment> newest = ahead.newestFirst(write.producerId());
       compare(
           verdict,
@@ -324,7 +324,7 @@ class PartitionProducersTest {
       long first = nextOffset + random.nextInt(2);
       int place = real.appended(stamp, first, term);
       if (random.nextInt(5) == 0) {
-        real.takeBack(term, place);
+        real.rollBack(term, place);
         return;
       }
       nextOffset = first + stamp.segments().stream().mapToInt(Segment::count).sum();

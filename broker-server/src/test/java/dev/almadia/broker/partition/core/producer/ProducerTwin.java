@@ -65,7 +65,7 @@ final class ProducerTwin {
     return producers.getOrDefault(id, new One());
   }
 
-  Said judge(ProducerWrite write) {
+  Said validate(ProducerWrite write) {
     One one = of(write.producerId());
     if (write.epoch() != one.epoch) {
       return new Said(write.epoch() < one.epoch ? "FENCED" : "UNKNOWN_EPOCH", List.of());
@@ -140,7 +140,7 @@ final class ProducerTwin {
         .anyMatch(stored -> stored.segment().equals(segment));
   }
 
-  Said judgeOpening(String id, long epoch, long session) {
+  Said validateOpening(String id, long epoch, long session) {
     One one = of(id);
     if (epoch > one.epoch) {
       return new Said("append", List.of());

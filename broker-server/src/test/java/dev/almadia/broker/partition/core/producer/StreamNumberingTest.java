@@ -16,7 +16,7 @@ class StreamNumberingTest {
 
   private static StreamNumbering opened(long lastSequence, Integer... partitions) {
     return StreamNumbering.opened(
-        new StreamNumbering.Who("orders", "p", 3), List.of(partitions), lastSequence);
+        new StreamNumbering.Owner("orders", "p", 3), List.of(partitions), lastSequence);
   }
 
   private static void assertRefused(Decision<Ok> taken, ErrorReason reason, long last, long got) {
@@ -87,7 +87,7 @@ class StreamNumberingTest {
 
   @Test
   void aStreamThatAttachesMayBeginAnywhereButWithASequence() {
-    StreamNumbering stream = StreamNumbering.attached(new StreamNumbering.Who("orders", "p", 3));
+    StreamNumbering stream = StreamNumbering.attached(new StreamNumbering.Owner("orders", "p", 3));
     for (long bad : new long[] {0, -1, Long.MAX_VALUE}) {
       assertThat(stream.take(bad, 1, null).error().reason())
           .isEqualTo(ErrorReason.ERROR_REASON_INVALID_ARGUMENT);

@@ -78,7 +78,7 @@ class StreamResendsTest {
       partition.producers.applyOpening(1, "p", epoch, epoch);
       last = Math.max(last, partition.producers.applied("p").lastSequence());
     }
-    return StreamNumbering.opened(new StreamNumbering.Who("orders", "p", epoch), List.of(), last);
+    return StreamNumbering.opened(new StreamNumbering.Owner("orders", "p", epoch), List.of(), last);
   }
 
   /** A stream from some batch on, of which each partition gets a beginning. */
@@ -143,7 +143,7 @@ class StreamResendsTest {
   /** What the leader does; false if it refuses. */
   private boolean write(int p, ProducerWrite write) {
     Partition partition = partitions.get(p);
-    Verdict verdict = partition.producers.judge(1, write, 10);
+    Verdict verdict = partition.producers.validate(1, write, 10);
     if (verdict instanceof Verdict.Refused refused) {
       assertThat(refused.refusal()).isIn(Refusal.REGRESSED, Refusal.GAP);
       return false;

@@ -30,7 +30,7 @@ class TransientProducersTest {
   }
 
   private void assertRefused(ProducerWrite write, Refusal refusal) {
-    assertThat(producers.judge(2, write, MAX))
+    assertThat(producers.validate(2, write, MAX))
         .isInstanceOfSatisfying(
             Verdict.Refused.class, refused -> assertThat(refused.refusal()).isEqualTo(refusal));
   }
@@ -42,7 +42,7 @@ class TransientProducersTest {
 
     producers.applyOpening(1, "~a", 1, 77);
 
-    assertThat(producers.judge(2, write("~a", 1, 1, 5), MAX)).isInstanceOf(Verdict.Append.class);
+    assertThat(producers.validate(2, write("~a", 1, 1, 5), MAX)).isInstanceOf(Verdict.Append.class);
     assertRefused(write("~a", 0, 1, 5), Refusal.FENCED);
   }
 
@@ -56,8 +56,8 @@ class TransientProducersTest {
     producers.applyOpening(1, "~d", 1, 78);
 
     assertRefused(write("~b", 1, 1, 5), Refusal.UNKNOWN_EPOCH);
-    assertThat(producers.judge(2, write("~a", 1, 1, 5), MAX)).isInstanceOf(Verdict.Duplicate.class);
-    assertThat(producers.judge(2, write("~c", 1, 6, 1), MAX)).isInstanceOf(Verdict.Append.class);
+    assertThat(producers.validate(2, write("~a", 1, 1, 5), MAX)).isInstanceOf(Verdict.Duplicate.class);
+    assertThat(producers.validate(2, write("~c", 1, 6, 1), MAX)).isInstanceOf(Verdict.Append.class);
     assertThat(producers.size()).isEqualTo(REMEMBERED);
   }
 
@@ -65,13 +65,13 @@ class TransientProducersTest {
   void lastingProducersAreNeitherForgottenForThemNorCountedWithThem() {
     producers.apply(1, stamp("lasting", 0, 1, 5), 0, 1000);
     for (int i = 0; i < 10; i++) {
-      assertThat(producers.judgeOpening(2, "~" + i, 1, i, 1)).isInstanceOf(Verdict.Append.class);
+      assertThat(producers.validateOpening(2, "~" + i, 1, i, 1)).isInstanceOf(Verdict.Append.class);
       int unused = producers.opened("~" + i, 1, i);
       producers.applyOpening(2, "~" + i, 1, i);
     }
 
-    assertThat(producers.judge(2, write("lasting", 0, 6, 1), 1)).isInstanceOf(Verdict.Append.class);
-    assertThat(producers.judge(2, write("another", 0, 1, 1), 1))
+    assertThat(producers.validate(2, write("lasting", 0, 6, 1), 1)).isInstanceOf(Verdict.Append.class);
+    assertThat(producers.validate(2, write("another", 0, 1, 1), 1))
         .isEqualTo(new Verdict.Refused(Refusal.LIMIT, ProducerState.NEW));
     assertThat(producers.size()).isEqualTo(1 + REMEMBERED);
   }
@@ -82,10 +82,10 @@ class TransientProducersTest {
     producers.applyOpening(1, "~a", 4, 77);
     producers.apply(1, stamp("~a", 4, 1, 5), 0, 1000);
     for (String id : List.of("~b", "~c", "~d")) {
-      assertThat(producers.judgeOpening(2, id, 1, 1, MAX)).isInstanceOf(Verdict.Append.class);
+      assertThat(producers.validateOpening(2, id, 1, 1, MAX)).isInstanceOf(Verdict.Append.class);
       int unused = producers.opened(id, 1, 1);
     }
-    assertThat(producers.judge(2, write("~a", 4, 6, 2), MAX)).isInstanceOf(Verdict.Append.class);
+    assertThat(producers.validate(2, write("~a", 4, 6, 2), MAX)).isInstanceOf(Verdict.Append.class);
     int unused = producers.appended(stamp("~a", 4, 6, 2), 5, 1001);
     for (String id : List.of("~b", "~c", "~d")) {
       producers.applyOpening(2, id, 1, 1);
@@ -93,10 +93,10 @@ class TransientProducersTest {
     producers.apply(2, stamp("~a", 4, 6, 2), 5, 1001);
 
     assertThat(producers.applied("~a").epoch()).isEqualTo(4);
-    assertThat(producers.judge(2, write("~a", 4, 8, 1), MAX)).isInstanceOf(Verdict.Append.class);
-    assertThat(producers.judge(2, write("~a", 4, 6, 2), MAX))
+    assertThat(producers.validate(2, write("~a", 4, 8, 1), MAX)).isInstanceOf(Verdict.Append.class);
+    assertThat(producers.validate(2, write("~a", 4, 6, 2), MAX))
         .isEqualTo(new Verdict.Duplicate(List.of(5L)));
-    assertThat(producers.judge(2, write("~a", 4, 1, 5), MAX))
+    assertThat(producers.validate(2, write("~a", 4, 1, 5), MAX))
         .isEqualTo(new Verdict.Duplicate(List.of(-1L)));
     assertRefused(write("~b", 1, 1, 1), Refusal.UNKNOWN_EPOCH);
   }

@@ -112,8 +112,8 @@ class CompressedBatchTest {
         assertThat(error(packed)).isEqualTo(no.error());
         refused++;
       } else {
-        ProducedBatch one = ((Decision.Accepted<ProducedBatch>) plain).value();
-        ProducedBatch two = ((Decision.Accepted<ProducedBatch>) packed).value();
+        ProducedBatch one = plain.value();
+        ProducedBatch two = packed.value();
         assertThat(two.compressed()).isTrue();
         assertThat(two.count()).isEqualTo(one.count());
         assertThat(two.highestTimestampMs()).isEqualTo(one.highestTimestampMs());
@@ -294,7 +294,7 @@ class CompressedBatchTest {
       RecordSet set = RecordSets.random(random, 2 + random.nextInt(30));
       byte[] bytes = set.toByteArray();
       Decision<ProducedBatch> decision = check(of(codec, bytes, set.getRecordsCount()), any());
-      ProducedBatch whole = ((Decision.Accepted<ProducedBatch>) decision).value();
+      ProducedBatch whole = decision.value();
 
       int seen = 0;
       for (KeySplitter.Part part : KeySplitter.split(whole.plainRecords(), whole.count(), 4, 1)) {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.hash.Hashing;
 import dev.almadia.broker.partition.core.record.RecordIds;
-import dev.almadia.broker.partition.core.recordid.PartitionRecordIds.Asked;
-import dev.almadia.broker.partition.core.recordid.PartitionRecordIds.Terms;
+import dev.almadia.broker.partition.core.recordid.PartitionRecordIds.Batch;
+import dev.almadia.broker.partition.core.recordid.PartitionRecordIds.Limits;
 import dev.almadia.broker.transport.core.ByteSlice;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -50,13 +50,13 @@ class PartitionRecordIdsTest {
     nextOffset += texts.length;
   }
 
-  private IdVerdict judge(long nowMs, String... texts) {
-    return judge(WINDOW, nowMs, texts);
+  private IdVerdict validate(long nowMs, String... texts) {
+    return validate(WINDOW, nowMs, texts);
   }
 
-  private IdVerdict judge(DedupSetting setting, long nowMs, String... texts) {
-    Asked asked = new Asked(of(List.of(texts)), texts.length, true);
-    return ids.judge(2, asked, new Terms(setting, nowMs, MAX));
+  private IdVerdict validate(DedupSetting setting, long nowMs, String... texts) {
+    Batch asked = new Batch(of(List.of(texts)), texts.length, true);
+    return ids.validate(2, asked, new Limits(setting, nowMs, MAX));
   }
 
   private static long[] offsets(IdVerdict verdict, long firstNew) {
@@ -70,26 +70,26 @@ class PartitionRecordIdsTest {
   @Test
   void idsOfALeaderWhoseClockWasAheadAreForgottenWhenTheLogsTimeHasFallen() {
     apply(WINDOW, 90_000_000, "ahead");
-    assertThat(offsets(judge(10_000, "ahead"), 0)).containsExactly(40);
+    assertThat(offsets(validate(10_000, "ahead"), 0)).containsExactly(40);
 
     apply(WINDOW, 10_500, "right");
-    assertThat(offsets(judge(11_499, "ahead", "right"), 0)).containsExactly(40, 41);
-    assertThat(judge(11_500, "ahead", "right")).isEqualTo(new IdVerdict.Append());
+    assertThat(offsets(validate(11_499, "ahead", "right"), 0)).containsExactly(40, 41);
+    assertThat(validate(11_500, "ahead", "right")).isEqualTo(new IdVerdict.Append());
   }
 
   @Test
   void aRecordIsKnownByItsIdUntilExactlyTheWindowIsOver() {
     apply(WINDOW, 10_000, "a", "", "b");
 
-    assertThat(offsets(judge(10_999, "b", "a"), 0)).containsExactly(42, 40);
-    assertThat(judge(11_000, "b", "a")).isEqualTo(new IdVerdict.Append());
-    assertThat(judge(10_000, "c", "")).isEqualTo(new IdVerdict.Append());
+    assertThat(offsets(validate(10_999, "b", "a"), 0)).containsExactly(42, 40);
+    assertThat(validate(11_000, "b", "a")).isEqualTo(new IdVerdict.Append());
+    assertThat(validate(10_000, "c", "")).isEqualTo(new IdVerdict.Append());
   }
 
   @Test
   void recordsThatAreThereAndRecordsThatAreNotAreToldApart() {
     apply(WINDOW, 10_000, "a", "b");
-    IdVerdict verdict = judge(10_001, "x", "a", "", "y", "x", "b", "a");
+    IdVerdict verdict = validate(10_001, "x", "a", "", "y", "x", "b", "a");
 
     assertThat(offsets(verdict, 900)).containsExactly(900, 40, 901, 902, 900, 41, 40);
     Originals originals = ((IdVerdict.Known) verdict).originals();
@@ -100,15 +100,15 @@ class PartitionRecordIdsTest {
   @Test
   void whatIsFoundLaterOfTheNewRecordsIsPutToWhatWasFoundBefore() {
     apply(WINDOW, 10_000, "a");
-    Originals first = ((IdVerdict.Known) judge(10_001, "x", "a", "y", "x", "z", "y")).originals();
+    Originals first = ((IdVerdict.Known) validate(10_001, "x", "a", "y", "x", "z", "y")).originals();
     apply(WINDOW, 10_001, "y");
-    Originals later = ((IdVerdict.Known) judge(10_002, "x", "y", "z")).originals();
+    Originals later = ((IdVerdict.Known) validate(10_002, "x", "y", "z")).originals();
 
     Originals all = first.with(later);
 
     assertThat(all.newRecords()).containsExactly(0, 4);
     assertThat(all.offsets(new long[] {70, 71})).containsExactly(70, 40, 41, 70, 71, 41);
-    Originals repeats = ((IdVerdict.Known) judge(10_002, "q", "q", "r")).originals();
+    Originals repeats = ((IdVerdict.Known) validate(10_002, "q", "q", "r")).originals();
     assertThat(Originals.none(3).with(repeats).offsets(new long[] {5, 6})).containsExactly(5, 5, 6);
   }
 
@@ -117,52 +117,52 @@ class PartitionRecordIdsTest {
     apply(WINDOW, 10_000, "a");
     apply(WINDOW, 10_990, "b");
 
-    assertThat(offsets(judge(5_000, "a"), 0)).containsExactly(40);
+    assertThat(offsets(validate(5_000, "a"), 0)).containsExactly(40);
     apply(WINDOW, 11_000, "c");
-    assertThat(judge(5_000, "a")).isEqualTo(new IdVerdict.Append());
-    assertThat(offsets(judge(5_000, "b"), 0)).containsExactly(41);
+    assertThat(validate(5_000, "a")).isEqualTo(new IdVerdict.Append());
+    assertThat(offsets(validate(5_000, "b"), 0)).containsExactly(41);
     // What a leader with such a clock appends has the log's time, too.
     apply(WINDOW, 5_000, "d");
-    assertThat(offsets(judge(11_999, "d"), 0)).containsExactly(43);
+    assertThat(offsets(validate(11_999, "d"), 0)).containsExactly(43);
   }
 
   @Test
   void aLeaderThatIsBehindGoesByTheLogAndOneThatIsAheadByWhatItHasHeard() {
     apply(WINDOW, 10_000, "a");
 
-    assertThat(offsets(judge(new DedupSetting(4, 0), 10_500, "a"), 0)).containsExactly(40);
-    assertThat(offsets(judge(DedupSetting.NEVER, 10_500, "a"), 0)).containsExactly(40);
-    assertThat(judge(new DedupSetting(6, 500), 10_500, "a")).isEqualTo(new IdVerdict.Append());
-    assertThat(judge(new DedupSetting(6, 0), 10_001, "a")).isEqualTo(new IdVerdict.Append());
-    assertThat(offsets(judge(new DedupSetting(6, 5000), 14_999, "a"), 0)).containsExactly(40);
+    assertThat(offsets(validate(new DedupSetting(4, 0), 10_500, "a"), 0)).containsExactly(40);
+    assertThat(offsets(validate(DedupSetting.NEVER, 10_500, "a"), 0)).containsExactly(40);
+    assertThat(validate(new DedupSetting(6, 500), 10_500, "a")).isEqualTo(new IdVerdict.Append());
+    assertThat(validate(new DedupSetting(6, 0), 10_001, "a")).isEqualTo(new IdVerdict.Append());
+    assertThat(offsets(validate(new DedupSetting(6, 5000), 14_999, "a"), 0)).containsExactly(40);
   }
 
   @Test
   void idsThatNobodyReadAreAskedForOnlyWhereTheyMatter() {
-    Asked unread = new Asked(RecordIds.NOT_READ, 3, true);
+    Batch unread = new Batch(RecordIds.NOT_READ, 3, true);
 
-    assertThat(ids.judge(2, unread, new Terms(DedupSetting.NEVER, 1, MAX)))
+    assertThat(ids.validate(2, unread, new Limits(DedupSetting.NEVER, 1, MAX)))
         .isEqualTo(new IdVerdict.Append());
-    assertThat(ids.judge(2, unread, new Terms(WINDOW, 1, MAX))).isEqualTo(new IdVerdict.Unread());
+    assertThat(ids.validate(2, unread, new Limits(WINDOW, 1, MAX))).isEqualTo(new IdVerdict.Unread());
     apply(WINDOW, 10_000);
-    assertThat(ids.judge(2, unread, new Terms(DedupSetting.NEVER, 1, MAX)))
+    assertThat(ids.validate(2, unread, new Limits(DedupSetting.NEVER, 1, MAX)))
         .isEqualTo(new IdVerdict.Unread());
   }
 
   @Test
   void whoNumbersItsRecordsIsNotJudgedAndTheNewestOfItsCopiesCounts() {
     apply(WINDOW, 10_000, "a");
-    Asked numbered = new Asked(of(List.of("a", "a")), 2, false);
+    Batch numbered = new Batch(of(List.of("a", "a")), 2, false);
 
-    assertThat(ids.judge(2, numbered, new Terms(WINDOW, 10_001, MAX)))
+    assertThat(ids.validate(2, numbered, new Limits(WINDOW, 10_001, MAX)))
         .isEqualTo(new IdVerdict.Append());
     apply(WINDOW, 10_500, "a", "a");
-    assertThat(offsets(judge(11_499, "a"), 0)).containsExactly(42);
+    assertThat(offsets(validate(11_499, "a"), 0)).containsExactly(42);
     apply(WINDOW, 11_499, "z");
     assertThat(ids.size()).isEqualTo(3);
-    assertThat(offsets(judge(11_499, "a"), 0)).containsExactly(42);
+    assertThat(offsets(validate(11_499, "a"), 0)).containsExactly(42);
     apply(WINDOW, 11_500, "y");
-    assertThat(judge(11_500, "a")).isEqualTo(new IdVerdict.Append());
+    assertThat(validate(11_500, "a")).isEqualTo(new IdVerdict.Append());
   }
 
   @Test
@@ -172,10 +172,10 @@ class PartitionRecordIdsTest {
 
     RecordIdStamp stamp = ids.stamp(RecordIds.NOT_READ, off);
     assertThat(stamp).isEqualTo(new RecordIdStamp(off, RecordIds.NONE));
-    assertThat(judge(off, 10_001, "a")).isEqualTo(new IdVerdict.Append());
+    assertThat(validate(off, 10_001, "a")).isEqualTo(new IdVerdict.Append());
     int place = ids.appended(stamp, 41, 10_001);
     assertThat(ids.stamp(RecordIds.NOT_READ, off)).isNull();
-    ids.takeBack(2, place);
+    ids.rollBack(2, place);
     assertThat(ids.stamp(RecordIds.NOT_READ, off)).isNotNull();
     ids.apply(2, stamp, 41, 10_001);
     assertThat(ids.size()).isZero();
@@ -185,20 +185,20 @@ class PartitionRecordIdsTest {
 
   @Test
   void noMoreIdsAreTakenThanMayBeRememberedAndNoneIsForgottenForIt() {
-    Terms terms = new Terms(WINDOW, 10_900, 3);
+    Limits terms = new Limits(WINDOW, 10_900, 3);
     apply(WINDOW, 10_000, "a", "", "b");
 
-    assertThat(ids.judge(2, new Asked(of(List.of("c")), 1, true), terms))
+    assertThat(ids.validate(2, new Batch(of(List.of("c")), 1, true), terms))
         .isEqualTo(new IdVerdict.Append());
-    Asked two = new Asked(of(List.of("c", "d")), 2, true);
-    assertThat(ids.judge(2, two, terms)).isEqualTo(new IdVerdict.Full(1000, 10_000));
-    assertThat(ids.judge(2, new Asked(two.ids(), 2, false), terms))
+    Batch two = new Batch(of(List.of("c", "d")), 2, true);
+    assertThat(ids.validate(2, two, terms)).isEqualTo(new IdVerdict.Full(1000, 10_000));
+    assertThat(ids.validate(2, new Batch(two.ids(), 2, false), terms))
         .isEqualTo(new IdVerdict.Full(1000, 10_000));
-    assertThat(ids.judge(2, new Asked(of(List.of("a")), 1, true), terms))
+    assertThat(ids.validate(2, new Batch(of(List.of("a")), 1, true), terms))
         .isInstanceOf(IdVerdict.Known.class);
-    assertThat(ids.judge(2, new Asked(of(List.of("", "", "")), 3, true), terms))
+    assertThat(ids.validate(2, new Batch(of(List.of("", "", "")), 3, true), terms))
         .isEqualTo(new IdVerdict.Append());
-    assertThat(ids.judge(2, two, new Terms(WINDOW, 11_000, 3))).isEqualTo(new IdVerdict.Append());
+    assertThat(ids.validate(2, two, new Limits(WINDOW, 11_000, 3))).isEqualTo(new IdVerdict.Append());
   }
 
   @Test
@@ -305,12 +305,12 @@ class PartitionRecordIdsTest {
     private void write() {
       int count = 1 + random.nextInt(4);
       List<String> texts = texts(random, count, 3);
-      boolean isJudged = random.nextInt(6) > 0;
+      boolean isDeduplicated = random.nextInt(6) > 0;
       DedupSetting heard = random.nextInt(10) == 0 ? older : newest;
       RecordIds asked = of(texts);
       IdVerdict verdict =
-          real.judge(term, new Asked(asked, count, isJudged), new Terms(heard, nowMs, IDS_MAX));
-      compare(verdict, texts, isJudged, heard);
+          real.validate(term, new Batch(asked, count, isDeduplicated), new Limits(heard, nowMs, IDS_MAX));
+      compare(verdict, texts, isDeduplicated, heard);
       if (!(verdict instanceof IdVerdict.Append)) {
         return;
       }
@@ -322,7 +322,7 @@ class PartitionRecordIdsTest {
       }
       int place = real.appended(stamp, nextOffset, nowMs);
       if (random.nextInt(6) == 0) {
-        real.takeBack(term, place);
+        real.rollBack(term, place);
         return;
       }
       boolean hasIds = stamp.ids().size() > 0;
@@ -332,7 +332,7 @@ class PartitionRecordIdsTest {
     }
 
     private void compare(
-        IdVerdict verdict, List<String> texts, boolean isJudged, DedupSetting heard) {
+        IdVerdict verdict, List<String> texts, boolean isDeduplicated, DedupSetting heard) {
       RecordIdTwin.State ahead = RecordIdTwin.ahead(state, appended);
       DedupSetting setting =
           heard.revision() > ahead.setting().revision() ? heard : ahead.setting();
@@ -353,7 +353,7 @@ class PartitionRecordIdsTest {
         some |= isKnown;
       }
       long ids = texts.stream().filter(id -> !id.isEmpty()).count();
-      if (some && isJudged) {
+      if (some && isDeduplicated) {
         known++;
         assertThat(offsets(verdict, 1_000_000)).containsExactly(expected);
       } else if (ids > 0 && live.size() + ids > IDS_MAX) {
@@ -386,7 +386,7 @@ class PartitionRecordIdsTest {
 
     /** Another leader commits some of what is there, and something else behind it. */
     private void changeLeader() {
-      real.forgetAppended();
+      real.clearPending();
       for (int left = random.nextInt(3); left > 0 && !appended.isEmpty(); left--) {
         commit(real, term, appended.remove(0));
       }
