@@ -19,9 +19,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What a coordinator has beside its replicated state while it leads: who waits for news of which
- * group, what members' brokers said last, and the keeper. It ends with the leadership. Shard thread
- * only.
+ * The unreplicated state of a coordinator's leader: waiting watches, the members' last reports, and
+ * the reconciler. It ends with the leadership. Shard thread only.
  */
 final class ActiveCoordinator {
   /** A member's broker that waits for news. */
@@ -29,19 +28,22 @@ final class ActiveCoordinator {
       String memberId, long memberEpoch, CompletableFuture<WatchMemberResponse> answer) {}
 
   /**
-   * Reports that are kept of a group, those of members that are gone among them. Who is there says
-   * the same again within seconds.
+   * Most reports per group, including those of former members. Live members report again within
+   * seconds.
    */
   private static final int REPORTS_MAX = 2_000;
 
   private final long groupId;
   private final long term;
   private final GroupReconciler reconciler = new GroupReconciler();
+
+  /** Waiting watches by group; at most one per member. */
   private final Map<String, List<Watch>> watches = new HashMap<>();
 
   /** By group and member. */
   private final Map<String, Map<String, MemberReport>> reports = new HashMap<>();
 
+  /** Whether a reconciliation was requested since the last turn. */
   private boolean isReconcileDue;
 
   ActiveCoordinator(long groupId, long term) {
@@ -57,14 +59,14 @@ final class ActiveCoordinator {
     return term;
   }
 
-  /** Whether the keeper has to look and nobody has been told so yet. */
+  /** Marks a reconciliation as due. Returns true if the caller has to schedule it. */
   boolean requestReconcile() {
     boolean isFirst = !isReconcileDue;
     isReconcileDue = true;
     return isFirst;
   }
 
-  /** Tells those who wait for news of the group. */
+  /** Answers the group's waiting watches. */
   void groupChanged(GroupMachine machine, String group) {
     reconciler.groupChanged(group);
     List<Watch> waiting = watches.remove(group);
@@ -85,7 +87,7 @@ final class ActiveCoordinator {
     return reconciler.turn(machine, image, now);
   }
 
-  /** A member's broker speaks: what the member has now. */
+  /** Renews a member's lease, stores its report, and returns its partitions. */
   WatchMemberResponse renewLease(GroupMachine machine, WatchMemberRequest request, long nowMs) {
     String group = request.getGroup();
     String memberId = request.getMemberId();
@@ -113,7 +115,7 @@ final class ActiveCoordinator {
     return now;
   }
 
-  /** The member's broker hears of the next change. A newer call of it takes the older's place. */
+  /** Parks a watch until the group changes. It replaces the member's previous watch. */
   void await(WatchMemberRequest request, CompletableFuture<WatchMemberResponse> answer) {
     List<Watch> waiting = watches.computeIfAbsent(request.getGroup(), unused -> new ArrayList<>());
     waiting.removeIf(
@@ -143,7 +145,7 @@ final class ActiveCoordinator {
     return answer.build();
   }
 
-  /** The leadership is over: whoever waits asks the next leader. */
+  /** Fails all watches when the leadership ends, so that they move to the next leader. */
   void end(Exception why) {
     watches
         .values()

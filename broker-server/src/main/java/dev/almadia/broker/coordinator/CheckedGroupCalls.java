@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link GroupCalls} for calls of clients: refusals are exceptions, and who names a group that does
- * not exist hears of a near name. Any thread; nothing blocks.
+ * Wraps {@link GroupCalls} for client requests. Refusals become exceptions, and the error for an
+ * unknown group suggests a similar name. Any thread; nothing blocks.
  */
 final class CheckedGroupCalls {
   private final GroupCalls calls;

@@ -3,12 +3,12 @@ package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.cluster.CoordinatorTopic;
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.core.Route;
@@ -204,12 +204,12 @@ final class Coordinators implements GroupCalls {
     return broker.image().topic(TopicNames.GROUPS) != null;
   }
 
-  /** A broker that knows of none may have missed how they were made, and so it asks. */
+  /** Asks the cluster if the topic is unknown here, because the local metadata may lag. */
   private CompletableFuture<Boolean> topicExists() {
     return hasTopic() ? CompletableFuture.completedFuture(true) : coordinatorTopic.exists();
   }
 
-  /** Completes when there are coordinators: they are made for the first who needs them. */
+  /** Completes when the coordinators' topic exists. Creates it on first use. */
   private CompletableFuture<?> ensureTopic() {
     return hasTopic() ? CompletableFuture.completedFuture(null) : coordinatorTopic.ensure();
   }

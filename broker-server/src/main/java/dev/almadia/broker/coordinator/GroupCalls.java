@@ -12,10 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinators of consumer groups, wherever they are: finds the leader, and tries again while
- * there is none. Any thread may call; nothing blocks. Futures fail with a {@link
- * dev.almadia.broker.core.BrokerException} only, and are completed on threads that must not be held
- * up.
+ * Calls the coordinators of consumer groups: finds the leader, and retries while there is none. Any
+ * thread; nothing blocks. Futures fail only with a {@link dev.almadia.broker.core.BrokerException},
+ * and their continuations must not block.
  */
 public interface GroupCalls {
   /**
@@ -27,8 +26,8 @@ public interface GroupCalls {
   CompletableFuture<GroupResult> change(GroupCommand command, @Nullable Deadline deadline);
 
   /**
-   * Waits for news of a member, and renews its membership. One call, no tries: whoever watches
-   * calls again, after a pause if it failed.
+   * Renews a member's lease and waits for a change. It is not retried; after a failure the caller
+   * backs off and calls again.
    */
   CompletableFuture<WatchMemberResponse> watch(WatchMemberRequest request);
 

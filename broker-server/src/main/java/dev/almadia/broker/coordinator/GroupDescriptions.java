@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Groups as the API shows them, from what groups keep and have heard. Stateless. */
+/** Builds the API's description of a group from its state and its members' reports. Stateless. */
 final class GroupDescriptions {
   /** The last millisecond that a Timestamp can say, at the end of 9999. Later is for ever. */
   private static final long TIMESTAMP_MS_MAX = 253_402_300_799_999L;

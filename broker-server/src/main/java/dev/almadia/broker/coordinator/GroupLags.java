@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * How far groups are behind, asked of the leaders of their partitions. Linearizable: a lag of 0
- * covers every write that was acknowledged before the call. Any thread; nothing blocks.
+ * Computes a group's lag by asking the partitions' leaders. Linearizable: a lag of 0 covers every
+ * write acknowledged before the call. Any thread; nothing blocks.
  */
 final class GroupLags {
-  /** Shorter than that of others: who looks at a group wants to see what can be seen. */
+  /** Shorter than other budgets, because a partial answer is better than a late one. */
   private static final long BUDGET_MS = 1_500;
 
   private static final Position START =

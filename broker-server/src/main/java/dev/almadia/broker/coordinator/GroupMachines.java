@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this broker's replicas of coordinators know of consumer groups. Any thread may look one up;
- * a machine itself belongs to its shard's thread.
+ * The state machines of this broker's coordinator replicas. Any thread may look one up, but only
+ * its shard thread may use it.
  */
 public final class GroupMachines {
   /** Hears of changes, each on the thread of the coordinator's shard. */

@@ -15,9 +15,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which members and partitions of a group are on a page: all members by id, then all partitions by
- * topic and number. The token is the last of them on the page before, so that others may come and
- * go between pages.
+ * Pages a group's description: first members by id, then partitions by topic and number. The token
+ * names the previous page's last item, so items may be added or removed between pages.
  */
 final class GroupPaging {
   private static final String MEMBER = "member/";

@@ -47,8 +47,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Consumer groups without a session. Any broker answers: groups and leaders of partitions are asked
- * wherever they are. Any thread; nothing blocks.
+ * Implements GroupService: the operations on consumer groups that need no session. Any broker
+ * answers by asking coordinators and partition leaders. Any thread; nothing blocks.
  */
 public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBase {
   private static final int MEMBER_ID_CHARS_MAX = 200;

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
-import io.grpc.stub.StreamObserver;
-import dev.almadia.internal.v1.WatchMemberResponse;
-import dev.almadia.internal.v1.WatchMemberRequest;
-import dev.almadia.internal.v1.ReadGroupsResponse;
-import dev.almadia.internal.v1.ReadGroupsRequest;
-import dev.almadia.internal.v1.CoordinatorServiceGrpc;
-import dev.almadia.internal.v1.ChangeGroupResponse;
-import dev.almadia.internal.v1.ChangeGroupRequest;
-import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.cluster.CoordinatorTopic;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.ChangeGroupRequest;
+import dev.almadia.internal.v1.ChangeGroupResponse;
+import dev.almadia.internal.v1.CoordinatorServiceGrpc;
+import dev.almadia.internal.v1.ReadGroupsRequest;
+import dev.almadia.internal.v1.ReadGroupsResponse;
+import dev.almadia.internal.v1.WatchMemberRequest;
+import dev.almadia.internal.v1.WatchMemberResponse;
 import io.grpc.BindableService;
+import io.grpc.stub.StreamObserver;
 
-/** The part of a broker that is about consumer groups. Made once, before the broker starts. */
+/** Wires up a broker's consumer group services. Created once, before the broker starts. */
 public final class GroupServices {
   private final LocalCoordinators local;
   private final GroupCalls calls;
@@ -43,8 +43,9 @@ public final class GroupServices {
     return new CoordinatorServiceImpl(local);
   }
 
-  /** What other brokers ask the coordinators that this one leads. On the internal port only. */
-  private static final class CoordinatorServiceImpl extends CoordinatorServiceGrpc.CoordinatorServiceImplBase {
+  /** Serves other brokers' calls to the coordinators led here. Internal port only. */
+  private static final class CoordinatorServiceImpl
+      extends CoordinatorServiceGrpc.CoordinatorServiceImplBase {
     private final LocalCoordinators local;
 
     CoordinatorServiceImpl(LocalCoordinators local) {

@@ -34,22 +34,22 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinators that this broker leads: takes their calls, and has their keepers look after the
- * groups. Calls may come on any thread; all that concerns a coordinator's state is done on its
- * shard's thread.
+ * Serves the coordinators that this broker leads, and runs their reconcilers. Calls may arrive on
+ * any thread; a coordinator's state is used only on its shard thread.
  */
 final class LocalCoordinators implements GroupMachines.Events {
-  /** Pause between two looks of a keeper while nothing happens. */
+  /** Interval between reconciliations while nothing changes. */
   private static final long RECONCILE_MS = 200;
 
-  /** Changes of members that come together are looked at together. */
+  /** Delay after a change, so that a burst of changes is reconciled once. */
   private static final long RECONCILE_SOON_MS = 2;
 
   /** Longest wait of a watch, in milliseconds. */
   private static final int WATCH_MS_MAX = 10_000;
 
   /**
-   * The log is cut when it has so many entries more than are kept for followers that lag a little.
+   * A log with more applied entries is trimmed. LOG_ENTRIES_KEPT of them stay for lagging
+   * followers.
    */
   private static final long LOG_ENTRIES_MAX = 50_000;
 
@@ -59,6 +59,8 @@ final class LocalCoordinators implements GroupMachines.Events {
   private final BrokerContext broker;
   private final GroupMachines machines;
   private final ReplicatedCommands<GroupMachine, GroupResult> commands;
+
+  /** The coordinators with a confirmed leader on this broker, by Raft group. */
   private final Map<Long, ActiveCoordinator> active = new ConcurrentHashMap<>();
 
   LocalCoordinators(BrokerContext broker, GroupMachines machines) {
@@ -76,7 +78,7 @@ final class LocalCoordinators implements GroupMachines.Events {
                 GroupMachine::resultOf));
   }
 
-  /** Begins to look after groups, until the broker's timers end. */
+  /** Starts reconciling, until the broker's timers stop. */
   void start() {
     machines.listen(this);
     Later.run(broker, this::reconcileAll, RECONCILE_MS);
@@ -114,7 +116,7 @@ final class LocalCoordinators implements GroupMachines.Events {
     }
   }
 
-  /** Has the keeper look, on the shard's thread: by a proposal that appends nothing. */
+  /** Runs the reconciler on the shard thread, through a proposal that appends nothing. */
   private void reconcile(ActiveCoordinator coordinator) {
     broker
         .groups()
@@ -151,7 +153,7 @@ final class LocalCoordinators implements GroupMachines.Events {
 
               @Override
               public void onFailed(ProposalFailure failure) {
-                // The next look, or the next leader, sees the same.
+                // The next reconciliation, or the next leader, sees the same state.
               }
             });
   }
@@ -167,7 +169,7 @@ final class LocalCoordinators implements GroupMachines.Events {
     }
   }
 
-  /** Changes a group; the answer is what that did when it was applied. */
+  /** Proposes a command, and answers with its result once it is applied. */
   CompletableFuture<ChangeGroupResponse> change(ChangeGroupRequest request) {
     return append(groupIdOf(request.getCoordinator()), request.getCommand())
         .thenApply(result -> ChangeGroupResponse.newBuilder().setResult(result).build());
@@ -180,7 +182,7 @@ final class LocalCoordinators implements GroupMachines.Events {
         nowMs -> command.toBuilder().setTimeMs(nowMs).build().toByteArray());
   }
 
-  /** Answers as soon as the group's revision is another one than the member's broker knows. */
+  /** Answers as soon as the group's revision differs from the one in the request. */
   CompletableFuture<WatchMemberResponse> watch(WatchMemberRequest request) {
     CompletableFuture<WatchMemberResponse> answer = new CompletableFuture<>();
     read(
@@ -239,7 +241,7 @@ final class LocalCoordinators implements GroupMachines.Events {
             });
   }
 
-  /** There is none of a number that makes no sense, and so no leader. */
+  /** An invalid number maps to a Raft group that does not exist, and so has no leader. */
   private static long groupIdOf(int coordinator) {
     return MetadataImage.FIRST_COORDINATOR_GROUP + coordinator;
   }

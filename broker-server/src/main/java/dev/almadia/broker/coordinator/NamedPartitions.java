@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.read.OffsetLookup;
+import dev.almadia.broker.routing.Later;
 import dev.almadia.v1.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -16,19 +16,20 @@ import dev.almadia.v1.ResetOffsetsRequest;
 import dev.almadia.v1.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** What a reset does to partitions. Stateless. */
+/** Computes the target offsets of a reset. Stateless. */
 final class OffsetChanges {
   private OffsetChanges() {}
 
   /**
-   * Why a reset cannot be done once for its request id; null if it can, or has none. Coordinators
-   * of an older version would ignore the id, and reset again.
+   * Refuses a request id until the cluster supports it. Older coordinators would ignore the id and
+   * reset twice.
    */
   static Decision<Ok> checkRequestId(ResetOffsetsRequest request, MetadataImage image) {
- BrokerError refusal = request.getRequestId().isEmpty() || request.getValidateOnly()
-        ? null
-        : Features.refusalOf(Feature.RESET_REQUEST_IDS, image);
- return refusal == null ? Decision.ok() : Decision.refuse(refusal);
+    BrokerError refusal =
+        request.getRequestId().isEmpty() || request.getValidateOnly()
+            ? null
+            : Features.refusalOf(Feature.RESET_REQUEST_IDS, image);
+    return refusal == null ? Decision.ok() : Decision.refuse(refusal);
   }
 
   /**

@@ -35,8 +35,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * CommitOffsets and GetCommittedOffsets: what is committed without a membership. Each partition has
- * its own answer. Any thread; nothing blocks.
+ * Handles CommitOffsets and GetCommittedOffsets, which need no membership. Each partition has its
+ * own result. Any thread; nothing blocks.
  */
 final class OffsetCommits {
   /** Longest note, in characters. */
@@ -106,7 +106,7 @@ final class OffsetCommits {
       List<OffsetLookup.Wanted> ends = new ArrayList<>();
       for (int place = 0; place < partitions.size(); place++) {
         Decision<PartitionOfTopic> partition = partitions.get(place);
- if (partition.isRefused()) {
+        if (partition.isRefused()) {
           refused.put(place, partition.error());
         } else {
           known.add(place);
@@ -117,8 +117,8 @@ final class OffsetCommits {
     }
 
     /**
-     * Leaders are asked only for ends that the offset may be behind: what the replica here knows to
-     * be committed is there, and that is enough for all who commit what they have read.
+     * Finds the partitions' ends. It asks a leader only if the offset is above the local replica's
+     * high watermark.
      */
     private CompletableFuture<List<FoundPlace>> findEnds(
         List<Integer> known, List<OffsetLookup.Wanted> ends) {
@@ -255,7 +255,7 @@ final class OffsetCommits {
     for (int place = 0; place < found.size(); place++) {
       TopicPartition source = request.getSources(place);
       Decision<PartitionOfTopic> partition = found.get(place);
- if (partition.isRefused()) {
+      if (partition.isRefused()) {
         offsets.add(
             CommittedOffset.newBuilder()
                 .setSource(source)

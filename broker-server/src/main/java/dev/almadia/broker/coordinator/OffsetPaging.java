@@ -12,9 +12,8 @@ import dev.almadia.v1.TopicPartition;
 import java.util.List;
 
 /**
- * Which committed offsets are on a page. Of partitions that the request names, the token is how
- * many were on the pages before; else it is the last partition of the page before, because others
- * come and go.
+ * Pages committed offsets. If the request names partitions, the token counts those already
+ * returned. Otherwise it names the previous page's last partition, because the list can change.
  */
 final class OffsetPaging {
   private static final int DIGITS_MAX = 9;

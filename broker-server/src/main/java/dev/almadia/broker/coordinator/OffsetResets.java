@@ -11,7 +11,6 @@ import dev.almadia.broker.metadata.core.topics.NamePattern;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.read.OffsetLookup;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.FoundPlace;
 import dev.almadia.internal.v1.GroupCommand;
@@ -38,8 +37,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * ResetOffsets: finds the partitions, asks their leaders where they would go, and has the
- * coordinator set all of them at once, or none. Any thread; nothing blocks.
+ * Handles ResetOffsets: finds the partitions, resolves the targets at their leaders, and has the
+ * coordinator set all offsets or none. Any thread; nothing blocks.
  */
 final class OffsetResets {
   private static final long BUDGET_MS = 5_000;
@@ -134,7 +133,7 @@ final class OffsetResets {
                 ? places.topic(name)
                 : CompletableFuture.completedFuture(Decision.refuse(badName)));
       } else if (!addMatches(name, found)) {
-        throw refused("topics", name, "fits no topic");
+        throw refused("topics", name, "matches no topic");
       }
     }
     return CompletableFuture.allOf(named.toArray(CompletableFuture<?>[]::new))
@@ -186,7 +185,7 @@ final class OffsetResets {
       throw refused(
           request.hasFromGroup() ? "from_group" : "group",
           whose,
-          "must have committed offsets of partitions that are meant, and has none");
+          "has no committed offsets for the selected partitions");
     }
     if (moves.size() > NamedPartitions.PARTITIONS_MAX) {
       throw refused(

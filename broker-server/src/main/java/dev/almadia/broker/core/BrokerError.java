@@ -7,14 +7,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a call cannot be done. An expected outcome, not an exception; the server turns it into a gRPC
- * status with ErrorInfo, whose code and retry class stand beside the reason in errors.proto.
+ * An expected failure of a call. The server turns it into a gRPC status with ErrorInfo.
+ * errors.proto declares the code and the retry class of each reason.
  *
- * @param reason stable reason; UNRECOGNIZED if another broker gave one that this version lacks
- * @param message one line for people: what, where, why, what now
+ * @param reason stable reason; UNRECOGNIZED if another broker sent one that this version lacks
+ * @param message one line for people: what, where, why, what to do
  * @param metadata every dynamic value of the message, by name
- * @param retryAfterMs pause before a retry in milliseconds, 0 if a retry makes no sense
- * @param newer the reason that this version lacks; null for one that it knows
+ * @param retryAfterMs delay before a retry, 0 if a retry is pointless
+ * @param newer the reason that this version lacks; null for a known one
  */
 public record BrokerError(
     ErrorReason reason,
@@ -44,12 +44,12 @@ public record BrokerError(
     return new BrokerError(reason, message, pairs(namesAndValues), 0, null);
   }
 
-  /** The same, to be retried after a pause. */
+  /** Returns a copy with a retry delay. */
   public BrokerError retryAfter(long millis) {
     return new BrokerError(reason, message, metadata, millis, newer);
   }
 
-  /** The same, with one more value; one that is there already stays. */
+  /** Returns a copy with one more metadata value. An existing value is kept. */
   public BrokerError with(String name, Object value) {
     Map<String, String> more = new LinkedHashMap<>(metadata);
     var unused = more.putIfAbsent(name, String.valueOf(value));

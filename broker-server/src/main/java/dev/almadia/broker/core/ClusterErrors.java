@@ -5,7 +5,7 @@ import dev.almadia.v1.ErrorReason;
 import java.util.Collection;
 import java.util.stream.Collectors;
 
-/** Refusals of orders about brokers, replicas and operations. */
+/** Errors of admin requests about brokers, replicas and operations. */
 public final class ClusterErrors {
   private ClusterErrors() {}
 
@@ -22,7 +22,7 @@ public final class ClusterErrors {
   public static BrokerError brokerDraining(int brokerId, String state) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_BROKER_DRAINING,
-        "Broker " + brokerId + " is " + state + " and takes nothing new",
+        "Broker " + brokerId + " is " + state + " and accepts no new replicas or leaders",
         "broker_id",
         brokerId,
         "state",
@@ -114,7 +114,7 @@ public final class ClusterErrors {
   public static BrokerError operationInProgress(String resource, String operation) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_OPERATION_IN_PROGRESS,
-        operation + " works on " + resource + "; wait for it or cancel it",
+        operation + " is in progress on " + resource + "; wait for it or cancel it",
         "resource",
         resource,
         "operation",
@@ -125,7 +125,7 @@ public final class ClusterErrors {
   public static BrokerError placementChanged(String resource) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_ETAG_MISMATCH,
-        "The replicas of " + resource + " are not where they were when this was planned; plan anew",
+        "The replicas of " + resource + " have moved since this was planned; plan anew",
         "resource",
         resource);
   }

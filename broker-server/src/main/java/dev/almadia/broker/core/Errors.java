@@ -3,7 +3,7 @@ package dev.almadia.broker.core;
 
 import dev.almadia.v1.ErrorReason;
 
-/** Errors that several parts of the broker answer with, so that they read the same everywhere. */
+/** Errors that several parts of the broker share, so that their wording is the same. */
 public final class Errors {
   /** Pause that a caller is asked to make before a retry, in milliseconds. */
   public static final long RETRY_AFTER_MS = 50;
@@ -70,11 +70,11 @@ public final class Errors {
         .retryAfter(RETRY_AFTER_MS);
   }
 
-  /** A defect of the broker, which its log says more of. */
+  /** A defect of the broker, which see its log of. */
   public static BrokerError internal(int brokerId) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_INTERNAL,
-        "Internal error of broker " + brokerId + "; its log says more",
+        "Internal error of broker " + brokerId + "; see its log",
         "broker_id",
         brokerId);
   }

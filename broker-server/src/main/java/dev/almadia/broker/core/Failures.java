@@ -12,8 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Errors inside answers, and what errors.proto says of their reasons: gRPC code and retry class
- * stand beside each of them. Any thread.
+ * Converts errors to and from their wire form, and looks up the gRPC code and retry class that
+ * errors.proto declares for each reason. Any thread.
  */
 public final class Failures {
   /** Metadata of every error: what to do about it, a {@link RetryClass} without its prefix. */

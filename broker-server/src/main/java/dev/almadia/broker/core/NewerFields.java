@@ -7,8 +7,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Fields of messages that only a newer version knows. Where a message says what to do, such a field
- * may say something else; whoever may pass over it does not ask.
+ * Detects message fields that only a newer version knows. Used where such a field could change the
+ * meaning of a command; code that may ignore unknown fields does not call it.
  */
 public final class NewerFields {
   private NewerFields() {}

@@ -4,7 +4,7 @@ package dev.almadia.broker.core;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What people are told of something that only a newer version can read. */
+/** Advice for operators about data that only a newer version can read. */
 public final class NewerVersions {
   private NewerVersions() {}
 

@@ -2,9 +2,9 @@
 package dev.almadia.broker.core;
 
 /**
- * Text of callers, made safe for messages, metadata of errors and logs: control characters and
- * whatever a terminal could act on are escaped, and it is cut, because errors travel in gRPC
- * trailers, which may have 8 KiB in all (attacks 6 and 16 of reliability.md).
+ * Makes a caller's text safe for messages, error metadata and logs. Escapes control characters and
+ * anything else that a terminal could act on. Shortens the text, because errors travel in gRPC
+ * trailers, which hold 8 KiB in total.
  */
 public final class SafeText {
   /** Longest text that is shown whole, in characters. */

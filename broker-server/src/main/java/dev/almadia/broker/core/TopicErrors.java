@@ -3,7 +3,7 @@ package dev.almadia.broker.core;
 
 import dev.almadia.v1.ErrorReason;
 
-/** Errors about topics that say nothing but what was asked for. */
+/** Errors about topics that can be built without the metadata image. */
 public final class TopicErrors {
   private TopicErrors() {}
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What all of the broker's pure logic shares. */
+/** Errors and results that all parts of the broker share. Pure. */
 @NullMarked
 package dev.almadia.broker.core;
 

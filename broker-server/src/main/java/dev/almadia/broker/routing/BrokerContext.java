@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataResult;
@@ -30,7 +29,7 @@ public interface BrokerContext {
   /** This broker's id. */
   int brokerId();
 
-  /** Who this broker is by its disk. */
+  /** This broker's identity, as stored on its disk. */
   BrokerIdentity identity();
 
   /** The Raft groups of this broker. */
@@ -42,7 +41,7 @@ public interface BrokerContext {
   /** Newest metadata applied here. */
   MetadataImage image();
 
-  /** Who leads what. */
+  /** The known leader of each Raft group. */
   LeaderTable leaders();
 
   /**
@@ -55,14 +54,14 @@ public interface BrokerContext {
   boolean isReachable(int brokerId);
 
   /**
-   * Whether this broker hears so few others that they may be a majority without it. What it cannot
-   * serve alone it refuses at once then, so that clients turn to another one.
+   * Whether so few brokers are reachable that the others may form a majority. This broker then
+   * refuses at once what it cannot serve alone, so that clients try another one.
    */
   default boolean isCutOff() {
     return false;
   }
 
-  /** Why this broker refuses the calls of clients at present; null if it serves them. */
+  /** Checks that this broker currently serves clients. */
   default Decision<Ok> checkServing() {
     return Decision.ok();
   }
@@ -77,8 +76,8 @@ public interface BrokerContext {
   MeterRegistry meters();
 
   /**
-   * What time it is by the clocks of most brokers, in milliseconds since 1970. Whatever is written
-   * down or compared with what others wrote down goes by it.
+   * The time that most brokers agree on, in milliseconds since 1970. Use it for every time that is
+   * stored or compared with a stored one.
    */
   long wallMillis();
 
@@ -115,8 +114,8 @@ public interface BrokerContext {
   int random(int bound);
 
   /**
-   * Hears of every change of this group's view, on the shard thread; must not block. Used to wake
-   * long polls. Closing the result ends it.
+   * Calls the listener after each change of the Raft group's view, to wake long polls. It runs on
+   * the shard thread and must not block. Close the result to unregister it.
    */
   AutoCloseable onViewChange(long groupId, Consumer<GroupView> listener);
 
@@ -129,7 +128,7 @@ public interface BrokerContext {
   /** Largest message that this broker sends to a client that has not announced more, in bytes. */
   int maxSendBytes();
 
-  /** Why writes are refused at the moment (the disk is nearly full); null if they are not. */
+  /** Refuses writes while the disk is nearly full. */
   default Decision<Ok> checkWritable() {
     return Decision.ok();
   }
@@ -173,17 +172,17 @@ public interface BrokerContext {
   }
 
   /**
-   * A stop has begun: streams say going_away, and nobody waits here for what may come later. Calls
-   * are still served, because those who made them do not know yet.
+   * Whether a shutdown has begun. Streams send going_away and long polls end. Calls are still
+   * served, because their senders do not know yet.
    */
   default boolean isShuttingDown() {
     return isStopping();
   }
 
-  /** Leaders are handed over: new calls are refused, and nothing is tried again. */
+  /** Whether leaderships were handed over. New calls are then refused and nothing is retried. */
   boolean isStopping();
 
-  /** Whether clients had better use another broker: this one is drained, or stops. */
+  /** Whether clients should move to another broker, because this one is drained or stopping. */
   default boolean isLeaving() {
     BrokerImage known = image().brokers().get(brokerId());
     return isShuttingDown() || (known != null && !known.isActive());

@@ -4,7 +4,7 @@ package dev.almadia.broker.routing;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** Who a broker is, as its disk says. Any thread. */
+/** A broker's identity, as stored on its disk. Any thread. */
 public interface BrokerIdentity {
   /** The life of the data on this disk: a broker that lost its disk comes back as another. */
   String incarnation();

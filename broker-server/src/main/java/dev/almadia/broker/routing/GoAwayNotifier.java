@@ -7,9 +7,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one stream is told when its broker is drained, and again when it stops. A drained broker
- * goes on serving, so that it can be used by clients that know no other; one that stops ends the
- * stream after a grace. One thread at a time.
+ * Notifies one stream when its broker is drained, and again when it stops. A drained broker keeps
+ * serving, for clients that know no other. A stopping broker ends the stream after a grace period.
+ * One thread at a time.
  */
 public final class GoAwayNotifier {
   private static final int GRACE_MS = 1_000;

@@ -12,7 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Lets a call wait until this broker's own metadata show what another broker did. Any thread. */
+/**
+ * Lets a call wait until the local metadata show a change made through another broker. Any thread.
+ */
 public final class ImageWaits {
   private static final long MAX_WAIT_MS = 5000;
 

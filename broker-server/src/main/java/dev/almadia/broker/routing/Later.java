@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
-import java.util.function.Function;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.transport.grpc.Statuses;
 import java.util.List;
@@ -14,15 +13,17 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Steps that follow later, whose exceptions would otherwise be lost in a future.
+ * Helpers for asynchronous steps. They log exceptions that a future would swallow.
  *
- * <p>Whatever takes time answers with a {@link CompletableFuture}. It fails with a {@link
- * BrokerException}, completes on any thread, also a shard's, and what follows must not block.
+ * <p>Asynchronous methods return a {@link CompletableFuture} that fails with a {@link
+ * BrokerException}. It may complete on any thread, including a shard's, so continuations must not
+ * block.
  */
 public final class Later {
   private static final Logger LOG = LoggerFactory.getLogger(Later.class);
@@ -77,7 +78,8 @@ public final class Later {
   }
 
   /** Starts the next step if a check passed; otherwise returns a future that has failed. */
-  public static <T, R> CompletableFuture<R> ifAccepted(Decision<T> check, Function<T, CompletableFuture<R>> next) {
+  public static <T, R> CompletableFuture<R> ifAccepted(
+      Decision<T> check, Function<T, CompletableFuture<R>> next) {
     return check.isRefused() ? refused(check.error()) : next.apply(check.value());
   }
 

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Who leads which group, from what brokers tell each other and from local replicas. The higher term
- * wins; within a term a leader is forgotten only if it says itself that it lost. Any thread.
+ * Caches the leader of each Raft group, from other brokers' announcements and local replicas. The
+ * higher term wins. Within a term a leader is removed only by its own resignation. Any thread.
  */
 public final class LeaderCache implements LeaderTable {
   private final Map<Long, Leader> leaders = new ConcurrentHashMap<>();

@@ -13,10 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that the leader of one group does, here or on another broker. As long as it certainly did
- * nothing (nobody leads, the leader moved, a connection broke before anything was sent), it is
- * tried again until its budget ends: as soon as the local replica hears of another leader, or after
- * a pause. Any thread; one step at a time; nothing blocks.
+ * Runs a call at the leader of one Raft group, locally or by forwarding. It retries within its
+ * budget while the call certainly had no effect: no leader, a moved leader, or a connection that
+ * broke before sending. A retry starts when the local replica sees a new leader, or after a
+ * backoff. Any thread; one step at a time; nothing blocks.
  *
  * @param <R> the answer
  */
@@ -25,26 +25,26 @@ public final class LeaderCall<R> {
   private static final long CONFIRMATION_MS = 200;
 
   /**
-   * What differs from call to call.
+   * The steps that each kind of call implements.
    *
    * @param <R> the answer
    */
   public interface Steps<R> {
-    /** Where the call is to be done. */
+    /** Finds the leader. */
     Route route();
 
-    /** Does it on this broker, which leads. */
+    /** Runs the call on this broker, which leads. */
     CompletableFuture<R> here(Route.Local leader);
 
-    /** Sends it to the broker that is thought to lead. */
+    /** Forwards the call to the presumed leader. */
     CompletableFuture<R> there(int brokerId);
 
-    /** Whether another try may succeed, and does no harm. */
+    /** Whether a retry is safe and may succeed. */
     default boolean isRetryable(BrokerError error, boolean isOfOther) {
       return isOfOther ? Retryable.isAtOther(error) : Retryable.is(error);
     }
 
-    /** Group whose replica here tells of a new leader; -1 if none does. */
+    /** The Raft group whose local replica signals a new leader; -1 for none. */
     default long groupId() {
       return -1;
     }
@@ -139,7 +139,7 @@ public final class LeaderCall<R> {
     }
   }
 
-  /** Goes on when somebody else leads than before, at the latest after the pause. */
+  /** Retries when the leader changes, or after the backoff at the latest. */
   private void resumeWithNextLeader(GroupView seen, long pauseMs) {
     LongPoll.await(
         broker,

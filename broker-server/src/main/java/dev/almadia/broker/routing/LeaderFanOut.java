@@ -16,19 +16,19 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A question to the leaders of many partitions, with one call for each broker that leads some, in
- * rounds: partitions without an answer are asked again after a pause, alone, until all have one or
- * the budget ends. A leader may be asked twice. Any thread; nothing blocks.
+ * Queries the leaders of many partitions, with one call per broker. After a backoff it retries only
+ * the unanswered partitions, until all have an answer or the budget ends. A leader may be asked
+ * twice. Any thread; nothing blocks.
  *
- * <p>Partitions are named by their places in the caller's list.
+ * <p>A partition is identified by its index in the caller's list.
  *
- * @param <R> what a leader says of one partition
+ * @param <R> the answer for one partition
  */
 public final class LeaderFanOut<R> {
   /**
-   * What differs from question to question.
+   * The steps that each kind of query implements.
    *
-   * @param <R> what a leader says of one partition
+   * @param <R> the answer for one partition
    */
   public interface Steps<R> {
     /** Where the leader of a partition is. */
@@ -40,10 +40,10 @@ public final class LeaderFanOut<R> {
     /** Asks another broker; answers are in the same order. */
     CompletableFuture<List<Decision<R>>> there(int brokerId, List<Integer> places);
 
-    /** Why a partition has no answer if its broker gave none, or not one for each. */
+    /** The error for a partition whose broker sent no answer or an incomplete one. */
     BrokerError noAnswer(int place);
 
-    /** Whether another try may succeed, and does no harm. */
+    /** Whether a retry is safe and may succeed. */
     default boolean isRetryable(BrokerError error, boolean isOfOther) {
       return isOfOther ? Retryable.isAtOther(error) : Retryable.is(error);
     }
@@ -60,7 +60,7 @@ public final class LeaderFanOut<R> {
   // orders.
   private final List<@Nullable Decision<R>> answers;
 
-  /** Partitions that were not asked yet, or refused in a way that passes. */
+  /** True for partitions that were not asked yet or had a retryable error. */
   private final boolean[] open;
 
   private LeaderFanOut(
@@ -90,10 +90,10 @@ public final class LeaderFanOut<R> {
   public record Asker(BrokerContext broker, Hop hop, Context context, RetryBudget budget) {}
 
   /**
-   * Asks.
+   * Starts the query.
    *
-   * @param count how many partitions
-   * @return one answer or refusal for each, in their order; does not fail but by a defect
+   * @param count number of partitions
+   * @return one decision per partition, in order; fails only on a defect
    */
   public static <R> CompletableFuture<List<Decision<R>>> start(
       Asker asker, int count, Steps<R> steps) {
@@ -132,7 +132,8 @@ public final class LeaderFanOut<R> {
       if (!local.isEmpty()) {
         calls.add(storeAnswers(local, steps.here(local), false));
       }
-      remote.forEach((id, places) -> calls.add(storeAnswers(places, steps.there(id, places), true)));
+      remote.forEach(
+          (id, places) -> calls.add(storeAnswers(places, steps.there(id, places), true)));
       Later.whenDone(
           CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)),
           (unused, thrown) -> ended());
@@ -156,8 +157,7 @@ public final class LeaderFanOut<R> {
                     ? told.get(i)
                     : Decision.refuse(error == null ? steps.noAnswer(place) : error);
             answers.set(place, answer);
-            open[place] =
-                answer.isRefused() && steps.isRetryable(answer.error(), isOfOther);
+            open[place] = answer.isRefused() && steps.isRetryable(answer.error(), isOfOther);
           }
           return null;
         });

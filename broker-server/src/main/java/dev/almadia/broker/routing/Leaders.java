@@ -11,9 +11,9 @@ import io.grpc.Deadline;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to the leaders of partitions.
+ * The services needed to reach partition leaders.
  *
- * @param retryMs how long a call is tried again at most
+ * @param retryMs longest time for which a call is retried
  */
 public record Leaders(BrokerContext broker, Router router, Forwarder forwarder, long retryMs) {
   /** A budget for a call with this deadline. */
@@ -32,7 +32,7 @@ public record Leaders(BrokerContext broker, Router router, Forwarder forwarder, 
         : router.route(topic.name(), partition, hop);
   }
 
-  /** Another broker, as the holder of the topic's very life. */
+  /** The destination for a call about this topic id, not about a later topic of the same name. */
   public static Forwarder.Destination at(int brokerId, TopicImage topic) {
     return new Forwarder.Destination(brokerId, topic.topicId());
   }

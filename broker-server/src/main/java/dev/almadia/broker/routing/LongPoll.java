@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits, without a thread, until a group's view is as wanted, the time is over, or the call ends;
- * then runs what follows, once. Whatever happens, listener and timer are gone afterwards.
+ * Waits without a thread until a Raft group's view meets a condition, the deadline passes, or the
+ * call ends. Then it runs the continuation once. It always removes its listener and timer.
  */
 public final class LongPoll {
   private static final Logger LOG = LoggerFactory.getLogger(LongPoll.class);

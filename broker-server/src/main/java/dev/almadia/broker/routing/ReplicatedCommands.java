@@ -16,11 +16,11 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that all replicas of a group carry out on their state machines: a command is appended by
- * the leader, and answered with what it gave when it was applied there. Any thread.
+ * Proposes commands to a replicated state machine, and returns each command's result after the
+ * leader has applied it. Any thread.
  *
  * @param <M> the state machine
- * @param <R> what a command gives
+ * @param <R> the result of a command
  */
 public final class ReplicatedCommands<M extends StateMachine, R> {
   private static final int OVERHEAD_BYTES = 64;
@@ -124,7 +124,7 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
               ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
               "The leader of "
                   + target.topic()
-                  + " lost its lead; the change may have been made: look first",
+                  + " changed; the change may have been applied, so check before retrying",
               "topic",
               target.topic(),
               "partition",

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long one call is tried again, and the pauses in between. A failover takes a fraction of a
- * second, and a caller should see it as latency, not as an error. One thread at a time.
+ * The retry time and backoff of one call. A failover takes a fraction of a second, and a caller
+ * should see it as latency rather than as an error. One thread at a time.
  */
 public final class RetryBudget {
   private static final long FIRST_PAUSE_MS = 20;

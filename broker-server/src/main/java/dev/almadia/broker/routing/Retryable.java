@@ -5,14 +5,11 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.v1.ErrorReason;
 
-/**
- * Which errors pass by themselves, so that the same call may succeed a little later. Goes by the
- * retry class that errors.proto gives each reason.
- */
+/** Decides which errors are transient, by the retry class that errors.proto gives each reason. */
 public final class Retryable {
   private Retryable() {}
 
-  /** Whether nothing was done, and a later try may do it. */
+  /** Whether the call had no effect and a retry may succeed. */
   public static boolean is(BrokerError error) {
     return switch (Failures.retryClassOf(error)) {
       case RETRY_CLASS_BACKOFF, RETRY_CLASS_REDIRECT -> true;
@@ -20,22 +17,19 @@ public final class Retryable {
     };
   }
 
-  /**
-   * The same for the answer of a broker that this one sent the call to. It may not have heard yet
-   * of a topic that this one knows.
-   */
+  /** Like {@link #is}, for a forwarded call. The other broker may not know a new topic yet. */
   public static boolean isAtOther(BrokerError error) {
     return is(error)
         || error.reason() == ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND
         || error.reason() == ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND;
   }
 
-  /** The same for a call that does nothing the second time: then a lost answer passes, too. */
+  /** Like {@link #isAtOther}, for an idempotent call. An unknown outcome is retried too. */
   public static boolean isForRepeatable(BrokerError error) {
     return isAtOther(error) || error.reason() == ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
   }
 
-  /** Whether a queue was full. Who passes that on to its caller slows it down. */
+  /** Whether a queue was full. Passing this error on slows the caller down. */
   public static boolean isOverload(BrokerError error) {
     return error.reason() == ErrorReason.ERROR_REASON_THROTTLED;
   }

@@ -15,9 +15,8 @@ import dev.almadia.raft.shard.GroupView;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds topics. A topic may have been created through another broker a moment ago and be on its way
- * here, so a broker that does not lead the metadata waits a little before it says that there is
- * none.
+ * Finds topics by name. A topic that was just created may not have reached this broker yet. So a
+ * broker that does not lead the metadata waits briefly before it reports an unknown topic.
  */
 public final class TopicLookup {
   /** Longest wait; a follower of the metadata hears of a commit within a heartbeat. */
@@ -33,7 +32,7 @@ public final class TopicLookup {
   public CompletableFuture<TopicImage> find(String name, CallContext call) {
     if (TopicNames.isInternal(name)) {
       return Later.refused(
-          Errors.invalid("topic", name, "is the broker's own; clients cannot use it"));
+          Errors.invalid("topic", name, "is an internal topic; clients cannot use it"));
     }
     TopicImage topic = broker.image().topic(name);
     if (topic != null && call.topicId() != 0 && topic.topicId() != call.topicId()) {

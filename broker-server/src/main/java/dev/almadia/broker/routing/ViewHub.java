@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes changed views to those who wait for them. Publishing on shard threads, the rest on any.
+ * Passes changed views of Raft groups to listeners. Shard threads publish; any thread may listen.
  */
 public final class ViewHub {
   private static final Logger LOG = LoggerFactory.getLogger(ViewHub.class);

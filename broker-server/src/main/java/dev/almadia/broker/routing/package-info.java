@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the leaders of partitions for a call, here or on other brokers, and tries again. */
+/** Runs calls at the leaders of partitions, locally or by forwarding, and retries them. */
 @NullMarked
 package dev.almadia.broker.routing;
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.cluster.DiskGuard;
 import dev.almadia.broker.cluster.membership.BrokerClocks;
 import dev.almadia.broker.cluster.membership.ClusterBootstrap;
@@ -20,6 +18,8 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.coordinator.GroupMachines;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataListener;

@@ -2,19 +2,13 @@
 package dev.almadia.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.almadia.v1.Record;
+import dev.almadia.codec.Codecs;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.Position;
-import dev.almadia.v1.Topic;
-import dev.almadia.v1.TopicConfig;
-import dev.almadia.internal.v1.ForwardedScan;
+import dev.almadia.v1.Record;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
-import dev.almadia.broker.transport.grpc.ChecksumChannel;
-import dev.almadia.codec.Codecs;
 
 /** Large compressed batches are inflated on the read pool, so its use shows who inflates. */
 class InflatedOnceTest {
@@ -32,7 +26,9 @@ class InflatedOnceTest {
   }
 
   @AfterEach
-  void stop() { cluster.close(); }
+  void stop() {
+    cluster.close();
+  }
 
   @Test
   void onlyTheForwarderInflatesAndTheLeaderKnowsTheTimestamps() {
@@ -40,8 +36,17 @@ class InflatedOnceTest {
 
     assertThat(forwarder.readPoolUses()).isEqualTo(1);
     assertThat(leader.readPoolUses()).isZero();
-    ResolveOffsetsRequest byTime = ResolveOffsetsRequest.newBuilder().setTopic("t").setPosition(Position.newBuilder().setTimestampMs(10_000)).build();
-    assertThat(ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(leader.brokerId())).resolveOffsets(byTime).getOffsets(0).getOffset()).isEqualTo(9_999);
+    ResolveOffsetsRequest byTime =
+        ResolveOffsetsRequest.newBuilder()
+            .setTopic("t")
+            .setPosition(Position.newBuilder().setTimestampMs(10_000))
+            .build();
+    assertThat(
+            ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(leader.brokerId()))
+                .resolveOffsets(byTime)
+                .getOffsets(0)
+                .getOffset())
+        .isEqualTo(9_999);
   }
 
   @ParameterizedTest
@@ -60,10 +65,23 @@ class InflatedOnceTest {
   private PartitionResult produce(LiveBroker through, int from, int to) {
     RecordSet.Builder set = RecordSet.newBuilder();
     for (int i = from; i < to; i++) {
-      set.addRecords(Record.newBuilder().setRecordId(ByteString.copyFromUtf8("id" + i)).setTimestampMs(i + 1));
+      set.addRecords(
+          Record.newBuilder().setRecordId(ByteString.copyFromUtf8("id" + i)).setTimestampMs(i + 1));
     }
     byte[] plain = set.build().toByteArray();
-    CompressedRecords.Builder records = CompressedRecords.newBuilder().setCodec(Codec.CODEC_GZIP).setData(ByteString.copyFrom(Codecs.compress(Codec.CODEC_GZIP, plain, 0, plain.length))).setRecordCount(to - from).setUncompressedBytes(plain.length);
-    return ProducerServiceGrpc.newBlockingStub(cluster.channelTo(through.brokerId())).produce(ProduceRequest.newBuilder().setTopic("t").setPartition(0).setBatch(RecordBatch.newBuilder().setCompressed(records)).build()).getResults(0);
+    CompressedRecords.Builder records =
+        CompressedRecords.newBuilder()
+            .setCodec(Codec.CODEC_GZIP)
+            .setData(ByteString.copyFrom(Codecs.compress(Codec.CODEC_GZIP, plain, 0, plain.length)))
+            .setRecordCount(to - from)
+            .setUncompressedBytes(plain.length);
+    return ProducerServiceGrpc.newBlockingStub(cluster.channelTo(through.brokerId()))
+        .produce(
+            ProduceRequest.newBuilder()
+                .setTopic("t")
+                .setPartition(0)
+                .setBatch(RecordBatch.newBuilder().setCompressed(records))
+                .build())
+        .getResults(0);
   }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
-import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
@@ -16,6 +15,7 @@ import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -259,10 +259,13 @@ final class LiveBroker implements BrokerContext {
   @Override
   public Executor readPool() {
     readPoolUses.incrementAndGet();
- return readPool; }
+    return readPool;
+  }
 
   /** How often the services asked for the read pool. */
- int readPoolUses() { return readPoolUses.get(); }
+  int readPoolUses() {
+    return readPoolUses.get();
+  }
 
   @Override
   public ScheduledExecutorService timers() {

@@ -2,19 +2,16 @@
 package dev.almadia.broker.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.almadia.v1.Record;
+import dev.almadia.broker.transport.grpc.ChecksumChannel;
+import dev.almadia.internal.v1.ForwardedScan;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
-import dev.almadia.internal.v1.ForwardedScan;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import dev.almadia.broker.transport.grpc.ChecksumChannel;
-import dev.almadia.codec.Codecs;
 
 /**
  * When a leader trusts a forwarder's scan. The batch cannot be inflated, so a leader that tries
@@ -35,7 +32,8 @@ class ForwardedScanTest {
     internal = PeerChannels.open(new Endpoint("127.0.0.1", cluster.internalPort(1)));
     create("t", TopicConfig.newBuilder());
     create("ids", TopicConfig.newBuilder().setDedupWindowMs(60_000));
-    create("plain", TopicConfig.newBuilder().setCompression(TopicCompression.TOPIC_COMPRESSION_NONE));
+    create(
+        "plain", TopicConfig.newBuilder().setCompression(TopicCompression.TOPIC_COMPRESSION_NONE));
   }
 
   @AfterAll
@@ -54,31 +52,45 @@ class ForwardedScanTest {
   @Test
   void inflatesForAnOlderForwarderOrAnIncompleteRequest() {
     assertThat(forward(request().clearScan())).isEqualTo(INFLATED);
-    assertThat(forward(request().setScan(scan().setFeatureLevel(FeatureLevels.NEWEST - 1)))).isEqualTo(INFLATED);
+    assertThat(forward(request().setScan(scan().setFeatureLevel(FeatureLevels.NEWEST - 1))))
+        .isEqualTo(INFLATED);
     assertThat(forward(request().clearPartition())).isEqualTo(INFLATED);
     assertThat(forward(request().setBatch(batch(100).clearCrc32C()))).isEqualTo(INFLATED);
   }
 
   @Test
   void alwaysChecksChecksumAndBounds() {
-    assertThat(forward(request().setBatch(batch(100).setCrc32C(1)))).as("the forwarder is told to send it again").isEqualTo("NO_LEADER");
+    assertThat(forward(request().setBatch(batch(100).setCrc32C(1))))
+        .as("the forwarder is told to send it again")
+        .isEqualTo("NO_LEADER");
     assertThat(forward(request().setBatch(batch(2 << 20)))).isEqualTo("BATCH_TOO_LARGE");
-    assertThat(forward(request().setBatch(batch(100).setRecordCount(3)))).isEqualTo("COUNT_MISMATCH");
+    assertThat(forward(request().setBatch(batch(100).setRecordCount(3))))
+        .isEqualTo("COUNT_MISMATCH");
     assertThat(forward(request().setTopic("plain"))).isEqualTo("CODEC_NOT_ALLOWED");
   }
 
   @Test
   void inflatesIfNeededRecordIdsAreMissingOrDoNotFit() {
-    for (ForwardedScan.Builder unusable : List.of(scan(), ids(2), ids(-1), ids(1, 1), ids(0).clearIdDigests())) {
+    for (ForwardedScan.Builder unusable :
+        List.of(scan(), ids(2), ids(-1), ids(1, 1), ids(0).clearIdDigests())) {
       assertThat(forward(request().setTopic("ids").setScan(unusable))).isEqualTo(INFLATED);
     }
     assertThat(forward(request().setTopic("ids").setScan(ids(0, 1)))).isEqualTo(APPENDED);
   }
 
   private static void create(String topic, TopicConfig.Builder config) {
-    TopicServiceGrpc.newBlockingStub(cluster.channel(1)).createTopic(CreateTopicRequest.newBuilder().setTopic(Topic.newBuilder().setTopic(topic).setPartitions(1).setConfig(config)).build());
+    TopicServiceGrpc.newBlockingStub(cluster.channel(1))
+        .createTopic(
+            CreateTopicRequest.newBuilder()
+                .setTopic(Topic.newBuilder().setTopic(topic).setPartitions(1).setConfig(config))
+                .build());
     // A client's read waits for the leader; a forwarded call does not.
-    ConsumerServiceGrpc.newBlockingStub(cluster.channel(1)).fetch(FetchRequest.newBuilder().setTopic(topic).setPosition(Position.newBuilder().setOffset(0)).build());
+    ConsumerServiceGrpc.newBlockingStub(cluster.channel(1))
+        .fetch(
+            FetchRequest.newBuilder()
+                .setTopic(topic)
+                .setPosition(Position.newBuilder().setOffset(0))
+                .build());
   }
 
   private static ForwardedScan.Builder scan() {
@@ -94,12 +106,25 @@ class ForwardedScanTest {
   }
 
   private static OpaqueRecordBatch.Builder batch(int uncompressedBytes) {
-    CompressedRecords records = CompressedRecords.newBuilder().setCodec(Codec.CODEC_GZIP).setData(DATA).setRecordCount(2).setUncompressedBytes(uncompressedBytes).build();
-    return OpaqueRecordBatch.newBuilder().setCompressed(records.toByteString()).setRecordCount(2).setCrc32C(ByteSlice.of(DATA.toByteArray()).crc32c());
+    CompressedRecords records =
+        CompressedRecords.newBuilder()
+            .setCodec(Codec.CODEC_GZIP)
+            .setData(DATA)
+            .setRecordCount(2)
+            .setUncompressedBytes(uncompressedBytes)
+            .build();
+    return OpaqueRecordBatch.newBuilder()
+        .setCompressed(records.toByteString())
+        .setRecordCount(2)
+        .setCrc32C(ByteSlice.of(DATA.toByteArray()).crc32c());
   }
 
   private static OpaqueProduceRequest.Builder request() {
-    return OpaqueProduceRequest.newBuilder().setTopic("t").setPartition(0).setBatch(batch(100)).setScan(scan());
+    return OpaqueProduceRequest.newBuilder()
+        .setTopic("t")
+        .setPartition(0)
+        .setBatch(batch(100))
+        .setScan(scan());
   }
 
   private static ManagedChannel checksummed(ManagedChannel channel) {
@@ -111,6 +136,15 @@ class ForwardedScanTest {
   }
 
   private static String send(ManagedChannel channel, OpaqueProduceRequest.Builder request) {
-    return new Forwarder(2, Deadline.getSystemTicker(), id -> channel).unary(Forwarder.Destination.of(1), DataMethods.PRODUCE, request.build(), Forwarder.Effect.WRITE, null).handle((answer, thrown) -> thrown == null ? APPENDED : Failures.nameOf(Later.errorOf(thrown))).join();
+    return new Forwarder(2, Deadline.getSystemTicker(), id -> channel)
+        .unary(
+            Forwarder.Destination.of(1),
+            DataMethods.PRODUCE,
+            request.build(),
+            Forwarder.Effect.WRITE,
+            null)
+        .handle(
+            (answer, thrown) -> thrown == null ? APPENDED : Failures.nameOf(Later.errorOf(thrown)))
+        .join();
   }
 }

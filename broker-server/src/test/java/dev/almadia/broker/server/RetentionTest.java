@@ -253,7 +253,7 @@ class RetentionTest {
             () ->
                 topics(1)
                     .trimPartition(TrimPartitionRequest.newBuilder().setTopic(".groups").build()));
-    assertThat(Statuses.errorOf(internal).message()).contains("is the broker's own");
+    assertThat(Statuses.errorOf(internal).message()).contains("is an internal topic");
   }
 
   @Test

@@ -21,8 +21,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the assignment of a group from its members, what they have, and the topics that there are.
- * Members that are away keep what they have, and get nothing more.
+ * Computes a group's assignment from its members, their current partitions and the existing topics.
+ * A member that is away keeps its partitions and gets no new ones.
  */
 final class AssignmentPlan {
   private final ConsumerGroup group;
@@ -30,7 +30,7 @@ final class AssignmentPlan {
   private final List<MemberRecord> members;
   private final Map<String, Integer> memberIndexes = new HashMap<>();
 
-  /** Places of the connected members by what they read, the same for all who read the same. */
+  /** Indexes of the connected members, one list per distinct subscription. */
   private final List<List<Integer>> readersBySubscription = new ArrayList<>();
 
   /** Topics that somebody reads, by id. */
@@ -58,7 +58,7 @@ final class AssignmentPlan {
     members = List.copyOf(group.members());
   }
 
-  /** The assignment that the group should have; null if it has it. */
+  /** Returns the assignment that the group should have; null if it has that one already. */
   static @Nullable AssignPartitions of(ConsumerGroup group, MetadataImage image) {
     AssignmentPlan plan = new AssignmentPlan(group, image);
     plan.findReaders();
@@ -154,7 +154,7 @@ final class AssignmentPlan {
     return leader == null ? "" : leader.zone();
   }
 
-  /** Who keeps a partition if that is even enough: who was promised it, else who has it. */
+  /** The member that keeps a partition if balance allows: its next owner, else its current one. */
   private int holderOf(long topicId, int number) {
     PartitionRecord partition = group.partition(new PartitionKey(topicId, number));
     if (partition == null) {

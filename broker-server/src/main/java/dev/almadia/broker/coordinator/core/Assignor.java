@@ -7,18 +7,18 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Says who is to have which partition. Pure, and the same everywhere. What counts, in this order:
+ * Assigns partitions to members. Pure and deterministic. Its goals, by priority:
  *
  * <ol>
- *   <li>members have as even numbers of partitions as what they read allows (least sum of squares);
- *       those that read the same differ by one at most;
- *   <li>as few partitions as can be leave the member that has them;
- *   <li>as many as can be of those that get a new member get one in the zone of their leader.
+ *   <li>Partition counts are as even as the subscriptions allow (least sum of squares). Members
+ *       with the same subscription differ by at most one.
+ *   <li>As few partitions as possible move.
+ *   <li>As many moved partitions as possible go to a member in their leader's zone.
  * </ol>
  *
- * <p>How many partitions of which pool go to which member is found by {@link MinCostFlow}. Which
- * ones is decided here: a member gives up partitions that are spread over all that it has, and
- * those are dealt out in turn, so that no member ends up with all partitions of one busy topic.
+ * <p>{@link MinCostFlow} decides how many partitions of each pool a member gets. This class picks
+ * which ones. A member gives up partitions spread evenly over those it owns, and they are dealt out
+ * round-robin. So no member ends up with all partitions of one busy topic.
  */
 final class Assignor {
   /** In place of a member: nobody. */
@@ -35,7 +35,9 @@ final class Assignor {
    */
   record Pool(List<Integer> readers, List<Integer> local, List<Integer> holders) {}
 
-  /** For each pool and partition the member that is to have it; nobody only if nobody reads it. */
+  /**
+   * Returns the owner of each partition of each pool; {@link #NOBODY} only if no member reads it.
+   */
   static List<int[]> assign(int memberCount, List<Pool> pools) {
     MinCostFlow flow = new MinCostFlow(memberCount, pools);
     flow.settle();
@@ -47,9 +49,9 @@ final class Assignor {
   }
 
   /**
-   * Who has which partition of a pool.
+   * Picks the owner of each partition of a pool.
    *
-   * @param shares for each reader how many it is to have
+   * @param shares number of partitions for each reader
    */
   private static int[] choose(Pool pool, int[] shares) {
     int[] held = new int[shares.length];

@@ -29,40 +29,64 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer group as its coordinator keeps it. Shard thread only.
+ * The replicated state of one consumer group. Shard thread only.
  *
- * <p>A partition is in one of these states; {@link #put} is the only place that stores one:
+ * <p>A partition is in one of three states. Only {@link #put} stores one.
  *
  * <pre>
- *   free       no member, no session: only its committed offset is kept
- *   owned      member = next member
- *   revoking   next member is another one, or nobody: the member is to let it go
+ * free      no owner and no session; only the committed offset is kept
+ * owned     the owner is also the next owner
+ * revoking  the next owner is another member, or none; the owner must release it
  * </pre>
  *
- * <p>Each way to a member, its own way back included, gives the partition a new session id. So
- * whoever holds an old id can never commit.
+ * <p>A partition gets a new session id whenever it is given to a member, even to its last owner. A
+ * commit with an old id therefore always fails.
  */
 final class ConsumerGroup {
   private final String name;
   private final LongSupplier sessionIds;
+
+  /** Current members by id, including those that are away. */
   private final NavigableMap<String, MemberRecord> members = new TreeMap<>();
+
+  /** Partitions that have an owner or a committed offset. */
   private final NavigableMap<PartitionKey, PartitionRecord> partitions = new TreeMap<>();
+
+  /** Index of partitions by owner; holds no empty sets. */
   private final Map<String, NavigableSet<PartitionKey>> partitionsByMember = new HashMap<>();
+
+  /** Recently removed members with the cause, oldest first; bounded. */
   private final Deque<DepartedMember> departed = new ArrayDeque<>();
+
+  /** Request ids of recent resets, oldest first; bounded by count and age. */
   private final Deque<DoneReset> resets = new ArrayDeque<>();
+
+  /** Number of partitions whose next owner differs from their owner. */
   private int revokingCount;
+
+  /** Log index of the last change other than a commit. */
   private long revision;
+
+  /** Log index of the last change of members or subscriptions; an assignment must match it. */
   private long membersRevision;
+
+  /** Metadata revision of the last assignment; never decreases. */
   private long assignedMetadataRevision;
+
+  /** End of the pause, milliseconds since 1970; 0 if not paused, Long.MAX_VALUE if endless. */
   private long pausedUntilMs;
+
+  /** Creation time, milliseconds since 1970. */
   private final long createTimeMs;
+
+  /** Metadata revision at the group's creation. */
   private final long metadataRevision;
 
   /**
-   * A group that begins.
+   * Creates an empty group.
    *
-   * @param revision index of the command that it begins with
-   * @param sessionIds gives partition session ids, each one once
+   * @param revision index of the command that creates it
+   * @param sessionIds supplies unique partition session ids
    */
   ConsumerGroup(
       String name,
@@ -77,7 +101,7 @@ final class ConsumerGroup {
     this.sessionIds = sessionIds;
   }
 
-  /** A group of a checkpoint. */
+  /** Restores a group from a checkpoint. */
   ConsumerGroup(GroupRecord kept, LongSupplier sessionIds) {
     this(
         kept.getGroup(),
@@ -98,7 +122,7 @@ final class ConsumerGroup {
     return name;
   }
 
-  /** Raises with each change but commits; index of the command that made it. */
+  /** Index of the last command that changed the group; commits do not count. */
   long revision() {
     return revision;
   }
@@ -142,7 +166,7 @@ final class ConsumerGroup {
     return Collections.unmodifiableCollection(partitions.values());
   }
 
-  /** Partitions that their members are to let go; cheap if there are none. */
+  /** Partitions that their owners must release. Cheap if there are none. */
   List<PartitionRecord> revoking() {
     return revokingCount == 0
         ? List.of()
@@ -157,7 +181,7 @@ final class ConsumerGroup {
     return partitions.get(key);
   }
 
-  /** What the member has, by topic id and number. */
+  /** The member's partitions, sorted by topic id and number. */
   List<PartitionRecord> partitionsOf(String memberId) {
     List<PartitionRecord> its = new ArrayList<>();
     for (PartitionKey key :
@@ -170,7 +194,7 @@ final class ConsumerGroup {
     return its;
   }
 
-  /** Why a membership is over; null if it is not. */
+  /** The reason why this member epoch is fenced; null if it is current. */
   @Nullable String fencingCause(String memberId, long memberEpoch) {
     MemberRecord member = members.get(memberId);
     if (member != null) {
@@ -184,7 +208,7 @@ final class ConsumerGroup {
     return "expired";
   }
 
-  /** A member comes, or comes back and has what it had. */
+  /** Adds a member. A member that rejoins keeps its partitions. */
   void join(JoinGroup join, long index, long timeMs) {
     MemberRecord before = members.get(join.getMemberId());
     if (before == null || !Subscription.of(before.getJoin()).equals(Subscription.of(join))) {
@@ -200,7 +224,7 @@ final class ConsumerGroup {
     revision = index;
   }
 
-  /** A member cannot be reached; its partitions wait for it. */
+  /** Marks a member as unreachable. It keeps its partitions. */
   void away(String memberId, long memberEpoch, long index) {
     MemberRecord member = members.get(memberId);
     if (member != null && member.getMemberEpoch() == memberEpoch && !member.getAway()) {
@@ -215,7 +239,7 @@ final class ConsumerGroup {
     return member != null && member.getAway();
   }
 
-  /** A member goes for good; ignored if it is not there. */
+  /** Removes a member and passes its partitions on. Ignores an unknown member. */
   void remove(String memberId, String cause, long index) {
     MemberRecord member = members.remove(memberId);
     if (member == null) {
@@ -238,7 +262,7 @@ final class ConsumerGroup {
     revision = index;
   }
 
-  /** What was to be its is still let go by those who have it: they were told so. */
+  /** Cancels the moves to a member. The owners still release, because they were already told to. */
   private void clearNextOwner(String memberId) {
     for (PartitionRecord partition : List.copyOf(partitions.values())) {
       if (partition.getNextMemberId().equals(memberId)) {
@@ -247,7 +271,7 @@ final class ConsumerGroup {
     }
   }
 
-  /** Who is to have which partition; see the command. */
+  /** Applies an assignment, unless it was planned for other members or from older metadata. */
   void assign(AssignPartitions assignment, long index) {
     if (assignment.getMembersRevision() != membersRevision
         || assignment.getMetadataRevision() < assignedMetadataRevision) {
@@ -293,7 +317,7 @@ final class ConsumerGroup {
             .build();
   }
 
-  /** Says who is to have a partition; whether that is news. */
+  /** Sets a partition's next owner. Returns whether anything changed. */
   private boolean setNextOwner(PartitionRecord partition, String memberId) {
     String nextId = members.containsKey(memberId) ? memberId : "";
     String ownerId = partition.getMemberId();
@@ -313,7 +337,9 @@ final class ConsumerGroup {
     return true;
   }
 
-  /** A member has let partitions go; those that it does not have are ignored. */
+  /**
+   * Passes released partitions to their next owners. Ignores those that the member does not own.
+   */
   void release(String memberId, Collection<Long> sessionIdsOfIt, long index) {
     for (PartitionRecord partition : partitionsOf(memberId)) {
       if (sessionIdsOfIt.contains(partition.getPartitionSessionId())) {
@@ -331,7 +357,7 @@ final class ConsumerGroup {
     }
   }
 
-  /** Sets an offset; who has the partition gets it anew. */
+  /** Sets an offset. The partition's owner gets a new session id. */
   void reset(OffsetToCommit offset, long index, long timeMs) {
     PartitionRecord partition = withOffset(partitionOf(offset.getSource()), offset, timeMs);
     if (!partition.getMemberId().isEmpty()) {
@@ -350,7 +376,7 @@ final class ConsumerGroup {
                     && one.getTimeMs() + FrozenLimits.RESET_KNOWN_MS > timeMs);
   }
 
-  /** A reset with this request id was done. */
+  /** Records the request id of a completed reset. */
   void remember(String requestId, long timeMs) {
     resets.removeIf(
         one ->
@@ -376,7 +402,7 @@ final class ConsumerGroup {
         .build();
   }
 
-  /** Stops deliveries until then, milliseconds since 1970; 0 goes on with them. */
+  /** Pauses deliveries until this time, in milliseconds since 1970; 0 resumes them. */
   void pause(long untilMs, long index) {
     pausedUntilMs = untilMs;
     revision = index;
@@ -407,7 +433,7 @@ final class ConsumerGroup {
     return true;
   }
 
-  /** Stores a partition. One that is free and of which nothing is committed is not kept. */
+  /** Stores a partition. Drops it if it has neither owner nor committed offset. */
   private void put(PartitionRecord partition) {
     String ownerId = partition.getMemberId();
     if (ownerId.isEmpty() && !partition.hasCommittedOffset()) {
@@ -447,7 +473,7 @@ final class ConsumerGroup {
     }
   }
 
-  /** Whether its member is to let it go. */
+  /** Whether the owner must release the partition. */
   static boolean isRevoking(PartitionRecord partition) {
     return !partition.getMemberId().equals(partition.getNextMemberId());
   }
@@ -457,7 +483,7 @@ final class ConsumerGroup {
     return head().setMemberCount(members.size()).setPartitionCount(partitions.size()).build();
   }
 
-  /** All of it, as in a checkpoint. */
+  /** The complete state, as stored in a checkpoint. */
   GroupRecord record() {
     return head()
         .setMembersRevision(membersRevision)

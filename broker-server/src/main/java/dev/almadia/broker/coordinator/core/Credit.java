@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.v1.ConsumeCredit;
-import org.jspecify.annotations.Nullable;
 
 /**
- * What a consumer still allows to be sent, in records and bytes. Of what it never granted there is
- * no limit: who counts records only need not think of bytes. What is sent is charged even if it is
- * more than what was left, so that what is left may be below zero. One thread at a time.
+ * A consumer's remaining flow-control credit, in records and bytes. A unit that was never granted
+ * is unlimited, so a consumer may count records only. A message is charged in full even if it
+ * exceeds the credit, which can therefore be negative. One thread at a time.
  */
 public final class Credit {
   /** A flood of grants ends here, far from an overflow. */
@@ -22,18 +20,21 @@ public final class Credit {
   private long records = NEVER_GRANTED;
   private long bytes = NEVER_GRANTED;
 
-  /** Why this is no credit, null if it is one. */
+  /** Refuses a negative or empty grant. */
   public static Decision<Ok> check(ConsumeCredit credit) {
     if (credit.getRecords() < 0) {
-      return Decision.refuse(Errors.invalid(
-          "credit.records", String.valueOf(credit.getRecords()), "must not be negative"));
+      return Decision.refuse(
+          Errors.invalid(
+              "credit.records", String.valueOf(credit.getRecords()), "must not be negative"));
     }
     if (credit.getBytes() < 0) {
-      return Decision.refuse(Errors.invalid(
-          "credit.bytes", String.valueOf(credit.getBytes()), "must not be negative"));
+      return Decision.refuse(
+          Errors.invalid(
+              "credit.bytes", String.valueOf(credit.getBytes()), "must not be negative"));
     }
     return credit.getRecords() == 0 && credit.getBytes() == 0
-        ? Decision.refuse(Errors.invalid("credit", "0 records, 0 bytes", "one of the two must be above 0"))
+        ? Decision.refuse(
+            Errors.invalid("credit", "0 records, 0 bytes", "records or bytes must be above 0"))
         : Decision.ok();
   }
 

@@ -6,7 +6,7 @@ import dev.almadia.broker.core.SafeText;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.v1.ErrorReason;
 
-/** Why something cannot be done with a consumer group. */
+/** Errors of consumer group operations. */
 public final class GroupErrors {
   private GroupErrors() {}
 
@@ -56,7 +56,7 @@ public final class GroupErrors {
     String shown = SafeText.of(memberId);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_MEMBER_FENCED,
-        "Member '" + shown + "' is in group '" + SafeText.of(group) + "' no more: " + why(cause),
+        "Member '" + shown + "' is no longer in group '" + SafeText.of(group) + "': " + why(cause),
         "group",
         SafeText.of(group),
         "member_id",
@@ -69,9 +69,9 @@ public final class GroupErrors {
     return switch (cause) {
       case "replaced" -> "another consumer has opened the group with its id";
       case "left" -> "it left";
-      case "removed" -> "somebody removed it";
-      case "stalled" -> "it held records for too long without a sign of work";
-      default -> "nothing was heard of it for too long; open the group again";
+      case "removed" -> "it was removed";
+      case "stalled" -> "it held records for too long without activity";
+      default -> "its session timed out; open the group again";
     };
   }
 
@@ -85,9 +85,9 @@ public final class GroupErrors {
       String group, GroupSource source, String committerId, String ownerId) {
     String why =
         ownerId.isEmpty()
-            ? "is nobody's now"
+            ? "has no owner now"
             : ownerId.equals(committerId)
-                ? "was given to the member anew since"
+                ? "has since been reassigned to the same member"
                 : "belongs to member '" + SafeText.of(ownerId) + "'";
     return BrokerError.of(
         ErrorReason.ERROR_REASON_COMMIT_STALE,
@@ -112,7 +112,12 @@ public final class GroupErrors {
   static BrokerError limit(String group, String resource, long limit) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_GROUP_LIMIT,
-        "Group '" + SafeText.of(group) + "' cannot have this: at most " + limit + " " + resource,
+        "Group '"
+            + SafeText.of(group)
+            + "' would exceed a limit: at most "
+            + limit
+            + " "
+            + resource,
         "group",
         SafeText.of(group),
         "resource",

@@ -3,7 +3,7 @@ package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.raft.shard.GroupView;
 
-/** Hears what happens to the groups of a coordinator. On its shard's thread; must not block. */
+/** Receives the changes of a coordinator's groups. Runs on the shard thread and must not block. */
 public interface GroupListener {
   /**
    * A command raised the group's revision, or deleted the group. Not called for commits, and not

@@ -26,37 +26,40 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consumer groups of a coordinator: members, who has which partition, and committed offsets.
+ * The state machine of a coordinator: members, assignments and committed offsets of its groups.
  * Shard thread only.
  *
- * <p>Commands are appended as they come and judged when they are applied, on every replica alike.
- * So a leader may propose many at once, and none of them has to wait for another.
+ * <p>The leader appends commands unchecked. Every replica validates them when it applies them, with
+ * the same result. So many commands can be in flight without waiting for each other.
  */
 public final class GroupMachine implements StateMachine {
   /**
-   * How many results are kept. More cannot be applied between a command and the call for its
-   * result, as a shard has fewer proposals in flight.
+   * Number of results kept. A shard has fewer proposals in flight, so no result is dropped before
+   * its proposer fetches it.
    */
   static final int RESULTS_KEPT = 4096;
 
-  /**
-   * How many offsets may be in them, so that huge commits do not fill the memory: twice what a turn
-   * of the shard can apply.
-   */
+  /** Most offsets in the kept results, to bound memory: twice what one shard turn can apply. */
   static final int OFFSETS_KEPT = 500_000;
 
   private final GroupListener listener;
+
+  /** Recent results by log index, oldest first; not part of the checkpoint. */
   private final Map<Long, GroupResult> results = new LinkedHashMap<>();
+
+  /** Number of offsets in those results. */
   private int offsetsKept;
+
+  /** The replicated state; replaced by a restore. */
   private GroupTable table = new GroupTable();
 
-  /** Without groups. */
+  /** Creates a machine without groups. */
   public GroupMachine(GroupListener listener) {
     this.listener = listener;
   }
 
   /**
-   * What the command at this index gave.
+   * Returns the result of the command at this index.
    *
    * @throws IllegalStateException if it was not applied here, or too long ago
    */
@@ -79,7 +82,7 @@ public final class GroupMachine implements StateMachine {
     return table.all().stream().map(ConsumerGroup::summary).toList();
   }
 
-  /** What a member has, or why its membership is over. */
+  /** Returns a member's partitions, or the error that fences it. */
   public WatchMemberResponse memberView(String group, String memberId, long memberEpoch) {
     WatchMemberResponse.Builder view =
         WatchMemberResponse.newBuilder().setRevision(revisionOf(group));
@@ -113,7 +116,7 @@ public final class GroupMachine implements StateMachine {
     return view.build();
   }
 
-  /** Revision of a group, which raises with each change but commits; 0 if there is none. */
+  /** A group's revision, which every change except a commit raises; 0 if there is no such group. */
   public long revisionOf(String group) {
     ConsumerGroup known = table.find(group);
     return known == null ? 0 : known.revision();
@@ -158,11 +161,11 @@ public final class GroupMachine implements StateMachine {
   }
 
   /**
-   * The entry's checksum was verified, so bytes that are no command were proposed that way. They
-   * are refused, on every broker alike; to stop would stop the coordinator for good.
+   * Returns null for bytes that are not a command. The entry's checksum was verified, so they were
+   * proposed that way. Every replica refuses them; halting would stop the coordinator forever.
    *
-   * @throws NewerVersionException if it is a command of a newer version: to refuse it would make
-   *     this replica another one than those that know it
+   * @throws NewerVersionException for a command of a newer version, because refusing it would make
+   *     this replica diverge
    */
   private static @Nullable GroupCommand parse(byte[] payload) {
     try {

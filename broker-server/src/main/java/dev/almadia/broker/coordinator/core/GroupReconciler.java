@@ -16,49 +16,54 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What the leader of a coordinator decides from time to time: who is to have which partition, and
- * who was silent, away or holding on for too long. One for each leadership; shard thread only.
+ * The periodic decisions of a coordinator's leader: it assigns partitions, and times out leases,
+ * resume windows and revocations. One instance per leadership. Shard thread only.
  *
- * <p>It only proposes, and looks at the machine for what came of it: a command that was lost is
- * proposed again. Times begin with the leadership, so nobody is ever given less than its time.
+ * <p>It only proposes commands and reads their effect from the state machine, so a lost command is
+ * proposed again. All timeouts restart with the leadership, so a failover never shortens one.
  */
 public final class GroupReconciler {
   /**
-   * A member whose broker was not heard for so long is away, in milliseconds: a few calls of
-   * WatchMember may be lost, or the coordinator may move.
+   * A member is marked away after its broker was silent this long. Allows for a few lost
+   * WatchMember calls or a coordinator failover.
    */
   public static final long MEMBER_LEASE_MS = 6_000;
 
   /**
-   * How much longer than a member's revoke timeout the keeper waits, in milliseconds. Its session
-   * ends the wait itself; this is for one that cannot be reached, and so has not heard that it is
-   * to let go. It stops sending when its lease is over, not before.
+   * Added to a member's revoke timeout. A session normally enforces that timeout itself. An
+   * unreachable session does not know of the revocation, and sends until its lease expires.
    */
   static final long REVOKE_MARGIN_MS = MEMBER_LEASE_MS;
 
   /** A command that changed nothing is proposed again after so long, in milliseconds. */
   static final long REPEAT_MS = 1_000;
 
-  /**
-   * The clock on the wall may be set: pauses are looked at this often at least, in milliseconds.
-   */
+  /** Longest interval between checks of a pause, because the wall clock may be set. */
   static final long PAUSE_CHECK_MS = 60_000;
 
-  /** Pause before a look at metadata that were behind, in milliseconds. */
+  /** Delay before outdated metadata are checked again. */
   static final long METADATA_CHECK_MS = 100;
 
   /**
-   * Members, partitions and topics looked at in one turn, about; the rest waits for the next one.
-   * About 10 ms, so that the other groups of the shard are not held up when a new topic concerns
-   * thousands of consumer groups.
+   * Approximate number of members, partitions and topics examined per turn, about 10 ms of work.
+   * Keeps the shard responsive when a new topic affects thousands of groups.
    */
   static final int WORK_PER_TURN = 100_000;
 
+  /** Timers of each group seen in this leadership. */
   private final Map<String, GroupTimers> timersByGroup = new HashMap<>();
+
+  /** Groups waiting for a turn, oldest first. */
   private final Set<String> changed = new LinkedHashSet<>();
+
+  /** The next deadline of each group, earliest first; monotonic time. */
   private final NavigableSet<Due> dues =
       new TreeSet<>(Comparator.comparingLong(Due::atMs).thenComparing(Due::group));
+
+  /** The topics at the last turn. */
   private Map<String, TopicImage> topics = Map.of();
+
+  /** Raised whenever topics or partitions change; 0 before the first turn. */
   private long topicsVersion;
 
   /**
@@ -69,13 +74,13 @@ public final class GroupReconciler {
    */
   public record Now(long monotonicMs, long sinceEpochMs) {}
 
-  /** When a group is to be looked at although nothing changed. */
+  /** The time at which a group is checked even if it did not change. */
   private record Due(long atMs, String group) {}
 
-  /** Of a leadership that begins. */
+  /** Creates the reconciler of a new leadership. */
   public GroupReconciler() {}
 
-  /** A member's broker was heard (WatchMember), at this monotonic time. */
+  /** Renews a member's lease: its broker called WatchMember at this monotonic time. */
   public void renewLease(String group, String memberId, long memberEpoch, long nowMs) {
     GroupTimers timers = timersByGroup.get(group);
     if (timers != null) {
@@ -83,14 +88,14 @@ public final class GroupReconciler {
     }
   }
 
-  /** A group is not what it was, or is gone. */
+  /** Marks a changed or deleted group for the next turn. */
   public void groupChanged(String group) {
     changed.add(group);
   }
 
   /**
-   * Commands to be proposed now. Cheap when nothing changed: looks only at groups that changed or
-   * are due, and at all when there are other topics.
+   * Returns the commands to propose now. Examines only groups that changed or are due, and all
+   * groups after the topics changed.
    */
   public List<GroupCommand> turn(GroupMachine machine, MetadataImage image, Now now) {
     if (topicsVersion == 0 || topicsChanged(image.topics())) {
@@ -123,7 +128,7 @@ public final class GroupReconciler {
     return commands;
   }
 
-  /** Whether topics or partitions came or went; moves of replicas are nothing to groups. */
+  /** Whether topics or partitions were added or removed. Replica moves do not count. */
   private boolean topicsChanged(Map<String, TopicImage> present) {
     if (present == topics) {
       return false;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
@@ -31,17 +31,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All groups of a coordinator, and what each command does to them: whether it holds is decided
- * here, by the state and the command alone. Shard thread only.
+ * Holds all groups of a coordinator and applies commands to them. A result depends only on the
+ * state and the command. Shard thread only.
  */
 final class GroupTable {
+
+  /** All groups by name; sorted, so that checkpoints are deterministic. */
   private final NavigableMap<String, ConsumerGroup> groups = new TreeMap<>();
+
+  /** Highest partition session id issued in any group; never decreases. */
   private long lastSessionId;
 
   /** An empty table. */
   GroupTable() {}
 
-  /** What a checkpoint holds. */
+  /** Restores a table from a checkpoint. */
   GroupTable(GroupsState state) {
     lastSessionId = state.getLastSessionId();
     for (GroupRecord kept : state.getGroupsList()) {
@@ -56,7 +60,7 @@ final class GroupTable {
     return state.build();
   }
 
-  /** Whether a table could have made this checkpoint; bytes from elsewhere may say anything. */
+  /** Whether the checkpoint is consistent. Received bytes may hold anything. */
   static boolean isSound(GroupsState state) {
     Set<Long> sessionIds = new HashSet<>();
     for (GroupRecord group : state.getGroupsList()) {
@@ -116,14 +120,17 @@ final class GroupTable {
         yield GroupResult.getDefaultInstance();
       }
       case AWAY, ASSIGN, RELEASE, FORGET_TOPICS ->
-          group == null ? GroupResult.getDefaultInstance() : applyUnlessStale(group, index, command);
+          group == null
+              ? GroupResult.getDefaultInstance()
+              : applyUnlessStale(group, index, command);
       case COMMAND_NOT_SET ->
           refused(Errors.invalid("command", "", "must be one that this version knows"));
     };
   }
 
-  /** What is ignored if it comes too late. */
-  private static GroupResult applyUnlessStale(ConsumerGroup group, long index, GroupCommand command) {
+  /** Applies one of the commands that are ignored when they arrive too late. */
+  private static GroupResult applyUnlessStale(
+      ConsumerGroup group, long index, GroupCommand command) {
     if (command.hasAway()) {
       group.away(command.getAway().getMemberId(), command.getAway().getMemberEpoch(), index);
     } else if (command.hasRelease()) {
@@ -172,7 +179,7 @@ final class GroupTable {
         .build();
   }
 
-  /** The group, or one that is not kept yet; null if there are too many. */
+  /** Returns the group, or a new one that is not stored yet; null at the limit of groups. */
   private @Nullable ConsumerGroup findOrCreate(
       long index, GroupCommand command, long metadataRevision) {
     ConsumerGroup known = groups.get(command.getGroup());
@@ -216,7 +223,8 @@ final class GroupTable {
   private GroupResult commit(long index, GroupCommand command) {
     CommitGroupOffsets commit = command.getCommit();
     if (!commit.getMemberId().isEmpty()) {
-      String cause = fencingCause(command.getGroup(), commit.getMemberId(), commit.getMemberEpoch());
+      String cause =
+          fencingCause(command.getGroup(), commit.getMemberId(), commit.getMemberEpoch());
       if (cause != null) {
         return refused(GroupErrors.memberFenced(command.getGroup(), commit.getMemberId(), cause));
       }
@@ -232,7 +240,7 @@ final class GroupTable {
     GroupResult.Builder result = GroupResult.newBuilder();
     for (OffsetToCommit offset : commit.getOffsetsList()) {
       Decision<Ok> allowed = checkCommit(group, commit.getMemberId(), offset);
- if (!allowed.isRefused()) {
+      if (!allowed.isRefused()) {
         group.commit(offset, command.getTimeMs());
       }
       result.addOffsets(resultOf(group, offset, allowed));
@@ -241,7 +249,7 @@ final class GroupTable {
     return result.build();
   }
 
-  /** Why a membership is over, null if it is not. */
+  /** The reason why this member epoch is fenced; null if it is current. */
   @Nullable String fencingCause(String name, String memberId, long memberEpoch) {
     ConsumerGroup group = groups.get(name);
     return group == null ? "removed" : group.fencingCause(memberId, memberEpoch);
@@ -263,7 +271,7 @@ final class GroupTable {
     GroupResult.Builder result = GroupResult.newBuilder().setDoneBefore(isDone);
     for (OffsetToCommit offset : reset.getOffsetsList()) {
       Decision<Ok> allowed = isDone ? Decision.ok() : checkOffset(group, offset);
- if (!allowed.isRefused() && !isDone) {
+      if (!allowed.isRefused() && !isDone) {
         group.reset(offset, index, command.getTimeMs());
         isChanged = true;
       }
@@ -282,25 +290,30 @@ final class GroupTable {
     }
   }
 
-  private static Decision<Ok> checkCommit(ConsumerGroup group, String memberId, OffsetToCommit offset) {
+  private static Decision<Ok> checkCommit(
+      ConsumerGroup group, String memberId, OffsetToCommit offset) {
     PartitionRecord partition = group.partition(PartitionKey.of(offset.getSource()));
     String ownerId = partition == null ? "" : partition.getMemberId();
     long sessionId = partition == null ? 0 : partition.getPartitionSessionId();
     return ownerId.equals(memberId) && sessionId == offset.getPartitionSessionId()
         ? checkOffset(group, offset)
-        : Decision.refuse(GroupErrors.commitStale(group.name(), offset.getSource(), memberId, ownerId));
+        : Decision.refuse(
+            GroupErrors.commitStale(group.name(), offset.getSource(), memberId, ownerId));
   }
 
   private static Decision<Ok> checkOffset(ConsumerGroup group, OffsetToCommit offset) {
     if (offset.getOffset() < 0) {
-      return Decision.refuse(Errors.invalid("offset", String.valueOf(offset.getOffset()), "must be at least 0"));
+      return Decision.refuse(
+          Errors.invalid("offset", String.valueOf(offset.getOffset()), "must be at least 0"));
     }
     if (offset.getNote().length() > FrozenLimits.NOTE_CHARS_MAX) {
-      return Decision.refuse(GroupErrors.limit(group.name(), "characters of a note", FrozenLimits.NOTE_CHARS_MAX));
+      return Decision.refuse(
+          GroupErrors.limit(group.name(), "characters of a note", FrozenLimits.NOTE_CHARS_MAX));
     }
     boolean isNew = group.partition(PartitionKey.of(offset.getSource())) == null;
     return isNew && group.partitionCount() >= FrozenLimits.PARTITIONS_OF_GROUP_MAX
-        ? Decision.refuse(GroupErrors.limit(group.name(), "partitions", FrozenLimits.PARTITIONS_OF_GROUP_MAX))
+        ? Decision.refuse(
+            GroupErrors.limit(group.name(), "partitions", FrozenLimits.PARTITIONS_OF_GROUP_MAX))
         : Decision.ok();
   }
 
@@ -311,7 +324,8 @@ final class GroupTable {
     if (partition != null && partition.hasCommittedOffset()) {
       result.setCommittedOffset(partition.getCommittedOffset());
     }
-    if (allowed.isRefused()) { result.setFailure(Failures.of(allowed.error()));
+    if (allowed.isRefused()) {
+      result.setFailure(Failures.of(allowed.error()));
     }
     return result.build();
   }

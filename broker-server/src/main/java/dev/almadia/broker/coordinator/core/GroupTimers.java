@@ -21,15 +21,27 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What the leader remembers of one group, and nobody else: since when something waits. It begins
- * with the leadership, so that a change of leaders takes nothing from anybody too early.
+ * The timeouts of one group, known only to the leader. They restart with each leadership, so a
+ * failover never expires anything early.
  */
 final class GroupTimers {
+
+  /** Lease state by member id. */
   private final Map<String, Presence> presences = new HashMap<>();
+
+  /** Start of each revocation by partition session id; monotonic time. */
   private final Map<Long, Long> revokingSinceMs = new HashMap<>();
+
+  /** Commands proposed within the last REPEAT_MS; monotonic time. */
   private final Map<GroupCommand, Long> proposedAtMs = new HashMap<>();
+
+  /** Earliest deadline, monotonic time; Long.MAX_VALUE if there is none. */
   private long dueMs;
+
+  /** Group revision at which the assignment was last found up to date. */
   private long plannedRevision;
+
+  /** Version of the topics at that moment. */
   private long plannedTopics;
 
   /**
@@ -45,7 +57,7 @@ final class GroupTimers {
     return dueMs;
   }
 
-  /** A member's broker was heard. Who is away has to join again. */
+  /** Renews a member's lease. A member that is away must rejoin instead. */
   void renewLease(String memberId, long memberEpoch, long nowMs) {
     Presence known = presences.get(memberId);
     if (known != null && known.memberEpoch() == memberEpoch && !known.isAway()) {
@@ -86,7 +98,7 @@ final class GroupTimers {
     return notJustProposed(wanted, now.monotonicMs());
   }
 
-  /** A command may be on its way, or may have been lost with a connection or a leadership. */
+  /** Delays the repetition of a command, which may be in flight or lost. */
   private List<GroupCommand> notJustProposed(List<GroupCommand> wanted, long nowMs) {
     proposedAtMs.values().removeIf(atMs -> nowMs - atMs >= GroupReconciler.REPEAT_MS);
     List<GroupCommand> fresh = new ArrayList<>();

@@ -19,14 +19,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member's session asks of its coordinator: commits, and partitions that are let go. One
- * command is under way at a time, so that they are applied in the order in which they came: a
- * partition is let go behind the last commit of it. What waits meanwhile and is of the same kind
- * goes out together. One thread at a time.
+ * Queues a session's commands to its coordinator: commits and releases of partitions. One command
+ * is in flight at a time, so a release is applied after the partition's last commit. Waiting
+ * requests of the same kind are merged. One thread at a time.
  *
  * <pre>
- *   under way    waiting                                    next command
- *   commit a     commit p1:10, commit p1:20 p2:5, let p1 go   commit p1:20 p2:5, answers both
+ * in flight   waiting                                       next command
+ * commit a    commit p1:10, commit p1:20 p2:5, release p1   commit p1:20 p2:5, answers both
  * </pre>
  */
 public final class MemberCommands {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
-import java.util.stream.Stream;
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.RecordFilter;
@@ -15,9 +14,9 @@ import dev.almadia.v1.OnDataLoss;
 import dev.almadia.v1.Position;
 import java.util.List;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
-/** On which terms a consumer joins its group: checks of a ConsumeOpen, and its defaults. */
+/** Validates a ConsumeOpen and fills in its defaults. */
 public final class MemberOptions {
   /** Most topics that a member may name; a pattern has no such limit. */
   public static final int TOPICS_MAX = 1_000;
@@ -33,26 +32,26 @@ public final class MemberOptions {
 
   private MemberOptions() {}
 
-  /** The same with all defaults filled in and its topics sorted, or why it is refused. */
+  /** Checks the request, fills in all defaults and sorts its topics. */
   public static Decision<ConsumeOpen> of(ConsumeOpen open) {
     return check(open).map(ok -> withDefaults(open));
   }
 
   private static ConsumeOpen withDefaults(ConsumeOpen open) {
- return open.toBuilder()
-            .clearTopics()
-            .addAllTopics(new TreeSet<>(open.getTopicsList()))
-            .setDelivery(
-                open.getDelivery() == DeliveryMode.DELIVERY_MODE_UNSPECIFIED
-                    ? DeliveryMode.DELIVERY_MODE_AT_LEAST_ONCE
-                    : open.getDelivery())
-            .setResumeWindowMs(
-                open.hasResumeWindowMs() ? open.getResumeWindowMs() : WINDOW_MS_DEFAULT)
-            .setRevokeTimeoutMs(orDefault(open.getRevokeTimeoutMs(), REVOKE_MS_DEFAULT))
-            .setProgressIntervalMs(orDefault(open.getProgressIntervalMs(), PROGRESS_MS_DEFAULT)).build();
+    return open.toBuilder()
+        .clearTopics()
+        .addAllTopics(new TreeSet<>(open.getTopicsList()))
+        .setDelivery(
+            open.getDelivery() == DeliveryMode.DELIVERY_MODE_UNSPECIFIED
+                ? DeliveryMode.DELIVERY_MODE_AT_LEAST_ONCE
+                : open.getDelivery())
+        .setResumeWindowMs(open.hasResumeWindowMs() ? open.getResumeWindowMs() : WINDOW_MS_DEFAULT)
+        .setRevokeTimeoutMs(orDefault(open.getRevokeTimeoutMs(), REVOKE_MS_DEFAULT))
+        .setProgressIntervalMs(orDefault(open.getProgressIntervalMs(), PROGRESS_MS_DEFAULT))
+        .build();
   }
 
-  /** What the group keeps of a member with these terms. */
+  /** The options that the group stores for the member. */
   public static JoinGroup.Builder join(ConsumeOpen options) {
     return JoinGroup.newBuilder()
         .setMemberId(options.getMemberId())
@@ -71,8 +70,11 @@ public final class MemberOptions {
 
   private static Decision<Ok> check(ConsumeOpen open) {
     BrokerError badGroup = TopicNames.refusalOf("open.group", open.getGroup());
- if (badGroup != null) { return Decision.refuse(badGroup); }
- return Stream.of(checkText("open.member_id", open.getMemberId()),
+    if (badGroup != null) {
+      return Decision.refuse(badGroup);
+    }
+    return Stream.of(
+            checkText("open.member_id", open.getMemberId()),
             checkText("open.member_name", open.getMemberName()),
             checkText("open.zone", open.getZone()),
             checkTopics(open),
@@ -82,31 +84,37 @@ public final class MemberOptions {
             checkRange("open.resume_window_ms", open.getResumeWindowMs(), HOUR_MS),
             checkRange("open.revoke_timeout_ms", open.getRevokeTimeoutMs(), HOUR_MS),
             checkRange("open.stall_limit_ms", open.getStallLimitMs(), Long.MAX_VALUE),
-            checkRange("open.progress_interval_ms", open.getProgressIntervalMs(), PROGRESS_MS_MAX)).filter(Decision::isRefused).findFirst().orElse(Decision.ok());
+            checkRange("open.progress_interval_ms", open.getProgressIntervalMs(), PROGRESS_MS_MAX))
+        .filter(Decision::isRefused)
+        .findFirst()
+        .orElse(Decision.ok());
   }
 
   private static Decision<Ok> checkText(String field, String text) {
     boolean isPrintable = text.chars().noneMatch(Character::isISOControl);
     return text.length() <= CHARS_MAX && isPrintable
         ? Decision.ok()
-        : Decision.refuse(Errors.invalid(
-            field,
-            text,
-            "must have at most " + CHARS_MAX + " characters, none of them for control"));
+        : Decision.refuse(
+            Errors.invalid(
+                field,
+                text,
+                "must have at most " + CHARS_MAX + " characters and no control characters"));
   }
 
   private static Decision<Ok> checkTopics(ConsumeOpen open) {
     List<String> topics = open.getTopicsList();
     String glob = open.getTopicGlob();
     if (topics.isEmpty() == glob.isEmpty()) {
-      return Decision.refuse(Errors.invalid(
-          "open.topics",
-          topics.size() + " topics, topic_glob '" + glob + "'",
-          "needs topics or topic_glob, one of the two"));
+      return Decision.refuse(
+          Errors.invalid(
+              "open.topics",
+              topics.size() + " topics, topic_glob '" + glob + "'",
+              "needs exactly one of topics and topic_glob"));
     }
     if (topics.size() > TOPICS_MAX) {
-      return Decision.refuse(Errors.invalid(
-          "open.topics", topics.size() + " topics", "must be at most " + TOPICS_MAX));
+      return Decision.refuse(
+          Errors.invalid(
+              "open.topics", topics.size() + " topics", "must be at most " + TOPICS_MAX));
     }
     for (String topic : topics) {
       BrokerError badName = TopicNames.refusalOf("open.topics", topic);
@@ -116,17 +124,19 @@ public final class MemberOptions {
     }
     return glob.isEmpty() || TopicNames.isValid(glob.replace('*', 'x').replace('?', 'x'))
         ? Decision.ok()
-        : Decision.refuse(Errors.invalid(
-            "open.topic_glob", glob, "must be a topic's name with * and ? for some of it"));
+        : Decision.refuse(
+            Errors.invalid(
+                "open.topic_glob", glob, "must be a topic name, with * and ? as wildcards"));
   }
 
   private static Decision<Ok> checkPosition(Position position) {
     return switch (position.getAtCase()) {
       case OFFSET ->
-          Decision.refuse(Errors.invalid(
-              "open.initial_position.offset",
-              String.valueOf(position.getOffset()),
-              "must not be an offset, because partitions differ; commit offsets instead"));
+          Decision.refuse(
+              Errors.invalid(
+                  "open.initial_position.offset",
+                  String.valueOf(position.getOffset()),
+                  "must not be an offset, because partitions differ; commit offsets instead"));
       case TAIL_RECORDS ->
           checkRange(
               "open.initial_position.tail_records", position.getTailRecords(), Long.MAX_VALUE);
@@ -136,25 +146,28 @@ public final class MemberOptions {
 
   private static Decision<Ok> checkEnums(ConsumeOpen open) {
     if (open.getDelivery() == DeliveryMode.UNRECOGNIZED) {
-      return Decision.refuse(Errors.invalid(
-          "open.delivery",
-          String.valueOf(open.getDeliveryValue()),
-          "must be DELIVERY_MODE_AT_MOST_ONCE or DELIVERY_MODE_AT_LEAST_ONCE"));
+      return Decision.refuse(
+          Errors.invalid(
+              "open.delivery",
+              String.valueOf(open.getDeliveryValue()),
+              "must be DELIVERY_MODE_AT_MOST_ONCE or DELIVERY_MODE_AT_LEAST_ONCE"));
     }
     return open.getOnDataLoss() == OnDataLoss.UNRECOGNIZED
-        ? Decision.refuse(Errors.invalid(
-            "open.on_data_loss",
-            String.valueOf(open.getOnDataLossValue()),
-            "must be ON_DATA_LOSS_FAIL or ON_DATA_LOSS_SKIP"))
+        ? Decision.refuse(
+            Errors.invalid(
+                "open.on_data_loss",
+                String.valueOf(open.getOnDataLossValue()),
+                "must be ON_DATA_LOSS_FAIL or ON_DATA_LOSS_SKIP"))
         : Decision.ok();
   }
 
   private static Decision<Ok> checkRange(String field, long value, long max) {
     return value >= 0 && value <= max
         ? Decision.ok()
-        : Decision.refuse(Errors.invalid(
-            field,
-            String.valueOf(value),
-            max == Long.MAX_VALUE ? "must not be negative" : "must be from 0 to " + max));
+        : Decision.refuse(
+            Errors.invalid(
+                field,
+                String.valueOf(value),
+                max == Long.MAX_VALUE ? "must not be negative" : "must be from 0 to " + max));
   }
 }

@@ -9,22 +9,20 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds how many partitions of each pool each member is to have. One use each.
+ * Computes how many partitions of each pool each member gets. An instance is used once.
  *
- * <p>This is a flow of least cost. Partitions flow from their pool to a member that reads it, and
- * from there to a sink:
+ * <p>This is a minimum-cost flow from the pools through their readers to a sink:
  *
  * <pre>
- *   pool → member    free for as many as the member has now; each one more is a move
- *   member → sink    the n-th partition of a member costs 2n - 1 times {@link #LOAD}; together n²
+ * pool → member   free for as many as the member owns now; each further one costs a move
+ * member → sink   the n-th partition of a member costs 2n - 1 times {@link #LOAD}; together n²
  * </pre>
  *
- * <p>It begins with everybody keeping what it has, and with the sink taking the same number from
- * each member: so some members have more than flows off, and others less. Then surplus is taken
- * along the cheapest ways to where something is missing. A way may lead over others: a gives a
- * partition to b, and b another one to c, which does not read what a has. What has flowed is of
- * least cost after each round (the primal-dual algorithm: Ahuja, Magnanti, Orlin, Network Flows,
- * 9.8).
+ * <p>At the start every member keeps its partitions and the sink takes the same number from each.
+ * That leaves some members with a surplus and others with a deficit. Surplus then moves along the
+ * cheapest paths to the deficits. A path may cross other members: a gives a partition to b, and b
+ * gives another to c, which does not read a's topics. The flow has minimum cost after each round
+ * (the primal-dual algorithm: Ahuja, Magnanti, Orlin, Network Flows, 9.8).
  */
 final class MinCostFlow {
   /**

@@ -4,7 +4,7 @@ package dev.almadia.broker.coordinator.core;
 import dev.almadia.internal.v1.GroupSource;
 
 /**
- * A partition of a topic's very life: a topic that is made anew under an old name has another id.
+ * Identifies a partition. A topic that is recreated under its old name has a new id.
  *
  * @param topicId id of the topic
  * @param partition number, from 0

@@ -11,11 +11,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Which topics a member reads: some by name, or all whose name fits a pattern. Internal topics,
- * whose names begin with a dot, are never among them.
+ * The topics that a member reads, by name or by pattern. Never includes internal topics, whose
+ * names begin with a dot.
  *
- * @param topics names, not to be changed
- * @param glob pattern, empty for none: * stands for any characters, ? for one
+ * @param topics names; must not be modified
+ * @param glob pattern, empty for none: * matches any characters, ? matches one
  */
 record Subscription(SortedSet<String> topics, String glob) {
   static Subscription of(JoinGroup join) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a coordinator knows and decides of its consumer groups. Pure. */
+/** State and decisions of a consumer group coordinator. Pure. */
 @NullMarked
 package dev.almadia.broker.coordinator.core;
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.session;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.coordinator.core.Credit;
 import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.internal.v1.DeliveryReport;
 import dev.almadia.internal.v1.GroupResult;

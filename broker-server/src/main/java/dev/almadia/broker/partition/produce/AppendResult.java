@@ -8,15 +8,15 @@ import dev.almadia.v1.WriteOutcome;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What became of the part of a batch that goes to one partition. */
+/** The result of a write to one partition. */
 sealed interface AppendResult {
   /**
-   * In the log, as durable as the topic demands.
+   * The records are in the log, as durable as the topic demands.
    *
-   * @param appended of all that was appended together, with the offset of its first record; of
-   *     nothing if all was there already
-   * @param duplicateOffsets offsets of the first records of the producer's batches that were there already,
-   *     which come first; -1 where they are not known any more
+   * @param appended result of the newly appended records, with their first offset; covers none if
+   *     all were duplicates
+   * @param duplicateOffsets first offset of each leading batch that was a duplicate; -1 if it is no
+   *     longer known
    */
   record Applied(PartitionResult appended, List<Long> duplicateOffsets) implements AppendResult {
     /** As it travels between brokers: the other one knows which batches it is about. */
@@ -40,12 +40,11 @@ sealed interface AppendResult {
   }
 
   /**
-   * In the log, some of it since before: the ids of the records say so. Never of a producer with a
-   * name.
+   * The records are in the log, and some were duplicates by record id. Anonymous producers only.
    */
   record ById(RecordOutcomes records) implements AppendResult {}
 
-  /** Not known to be in the log; the reason says whether it may be. */
+  /** The write failed. The error's reason says whether it may be in the log anyway. */
   record Failed(BrokerError error) implements AppendResult {}
 
   /** What is known of a write that failed with this error (G7). */

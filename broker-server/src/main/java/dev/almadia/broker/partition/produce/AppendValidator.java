@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.v1.ErrorReason;
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.PartitionProducers;
 import dev.almadia.broker.partition.core.producer.ProducerErrors;
@@ -22,19 +21,19 @@ import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.raft.shard.Proposal;
 import dev.almadia.raft.shard.ProposalFailure;
 import dev.almadia.raft.shard.StateMachine;
+import dev.almadia.v1.ErrorReason;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader of a partition says to the terms of one write. It rests on what is only appended
- * too, so it is told when that is committed. Shard thread only.
+ * Decides at the leader whether one write is appended. The decision also depends on pending
+ * entries, so it is sent only after they commit. Shard thread only.
  *
- * <p>Records that are there already by their ids are told apart from others, and nothing is
- * appended: whoever writes takes them out and asks again. Of a producer with a name sequences say
- * what is there, so its ids are only remembered.
+ * <p>If some records are duplicates by id, nothing is appended; the appender removes them and
+ * proposes the rest. For a named producer the sequences detect duplicates, and ids are only stored.
  *
- * <p>A write that was put together from several batches of a producer is refused as a whole. Of one
- * that is resent the first batches may be there already: the others are appended without them.
+ * <p>A write merged from several batches is refused as a whole. If its first batches are
+ * duplicates, only the others are appended.
  */
 final class AppendValidator {
   private static final String IDS_SETTING = "max-record-ids-per-partition";
@@ -48,7 +47,7 @@ final class AppendValidator {
    */
   record Limits(int producersMax, int idsMax, DedupSetting dedup) {}
 
-  /** What the entry of a batch says beside its records; empty for nothing. */
+  /** The encoded stamps of an entry; each is empty if it is not needed. */
   record Stamps(ByteSlice producer, ByteSlice recordIds) {}
 
   private final PartitionAppend part;
@@ -57,20 +56,20 @@ final class AppendValidator {
   private @Nullable PartitionRecordIds recordIds;
   private long term;
 
-  /** Where it was appended among what is not applied yet, -1 if it was not. */
+  /** Rollback mark among the pending producer entries; -1 if nothing is pending. */
   private int producerMark = -1;
 
-  /** The same of its record ids. */
+  /** Rollback mark among the pending record id entries; -1 if nothing is pending. */
   private int recordIdMark = -1;
 
   private Decision<Ok> decision = Decision.ok();
   private @Nullable Originals originals;
   private boolean needsIds;
 
-  /** Offsets of the producer's parts that are there already, which come first. */
+  /** First offsets of the leading batches that are duplicates by sequence. */
   private List<Long> duplicateOffsets = List.of();
 
-  /** The records of the others; null if nobody asked yet. */
+  /** The batch without those duplicates; null until it is needed. */
   private @Nullable ProducedBatch newRecords;
 
   AppendValidator(PartitionAppend part, Limits limits) {
@@ -78,7 +77,7 @@ final class AppendValidator {
     this.limits = limits;
   }
 
-  /** Whether anything is to be appended; if not, the rest of this says why. */
+  /** Whether to append. If not, see {@link #decision}, {@link #originals} and {@link #needsIds}. */
   boolean mayAppend(Proposal.Place at, StateMachine machine) {
     term = at.term();
     PartitionMachine partition = (PartitionMachine) machine;
@@ -107,8 +106,10 @@ final class AppendValidator {
     if (verdict instanceof Verdict.Duplicate duplicate) {
       duplicateOffsets = duplicate.offsets();
     } else if (verdict instanceof Verdict.Refused refused) {
-      decision = Decision.refuse(ProducerErrors.of(
-              refused, write, part.topic().name(), part.partition(), limits.producersMax()));
+      decision =
+          Decision.refuse(
+              ProducerErrors.of(
+                  refused, write, part.topic().name(), part.partition(), limits.producersMax()));
     }
     return false;
   }
@@ -135,7 +136,7 @@ final class AppendValidator {
     return false;
   }
 
-  /** The records to append: all, but for those that are there already. */
+  /** The records to append, without leading duplicates. */
   ProducedBatch batch() {
     ProducerWrite write = part.conditions().producer();
     if (write == null || duplicateOffsets.isEmpty()) {
@@ -153,7 +154,7 @@ final class AppendValidator {
     return remaining;
   }
 
-  /** They are appended; returns what their entry says beside them. */
+  /** Records the write as pending, and returns the stamps of its entry. */
   Stamps append(Proposal.Place at) {
     return new Stamps(appendProducer(at), appendIds(at));
   }
@@ -180,7 +181,7 @@ final class AppendValidator {
     return stamp.encode(batch.count());
   }
 
-  /** If the log did not take it after all, it is as if it had never been asked. */
+  /** Rolls the pending state back if the log certainly rejected the entry. */
   void failed(ProposalFailure failure) {
     boolean isRefused =
         switch (failure) {
@@ -202,25 +203,22 @@ final class AppendValidator {
     }
   }
 
-  /** Which records are there already, so that nothing was appended; null if none is. */
+  /** The duplicates by record id that prevented the append; null if there are none. */
   @Nullable Originals originals() {
     return originals;
   }
 
-  /** Whether nothing was appended because somebody must read the ids first. */
+  /** Whether the batch's record ids must be read before it can be validated. */
   boolean needsIds() {
     return needsIds;
   }
 
-  /** Why it was not appended; null if it is there already. */
+  /** Whether the write was refused, and why. A duplicate is not refused. */
   Decision<Ok> decision() {
- return decision;
+    return decision;
   }
 
-  /**
-   * Offsets of the first records of the producer's batches that are there already, which come
-   * first; -1 where they are not known any more.
-   */
+  /** First offset of each leading batch that is a duplicate; -1 if it is no longer known. */
   List<Long> duplicateOffsets() {
     return duplicateOffsets;
   }

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Gives each of the batches that were written together its own results, in their order. */
+/** Splits the result of a merged write into results per batch, in order. */
 final class AppliedParts {
   /**
    * A batch.

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.RetryBudget;
@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks a batch where it holds nobody up: what is short on the thread that brings it, what has to
- * inflate much on the read pool, whose size so bounds the memory that inflating takes.
+ * Runs the check of a batch on a suitable thread. Fast checks run on the calling thread. Large
+ * compressed batches go to the read pool, whose size bounds the memory used for inflating.
  */
 final class BatchChecker {
   private static final Logger LOG = LoggerFactory.getLogger(BatchChecker.class);
@@ -60,9 +60,9 @@ final class BatchChecker {
   }
 
   /**
-   * Does it; a full pool is waited for.
+   * Runs the check, and retries while the pool is full.
    *
-   * @param next hears of the parts once, on this or another thread
+   * @param next receives the result once, on any thread
    */
   void run(RetryBudget budget, Consumer<Decision<List<BatchParts.Part>>> next) {
     if (forwardedScan != null || !BatchParts.isSlow(batch)) {

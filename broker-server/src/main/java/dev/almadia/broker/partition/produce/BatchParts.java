@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.partition.core.record.RecordSetScanner;
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.BatchChecks;
 import dev.almadia.broker.partition.core.record.KeySplitter;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
@@ -19,9 +18,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Checks a batch, and cuts it into a part for each partition if the caller named none. */
+/** Checks a batch and, if the caller named no partition, splits it by partition. */
 final class BatchParts {
-  /** Records whose numbers an answer can carry without growing beyond a client's limit. */
+  /** In place of record indexes: the part holds all records of the request. */
   private static final int[] ALL = {};
 
   private BatchParts() {}
@@ -73,15 +72,21 @@ final class BatchParts {
    * @param keyless partition for records without a key
    */
   static Decision<List<Part>> of(
-      TopicImage topic, @Nullable Integer partition, OpaqueRecordBatch batch, int keyless, RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
+      TopicImage topic,
+      @Nullable Integer partition,
+      OpaqueRecordBatch batch,
+      int keyless,
+      RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
     int partitions = topic.partitions().size();
     if (partition != null && (partition < 0 || partition >= partitions)) {
       return Decision.refuse(Errors.partitionNotFound(topic.name(), partition, partitions));
     }
     Decision<ProducedBatch> check =
         BatchChecks.check(batch, contentOf(batch), topic.name(), topic.config(), forwardedScan);
-    if (check.isRefused()) { return Decision.refuse(check.error()); }
- ProducedBatch checked = check.value();
+    if (check.isRefused()) {
+      return Decision.refuse(check.error());
+    }
+    ProducedBatch checked = check.value();
     if (partition != null) {
       return Decision.accept(List.of(new Part(partition, checked, ALL)));
     }

@@ -11,24 +11,23 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Bytes that a broker may hold for callers at once, and how they share them. Any thread.
+ * Limits the bytes of writes that a broker holds, and shares them between connections. Any thread.
  *
- * <p>A connection may always hold one batch, and more of them only while all that it holds is at
- * most a sixteenth of what is free. So one that floods gets a seventeenth, many that flood get less
- * each, and what is left over is there for those that come with little. It also bounds how much of
- * one connection can be in the log writer's way at a time, which is what the others feel.
+ * <p>A connection may always hold one batch. It may hold more while its total is at most 1/16 of
+ * the free bytes. So one flooding connection gets 1/17, several get less each, and the rest stays
+ * free for light users. This also bounds how much one connection can queue ahead of others at the
+ * log writer.
  *
  * <pre>
- *   64 MiB: one that floods holds 3.8 MiB; sixteen hold 2 MiB each, and 32 MiB are free
+ * 64 MiB: one flooding connection holds 3.8 MiB; sixteen hold 2 MiB each, and 32 MiB are free
  * </pre>
  *
- * <p>Who can wait gets its turn: one batch of each waiting connection after the other. If there is
- * no room for the one whose turn it is, those behind it wait too, so that small batches do not keep
- * a big one out for ever.
+ * <p>Waiting connections are served round-robin, one batch each. If the next batch does not fit,
+ * the later ones wait too, so small batches cannot starve a big one.
  *
- * <p>A big batch that was in the way of small ones rests: its bytes are given back later than it is
- * answered, so that its connection does not send the next one into the same disks at once; and it
- * waits for the connection's last one. Who writes alone does not feel it.
+ * <p>Big batches are paced while other connections write small ones. Such a batch waits for its
+ * connection's previous one, and its bytes are returned some time after its answer. A connection
+ * that writes alone is not paced.
  */
 public final class ByteBudget {
   /**
@@ -55,7 +54,7 @@ public final class ByteBudget {
   /** A batch that waited long for a leader was in nobody's way all that time. */
   private static final long REST_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** What somebody waits for. */
+  /** A waiting request for bytes. */
   static final class Turn {
     private final Account account;
     private final long bytes;
@@ -137,7 +136,7 @@ public final class ByteBudget {
     return turn;
   }
 
-  /** Waits no longer. Does nothing if the bytes are taken; they have to be given back then. */
+  /** Cancels a waiting request. If its bytes were already taken, the caller must give them back. */
   void giveUp(Turn turn) {
     List<Turn> next;
     synchronized (this) {

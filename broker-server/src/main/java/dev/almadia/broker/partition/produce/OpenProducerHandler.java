@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
@@ -32,26 +32,25 @@ import dev.almadia.v1.OpenProducerResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * OpenProducer: raises the epoch of a producer in all partitions, one forwarded call per broker
- * that leads some. Any thread may call; nothing blocks.
+ * Handles OpenProducer: raises a producer's epoch in all partitions, with one forwarded call per
+ * leading broker. Any thread; nothing blocks.
  *
- * <p>An epoch is tried in all partitions under a session that chance gave. A partition takes it if
- * it is above its own, or is this very opening already, so each step may be repeated. If another
- * opening is in the way somewhere, all partitions are tried again with an epoch above it:
+ * <p>The handler proposes one epoch with a random session to all partitions. A partition accepts a
+ * higher epoch or a repetition of the same opening, so every step can be retried. If another
+ * opening conflicts anywhere, the handler retries all partitions with a higher epoch:
  *
  * <pre>
- *   A and B try 1: partition 0 takes A's, partition 1 takes B's. Both hear of a 1 that is not
- *   theirs, and try 2: whoever is later in some partition tries 3, and gets it everywhere.
+ * A and B try 1: partition 0 accepts A's, partition 1 accepts B's. Both see a conflict and try 2.
+ * The one that comes second in some partition tries 3, and gets it everywhere.
  * </pre>
  *
- * <p>No epoch belongs to two openings of the same partition, and an opening that succeeds had one
- * epoch in all partitions.
+ * <p>Two openings never share an epoch in a partition. A successful opening has the same epoch in
+ * all partitions.
  */
 public final class OpenProducerHandler {
-  /** Most epochs that a call tries: others would open the producer all the time. */
+  /** Most epochs that one call tries while others keep opening the same producer. */
   private static final int EPOCHS_MAX = 10;
 
   private static final int SESSION_HALF = 1 << 30;
@@ -68,10 +67,13 @@ public final class OpenProducerHandler {
     this.meters = new ProduceMeters(broker.meters());
   }
 
-  /** A client's call. */
+  /** Handles a client's OpenProducer. */
   public CompletableFuture<OpenProducerResponse> open(
       OpenProducerRequest request, CallContext call) {
-    return Later.ifAccepted(ProducerClaim.checkId(request.getProducerId()), ok -> topics.find(request.getTopic(), call).thenCompose(topic -> open(topic, request, call)));
+    return Later.ifAccepted(
+        ProducerClaim.checkId(request.getProducerId()),
+        ok ->
+            topics.find(request.getTopic(), call).thenCompose(topic -> open(topic, request, call)));
   }
 
   /**
@@ -82,10 +84,12 @@ public final class OpenProducerHandler {
   public CompletableFuture<OpenProducerResponse> open(
       TopicImage topic, OpenProducerRequest request, CallContext call) {
     List<Integer> partitions = ResolveOffsetsHandler.partitions(topic, request.getPartitionsList());
-    return Later.ifAccepted(checkPartitions(topic, partitions), ok -> new EpochAttempts(topic, partitions, firstTry(request), call).run());
+    return Later.ifAccepted(
+        checkPartitions(topic, partitions),
+        ok -> new EpochAttempts(topic, partitions, firstTry(request), call).run());
   }
 
-  /** An opening for nobody. */
+  /** Fences all instances of a producer by opening an epoch that none of them uses. */
   public CompletableFuture<FenceProducerResponse> fence(
       FenceProducerRequest request, CallContext call) {
     OpenProducerRequest opening =
@@ -126,17 +130,26 @@ public final class OpenProducerHandler {
         producerId, isTransient ? 1 + Math.floorMod(session, SESSION_HALF) : 1, session);
   }
 
-  /** A call of a broker, for partitions that are led here. */
+  /** Handles another broker's call for partitions that this broker leads. */
   public CompletableFuture<OpenInPartitionsResponse> openHere(
       OpenInPartitionsRequest request, CallContext call) {
     String id = request.getOpening().getProducerId();
-    Decision<Ok> validId = ProducerClaim.checkId(id); if (!validId.isRefused() && (request.getOpening().getEpoch() < 1 || call.hop() != Hop.FORWARDED)) { return Later.refused(Errors.invalid("opening", id, "must have an epoch, and come from a broker")); }
- return Later.ifAccepted(validId, ok -> topics.find(request.getTopic(), call).thenCompose(topic -> openHere(topic, request)));
+    Decision<Ok> validId = ProducerClaim.checkId(id);
+    if (!validId.isRefused()
+        && (request.getOpening().getEpoch() < 1 || call.hop() != Hop.FORWARDED)) {
+      return Later.refused(
+          Errors.invalid("opening", id, "must have an epoch, and come from a broker"));
+    }
+    return Later.ifAccepted(
+        validId,
+        ok -> topics.find(request.getTopic(), call).thenCompose(topic -> openHere(topic, request)));
   }
 
   private CompletableFuture<OpenInPartitionsResponse> openHere(
       TopicImage topic, OpenInPartitionsRequest request) {
-    Decision<Ok> valid = checkPartitions(topic, request.getPartitionsList()); if (valid.isRefused()) { return Later.refused(valid.error());
+    Decision<Ok> valid = checkPartitions(topic, request.getPartitionsList());
+    if (valid.isRefused()) {
+      return Later.refused(valid.error());
     }
     ProducerEpochEntry opening = ProducerEpochEntry.of(request.getOpening());
     return Later.all(
@@ -153,7 +166,9 @@ public final class OpenProducerHandler {
     if (!(route instanceof Route.Local local)) {
       return CompletableFuture.completedFuture(PartitionOpening.getDefaultInstance());
     }
- Decision<Ok> writable = broker.checkWritable(); if (writable.isRefused()) { return Later.refused(writable.error());
+    Decision<Ok> writable = broker.checkWritable();
+    if (writable.isRefused()) {
+      return Later.refused(writable.error());
     }
     CompletableFuture<PartitionOpening> opened = new CompletableFuture<>();
     ProducerEpochProposal.Target target =
@@ -203,7 +218,12 @@ public final class OpenProducerHandler {
       long othersEpoch = 0;
       BrokerError refusal = null;
       for (Decision<PartitionOpening> answer : answers) {
-        if (answer.isRefused()) { refusal = answer.error(); } else { othersEpoch = Math.max(othersEpoch, answer.value().getCurrentEpoch()); response.addPositions(answer.value().getPosition()); }
+        if (answer.isRefused()) {
+          refusal = answer.error();
+        } else {
+          othersEpoch = Math.max(othersEpoch, answer.value().getCurrentEpoch());
+          response.addPositions(answer.value().getPosition());
+        }
       }
       if (refusal != null) {
         return Later.refused(refusal);
@@ -298,7 +318,7 @@ public final class OpenProducerHandler {
       return Errors.noLeader(topic.name(), partitions.get(place));
     }
 
-    /** What was perhaps done is done once, however often it is asked for. */
+    /** An opening is idempotent, so an unknown outcome is retried too. */
     @Override
     public boolean isRetryable(BrokerError error, boolean isOfOther) {
       return isOfOther ? Retryable.isForRepeatable(error) : Retryable.is(error);

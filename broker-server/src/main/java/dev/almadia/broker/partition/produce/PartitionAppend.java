@@ -7,15 +7,15 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import java.util.function.Consumer;
 
 /**
- * A batch for one partition.
+ * A request to append a batch to one partition.
  *
- * @param topic the topic as it was when the call came
- * @param partition its number, which exists
- * @param batch the records, checked
- * @param conditions on which they may be appended
- * @param call the call that it is done for
- * @param waitsWhenOverloaded a full queue is waited for, instead of failing with THROTTLED
- * @param done hears of the end, once, on any thread
+ * @param topic the topic as it was when the call arrived
+ * @param partition number of an existing partition
+ * @param batch the checked records
+ * @param conditions that the leader validates
+ * @param call the call that sent the batch
+ * @param waitsWhenOverloaded whether to retry on a full queue instead of failing with THROTTLED
+ * @param done receives the result once, on any thread
  */
 record PartitionAppend(
     TopicImage topic,
@@ -27,6 +27,7 @@ record PartitionAppend(
     Consumer<AppendResult> done) {
   /** The same with other records. */
   PartitionAppend with(ProducedBatch other) {
-    return new PartitionAppend(topic, partition, other, conditions, call, waitsWhenOverloaded, done);
+    return new PartitionAppend(
+        topic, partition, other, conditions, call, waitsWhenOverloaded, done);
   }
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
@@ -48,9 +48,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a batch into a partition's log, here or on the broker that leads it. Any thread may call;
- * nothing blocks. Once the outcome is unknown a write is not tried again: the batch could be there
- * twice.
+ * Appends a batch to a partition, locally or by forwarding it to the leader. The batch gets its
+ * offset in {@code BatchProposal.draft}. A write with an unknown outcome is never retried, because
+ * that could duplicate it. Any thread; nothing blocks.
  */
 public final class PartitionAppender {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionAppender.class);
@@ -80,14 +80,14 @@ public final class PartitionAppender {
         error -> part.done().accept(new AppendResult.Failed(write.withPartition(error))));
   }
 
-  /** One write; one step at a time, each on the thread that ended the last. */
+  /** One write. Its steps run one at a time, each on the thread that completed the previous one. */
   private final class Write implements LeaderCall.Steps<AppendResult> {
     private final RetryBudget budget;
 
-    /** What is still to be written: less than at first once some of it was found in the log. */
+    /** The records still to write; shrinks when duplicates are found. */
     private PartitionAppend part;
 
-    /** Which records of the batch as it came were found in the log; null if none was. */
+    /** The duplicates by record id in the original batch; null if none was found. */
     private @Nullable Originals originals;
 
     private Write(PartitionAppend part) {
@@ -103,7 +103,7 @@ public final class PartitionAppender {
     public Route route() {
       Route route = leaders.route(part.topic(), part.partition(), part.call().hop());
       Decision<Ok> writable = route instanceof Route.Local ? broker.checkWritable() : Decision.ok();
- return writable.isRefused() ? new Route.Refused(writable.error()) : route;
+      return writable.isRefused() ? new Route.Refused(writable.error()) : route;
     }
 
     @Override
@@ -137,7 +137,8 @@ public final class PartitionAppender {
     }
 
     /**
-     * Some records are in the log already, which is certain by now whatever becomes of the others.
+     * Continues without the duplicates. Their originals are committed, whatever happens to the
+     * rest.
      */
     private CompletableFuture<AppendResult> found(Validated.Found found) {
       Originals known = originals;
@@ -148,7 +149,7 @@ public final class PartitionAppender {
           : rebuild(batch -> batch.only(found.originals().newRecords()));
     }
 
-    /** Goes on with another batch, which takes too long to make for a thread that others share. */
+    /** Rebuilds the batch on the read pool, because that is slow, and starts the write again. */
     private CompletableFuture<AppendResult> rebuild(UnaryOperator<ProducedBatch> change) {
       CompletableFuture<PartitionAppend> rebuilt = new CompletableFuture<>();
       try {
@@ -177,7 +178,7 @@ public final class PartitionAppender {
           });
     }
 
-    /** The result with what was found in the log before. */
+    /** Adds the duplicates that were removed earlier to the result. */
     private AppendResult ofWholeBatch(AppendResult result) {
       Originals known = originals;
       if (known != null && result instanceof AppendResult.Applied applied) {
@@ -205,7 +206,7 @@ public final class PartitionAppender {
           .thenApply(response -> resultOf(response.getResultsList()));
     }
 
-    /** What a leader elsewhere says. */
+    /** Decodes the answer to a forwarded write. */
     private AppendResult resultOf(List<PartitionResult> results) {
       // In another partition: a leader of an earlier version finds no flipped bits.
       boolean isForeign = results.isEmpty() || results.get(0).getPartition() != part.partition();
@@ -221,21 +222,21 @@ public final class PartitionAppender {
       return AppendResult.Applied.of(results);
     }
 
-    /** An error with the partition that it is about. */
+    /** Adds topic and partition to an error's metadata. */
     private BrokerError withPartition(BrokerError error) {
       return error.with("topic", part.topic().name()).with("partition", part.partition());
     }
   }
 
-  /** What the leader makes of a batch, once that is certain. */
+  /** The outcome of a proposal, after all entries that it depends on have committed. */
   private sealed interface Validated {
     /** All of it is in the log. */
     record Written(AppendResult result) implements Validated {}
 
     /**
-     * Some records were in the log before.
+     * Some records are duplicates by id, so nothing was appended.
      *
-     * @param template what the results have in common
+     * @param template the fields that all results share
      */
     record Found(Originals originals, PartitionResult template) implements Validated {}
 
@@ -286,7 +287,9 @@ public final class PartitionAppender {
             .setTopic(part.topic().name())
             .setPartition(part.partition())
             .setBatch(opaque(part.batch()));
- if (part.batch().compressed()) { request.setScan(ForwardedScans.of(part.batch())); }
+    if (part.batch().compressed()) {
+      request.setScan(ForwardedScans.of(part.batch()));
+    }
     ProducerWrite write = part.conditions().producer();
     if (write != null) {
       request.setForwarded(SequencesForward.of(write));
@@ -298,13 +301,15 @@ public final class PartitionAppender {
     return request.build();
   }
 
-  /** Batches of a producer with a name. */
+  /** Number of batches with sequences; 0 for an anonymous producer. */
   private static int batchesOf(PartitionAppend part) {
     ProducerWrite write = part.conditions().producer();
     return write == null ? 0 : write.parts().size();
   }
 
-  /** A batch on its way into the log. Shard thread only. */
+  /**
+   * Validates a batch at the leader, assigns its offsets and drafts its entry. Shard thread only.
+   */
   private final class BatchProposal implements Proposal {
     private final PartitionAppend part;
     private final long groupId;
@@ -389,10 +394,12 @@ public final class PartitionAppender {
               .setAppendTimeMs(appendTimeMs));
     }
 
-    /** What the judgement rests on is committed. */
+    /** Nothing was appended, and all entries that the validation saw have committed. */
     @Override
     public void onSettled() {
-      Decision<Ok> decision = validator.decision(); if (decision.isRefused()) {broker.groups().read(groupId, new Confirmation(decision.error()));
+      Decision<Ok> decision = validator.decision();
+      if (decision.isRefused()) {
+        broker.groups().read(groupId, new Confirmation(decision.error()));
         return;
       }
       Originals originals = validator.originals();
@@ -410,12 +417,13 @@ public final class PartitionAppender {
 
     private void applied(PartitionResult.Builder appended) {
       validated.complete(
-          new Validated.Written(new AppendResult.Applied(appended.build(), validator.duplicateOffsets())));
+          new Validated.Written(
+              new AppendResult.Applied(appended.build(), validator.duplicateOffsets())));
     }
 
     /**
-     * A refusal is told only by who still leads. Another leader may have taken what is missing
-     * here, and its log is the one that counts.
+     * Confirms the leadership before a refusal is sent. A newer leader may have the records that
+     * are missing here.
      */
     private final class Confirmation implements ReadCallback {
       private final BrokerError refusal;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
@@ -31,7 +31,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Produce: one batch, one answer. Any thread; nothing blocks. */
+/**
+ * Handles the unary Produce call: checks the batch, appends its parts and collects their results.
+ * Any thread; nothing blocks.
+ */
 public final class ProduceHandler {
   private final BrokerContext broker;
   private final TopicLookup topics;
@@ -81,24 +84,27 @@ public final class ProduceHandler {
             topic,
             request.hasPartition() ? request.getPartition() : null,
             claim.isNamed() ? keyless(claim.producerId(), partitions) : broker.random(partitions),
-            request.getBatch()).trusting(ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config())).run(
+            request.getBatch())
+        .trusting(
+            ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config()))
+        .run(
             RetryBudget.of(broker, call.deadline(), retryMs),
             decision -> write(new ProduceCall(topic, request, claim, call), decision, written));
     return written;
   }
 
-  /** A call that came. */
+  /** A request with its topic, producer and context. */
   private record ProduceCall(
       TopicImage topic, OpaqueProduceRequest request, ProducerClaim claim, CallContext call) {
-    /** Whether a broker has checked and cut it already, for one partition. */
+    /** Whether another broker forwarded it with the sequences for one partition. */
     boolean isForwarded() {
       return call.hop() == Hop.FORWARDED && request.hasForwarded() && request.hasPartition();
     }
 
     /**
-     * A refusal as the caller hears it. A broker has checked what it sends on: if the checksum is
-     * wrong here, bits flipped between the two, and it sends the batch again. One that knows no
-     * checksums of messages would tell its client else, who did nothing wrong.
+     * Turns the checksum mismatch of a forwarded batch into a retryable error. The forwarder
+     * checked the batch, so it was damaged between the brokers. A forwarder without message
+     * checksums would otherwise blame its client.
      */
     BrokerError errorForCaller(BrokerError refusal) {
       return call.hop() == Hop.FORWARDED
@@ -112,15 +118,22 @@ public final class ProduceHandler {
       ProduceCall incoming,
       Decision<List<BatchParts.Part>> decision,
       CompletableFuture<ProduceResponse> reply) {
-    if (decision.isRefused()) { reply.completeExceptionally(new BrokerException(incoming.errorForCaller(decision.error()))); return; }
- List<BatchParts.Part> parts = decision.value();
+    if (decision.isRefused()) {
+      reply.completeExceptionally(new BrokerException(incoming.errorForCaller(decision.error())));
+      return;
+    }
+    List<BatchParts.Part> parts = decision.value();
     int count = parts.stream().mapToInt(part -> part.batch().count()).sum();
     Decision<Function<BatchParts.Part, AppendConditions>> known = conditions(incoming, count);
-    if (known.isRefused()) { reply.completeExceptionally(new BrokerException(known.error())); return; }
- Function<BatchParts.Part, AppendConditions> conditions = known.value();
+    if (known.isRefused()) {
+      reply.completeExceptionally(new BrokerException(known.error()));
+      return;
+    }
+    Function<BatchParts.Part, AppendConditions> conditions = known.value();
     if (incoming.isForwarded()) {
       BatchParts.Part only = parts.get(0);
-      appender.write(appendOf(incoming, only, conditions.apply(only), result -> forwarded(result, reply)));
+      appender.write(
+          appendOf(incoming, only, conditions.apply(only), result -> forwarded(result, reply)));
       return;
     }
     List<AppendConditions> all = parts.stream().map(conditions).toList();
@@ -133,7 +146,10 @@ public final class ProduceHandler {
   }
 
   private static PartitionAppend appendOf(
-      ProduceCall incoming, BatchParts.Part part, AppendConditions conditions, Consumer<AppendResult> done) {
+      ProduceCall incoming,
+      BatchParts.Part part,
+      AppendConditions conditions,
+      Consumer<AppendResult> done) {
     return new PartitionAppend(
         incoming.topic(), part.partition(), part.batch(), conditions, incoming.call(), false, done);
   }
@@ -146,26 +162,32 @@ public final class ProduceHandler {
     }
   }
 
-  /** Not by chance: a resend has to come to the same partition. */
+  /** The partition for a named producer's keyless records. A resend must reach the same one. */
   static int keyless(String producerId, int partitions) {
     byte[] id = producerId.getBytes(StandardCharsets.UTF_8);
     return Murmur2.partition(id, 0, id.length, partitions);
   }
 
-  /** On which terms each part may be appended, or why none may. */
+  /** Checks the request's offset and sequences, and returns the conditions of each part. */
   private static Decision<Function<BatchParts.Part, AppendConditions>> conditions(
       ProduceCall incoming, int count) {
     OpaqueProduceRequest request = incoming.request();
     boolean hasExpected = request.hasExpectedNextOffset();
     long offset = request.getExpectedNextOffset();
-    Decision<Ok> validOffset = AppendConditions.checkExpectedOffset(hasExpected, offset, request.hasPartition()); if (validOffset.isRefused()) { return Decision.refuse(validOffset.error());
+    Decision<Ok> validOffset =
+        AppendConditions.checkExpectedOffset(hasExpected, offset, request.hasPartition());
+    if (validOffset.isRefused()) {
+      return Decision.refuse(validOffset.error());
     }
     long expected = hasExpected ? offset : AppendConditions.ANY;
     if (incoming.isForwarded()) {
-      return SequencesForward.read(request.getForwarded(), count).map(write -> part -> new AppendConditions(write, expected));
+      return SequencesForward.read(request.getForwarded(), count)
+          .map(write -> part -> new AppendConditions(write, expected));
     }
     ProducerClaim claim = incoming.claim();
-    Decision<Ok> validClaim = claim.check(count); if (validClaim.isRefused()) { return Decision.refuse(validClaim.error());
+    Decision<Ok> validClaim = claim.check(count);
+    if (validClaim.isRefused()) {
+      return Decision.refuse(validClaim.error());
     }
     if (!claim.isNamed()) {
       AppendConditions conditions =
@@ -207,7 +229,10 @@ public final class ProduceHandler {
       }
     }
 
-    /** The call fails if no part was applied; with an unknown outcome if one part's is. */
+    /**
+     * The call fails only if no part was applied. An unknown outcome takes precedence over other
+     * errors.
+     */
     private void finish() {
       ProduceResponse.Builder response = ProduceResponse.newBuilder();
       BrokerError worst = null;

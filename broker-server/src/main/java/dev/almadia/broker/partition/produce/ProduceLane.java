@@ -14,11 +14,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of one ProduceStream that wait for one partition, in the order sent. One write is under
- * way at a time, so a write that has to be repeated (the leader moved) can never be overtaken by a
- * later one. What waits meanwhile goes out together, as one entry: the slower the partition, the
- * larger its entries, so that throughput does not hang on the time of a round. Compressed parts go
- * out alone, and so do those that expect an offset. Used within the stream's synchronization
+ * The queue of one ProduceStream for one partition. One write is in flight at a time, so a retry
+ * after a leader change is never overtaken. Waiting parts are merged into one entry; a slower
+ * partition gets larger entries, so throughput does not depend on the round-trip time. Compressed
+ * parts and parts with an expected offset are not merged. Runs in the stream's synchronization
  * context.
  */
 final class ProduceLane {
@@ -78,7 +77,7 @@ final class ProduceLane {
       return all;
     }
 
-    /** On which terms they may be appended. */
+    /** The conditions of the merged write. */
     AppendConditions conditions(@Nullable StreamNumbering numbering) {
       long expected = parts.get(0).expectedNextOffset();
       if (numbering == null) {
@@ -90,7 +89,10 @@ final class ProduceLane {
     }
   }
 
+  /** Unsent parts, in stream order. */
   private final Deque<Waiting> waiting = new ArrayDeque<>();
+
+  /** Whether a write is waiting for its result. */
   private boolean inFlight;
 
   /** Up to this batch, all parts go out alone. */
@@ -108,7 +110,7 @@ final class ProduceLane {
     inFlight = false;
   }
 
-  /** Takes what goes out next. */
+  /** Removes the next parts from the queue and merges them into one write. */
   Write start(long bytesMax) {
     inFlight = true;
     List<Waiting> parts = new ArrayList<>();
@@ -130,8 +132,8 @@ final class ProduceLane {
   }
 
   /**
-   * Parts that were written together, and refused because of one of them, are to be written again
-   * one by one: what becomes of the others is known only then.
+   * Requeues the parts of a refused merged write. They are retried singly, to find the one at
+   * fault.
    */
   void putBack(List<Waiting> parts) {
     for (int i = parts.size() - 1; i >= 0; i--) {

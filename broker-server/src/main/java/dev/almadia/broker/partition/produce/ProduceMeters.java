@@ -7,7 +7,7 @@ import dev.almadia.broker.transport.grpc.Statuses;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 
-/** Counts what becomes of writes beside being appended. Any thread. */
+/** Counts openings, duplicates and refusals. Any thread. */
 final class ProduceMeters {
   private final MeterRegistry meters;
   private final Counter openings;

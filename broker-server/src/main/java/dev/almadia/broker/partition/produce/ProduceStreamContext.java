@@ -2,11 +2,11 @@
 package dev.almadia.broker.partition.produce;
 
 /**
- * What the ProduceStreams of a broker share.
+ * The services that all ProduceStreams of a broker share.
  *
- * @param opener opens them
- * @param appender brings their batches into the logs
- * @param budget bounds what they hold, together with unary calls
+ * @param opener opens streams
+ * @param appender appends their batches
+ * @param budget bounds the memory of streams and unary calls together
  */
 public record ProduceStreamContext(
     ProduceStreamOpener opener, PartitionAppender appender, ByteBudget budget) {}

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
@@ -19,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The opening of a ProduceStream: finds the topic, and makes the stream the only instance of its
- * producer if it asks for that. Any thread may call; nothing blocks.
+ * Opens a ProduceStream: finds the topic and, on request, fences the producer's earlier instances.
+ * Any thread; nothing blocks.
  */
 public final class ProduceStreamOpener {
   /**
@@ -44,30 +43,38 @@ public final class ProduceStreamOpener {
   /** Opens a stream. */
   CompletableFuture<Opened> open(OpaqueProduceStreamOpen request, CallContext call) {
     boolean isAttached = request.getProducerId().isEmpty() || request.getProducerEpoch() > 0;
- return Later.ifAccepted(check(request), ok -> topics
-            .find(request.getTopic(), call)
-            .thenCompose(
-                topic ->
-                    isAttached
-                        ? CompletableFuture.completedFuture(attached(topic, request))
-                        : raise(topic, request, call)));
+    return Later.ifAccepted(
+        check(request),
+        ok ->
+            topics
+                .find(request.getTopic(), call)
+                .thenCompose(
+                    topic ->
+                        isAttached
+                            ? CompletableFuture.completedFuture(attached(topic, request))
+                            : raise(topic, request, call)));
   }
 
   private static Decision<Ok> check(OpaqueProduceStreamOpen request) {
     String id = request.getProducerId();
     long epoch = request.getProducerEpoch();
-    Decision<Ok> validId = id.isEmpty() ? Decision.ok() : ProducerClaim.checkId(id); if (validId.isRefused()) { return validId; }
+    Decision<Ok> validId = id.isEmpty() ? Decision.ok() : ProducerClaim.checkId(id);
+    if (validId.isRefused()) {
+      return validId;
+    }
     if (epoch < 0 || (id.isEmpty() && epoch > 0)) {
-      return Decision.refuse(Errors.invalid(
-          "open.producer_epoch",
-          String.valueOf(epoch),
-          "must not be negative, and needs a producer_id"));
+      return Decision.refuse(
+          Errors.invalid(
+              "open.producer_epoch",
+              String.valueOf(epoch),
+              "must not be negative, and needs a producer_id"));
     }
     return request.getPartitionsCount() > 0 && (id.isEmpty() || epoch > 0)
-        ? Decision.refuse(Errors.invalid(
-            "open.partitions",
-            String.valueOf(request.getPartitionsList()),
-            "needs a producer_id that is opened, and so epoch 0"))
+        ? Decision.refuse(
+            Errors.invalid(
+                "open.partitions",
+                String.valueOf(request.getPartitionsList()),
+                "needs a producer_id and producer_epoch 0"))
         : Decision.ok();
   }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
@@ -42,14 +42,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One ProduceStream. Batches are checked on the event loop, or on the read pool if that takes long;
- * everything else happens in the stream's synchronization context, one step at a time, on whichever
- * thread brought the step.
+ * Serves one ProduceStream. Batches are checked on the event loop, or on the read pool if that is
+ * slow. Everything else runs in the stream's synchronization context, one step at a time on the
+ * calling thread.
  *
- * <p>Flow control: a message is asked for only while the window is open and the client reads its
- * acks, so one that sends more is held by gRPC. Acks go out in the order of the batches. The first
- * batch that fails ends the stream, after the acks of all before it; parts of later batches that
- * were not sent yet are given up, so that as little as possible stands behind a gap.
+ * <p>The session requests a message only while the window is open and the client reads its acks;
+ * gRPC holds back the rest. Acks are sent in batch order. The first failed batch ends the stream,
+ * after the acks of all earlier ones. Unsent parts of later batches are dropped, so that few
+ * records follow a gap.
  */
 public final class ProduceStreamSession implements StreamObserver<OpaqueProduceStreamRequest> {
   private static final Logger LOG = LoggerFactory.getLogger(ProduceStreamSession.class);
@@ -63,9 +63,15 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     /** Of each part; empty where it has no results yet. */
     private final List<List<PartitionResult>> results;
 
+    /** Number of parts that are queued or in flight. */
     private int partsPending;
+
     private @Nullable BrokerError error;
+
+    /** Whether its bytes must still be returned to the budget. */
     private boolean holdsBudget = true;
+
+    /** Monotonic time at which it got its bytes. */
     private long takenNanos;
 
     private Batch(long order, long batchId, long bytes, int parts) {
@@ -94,17 +100,40 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
 
   // Set before the first batch is asked for, read by the event loop that brings it.
   private volatile ProduceStreamOpener.@Nullable Opened opened;
+
+  /** Whether the open message has arrived; a second one is an error. */
   private boolean openReceived;
+
+  /** One queue for each partition that the stream has written to. */
   private final Map<Integer, ProduceLane> lanes = new TreeMap<>();
+
+  /** Unacknowledged batches, in arrival order. */
   private final Deque<Batch> pending = new ArrayDeque<>();
+
+  /** Arrival number of the next batch, from 0. */
   private long nextOrder;
+
+  /** Arrival number of the first failed batch; Long.MAX_VALUE if none has failed. */
   private long failedFrom = Long.MAX_VALUE;
+
+  /** The client's last batch id; the next one must be higher. */
   private long lastBatchId = Long.MIN_VALUE;
+
+  /** Bytes of the pending batches, as received. */
   private long unackedBytes;
+
+  /** Whether the next message must be requested as soon as the window allows. */
   private boolean owesRequest;
+
+  /** Whether a message is being opened, checked, or waits for the budget. */
   private boolean taking;
+
+  /** The waiting request for budget; null if there is none. */
   private ByteBudget.@Nullable Turn turn;
+
+  /** Whether the client has finished sending. */
   private boolean halfClosed;
+
   private final GoAwayNotifier goAway;
   // Written in the synchronization context; the ticker reads it to forget the session.
   private volatile boolean ended;
@@ -129,7 +158,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     return ended;
   }
 
-  /** Called a few times a second: farewell of a broker that is drained or stops. */
+  /** Sends going_away if the broker drains or stops. Called a few times per second. */
   public void tick() {
     sync.execute(
         () -> {
@@ -141,7 +170,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
         });
   }
 
-  /** Asks for the first message; in the method's handler. */
+  /** Requests the first message. Must be called in the gRPC handler. */
   public void begin() {
     out.disableAutoRequest();
     out.setOnCancelHandler(() -> sync.execute(() -> end(null)));
@@ -182,7 +211,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
 
   private void open(OpaqueProduceStreamOpen request) {
     if (openReceived) {
-      end(Errors.invalid("message", "open", "must be the first message, and only that"));
+      end(Errors.invalid("message", "open", "is allowed only as the first message"));
       return;
     }
     openReceived = true;
@@ -253,8 +282,12 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     }
     lastBatchId = batchId;
     StreamNumbering numbering = known.numbering();
- Decision<Ok> valid = decision.then(checked -> takeSequences(numbering, sent, checked)); if (valid.isRefused()) { refuse(batchId, valid.error()); return; }
- List<BatchParts.Part> parts = decision.value();
+    Decision<Ok> valid = decision.then(checked -> takeSequences(numbering, sent, checked));
+    if (valid.isRefused()) {
+      refuse(batchId, valid.error());
+      return;
+    }
+    List<BatchParts.Part> parts = decision.value();
     Batch batch =
         new Batch(nextOrder++, batchId, BatchParts.bytesOf(sent.getBatch()), parts.size());
     long expected =
@@ -277,7 +310,11 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       @Nullable StreamNumbering numbering,
       OpaqueProduceStreamBatch sent,
       List<BatchParts.Part> parts) {
-    Decision<Ok> validOffset = AppendConditions.checkExpectedOffset(sent.hasExpectedNextOffset(), sent.getExpectedNextOffset(), sent.hasPartition()); if (validOffset.isRefused()) { return validOffset;
+    Decision<Ok> validOffset =
+        AppendConditions.checkExpectedOffset(
+            sent.hasExpectedNextOffset(), sent.getExpectedNextOffset(), sent.hasPartition());
+    if (validOffset.isRefused()) {
+      return validOffset;
     }
     int count = parts.stream().mapToInt(part -> part.batch().count()).sum();
     long first = sent.getFirstSequence();
@@ -308,14 +345,14 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   /**
-   * Whether no batch is taken any more. One that was asked for before another failed may still
-   * arrive: written, it could come into the log before the failed one, whose fate may be open.
+   * Whether the stream accepts no more batches. A batch requested before a failure can still
+   * arrive. Writing it could overtake the failed batch, whose outcome may be unknown.
    */
   private boolean isOver() {
     return ended || failedFrom != Long.MAX_VALUE;
   }
 
-  /** Ends the stream behind the batches that came before this one. */
+  /** Fails the stream after the acks of all earlier batches. */
   private void refuse(long batchId, BrokerError error) {
     Batch refused = new Batch(nextOrder++, batchId, 0, 0);
     refused.holdsBudget = false;
@@ -371,7 +408,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     writeNext(present, partition, lane);
   }
 
-  /** Whether a write was refused for what may be wrong with one of its batches only. */
+  /** Whether a single batch of a merged write may have caused the refusal. */
   private static boolean mayConcernOneBatch(AppendResult result) {
     if (!(result instanceof AppendResult.Failed failed)) {
       return false;
@@ -479,10 +516,10 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   /**
-   * Names the batch, because only of that one the client learns what became of it: those behind it
-   * may have been written. A batch of which some parts are in the log must not be said to be not
-   * applied. A producer with a name has to hear the reason itself, because it may have to end; so
-   * no batch is named then, and nothing said of any: it learns what became of them when it resends.
+   * Adds the batch id to the error. The outcome holds for that batch only; later ones may have been
+   * written. A partly applied batch must not be reported as not applied. A named producer still
+   * needs the real reason, because it may have to stop. Its error then has no batch id, and it
+   * learns the outcomes by resending.
    */
   private BrokerError ofBatch(Batch batch, BrokerError error) {
     boolean someApplied = false;
@@ -535,7 +572,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
             end(
                 BrokerError.of(
                     ErrorReason.ERROR_REASON_INTERNAL,
-                    "Internal error; the broker's log says more",
+                    "Internal error; see the broker's log",
                     "broker_id",
                     broker.brokerId())));
   }

@@ -19,9 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An opening on its way into the log of a partition that is led here. Told of only when it is
- * committed: whoever hears of it believes that earlier instances can write no more. Shard thread
- * only.
+ * Proposes an opening to a partition that this broker leads. It answers only after the commit,
+ * because the caller relies on earlier instances being fenced. Shard thread only.
  */
 final class ProducerEpochProposal implements Proposal {
   private static final int COST_BYTES = 256;
@@ -40,7 +39,7 @@ final class ProducerEpochProposal implements Proposal {
   private @Nullable BrokerError refusal;
   private long term;
 
-  /** Where it was appended among what is not applied yet, -1 if it was not. */
+  /** Rollback mark among the pending producer entries; -1 if nothing is pending. */
   private int pendingMark = -1;
 
   /**

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
@@ -13,7 +13,6 @@ import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.Hop;
-import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.KnownProducer;
@@ -35,8 +34,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * GetProducer and ListProducers: what the leaders of a topic's partitions know. Each answer has in
- * it all that was acknowledged in its partition before the call. Any thread; nothing blocks.
+ * Handles GetProducer and ListProducers by asking the partitions' leaders. Answers include every
+ * write acknowledged before the call. Any thread; nothing blocks.
  */
 public final class ProducerQueries {
   private static final int PAGE_MAX = 1_000;

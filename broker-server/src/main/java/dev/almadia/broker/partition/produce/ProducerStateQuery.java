@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what a partition that is led here knows of producers. It appends nothing; what it tells has
- * in it all that was acknowledged before it was asked. Shard thread only.
+ * Reads producer state from a partition that this broker leads, as a proposal that appends nothing.
+ * The answer includes every write acknowledged before the query. Shard thread only.
  */
 final class ProducerStateQuery implements Proposal {
   private static final int COST_BYTES = 64;

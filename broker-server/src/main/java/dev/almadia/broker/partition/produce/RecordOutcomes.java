@@ -9,8 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What became of each record of a write of which some were known by their ids: results in one
- * piece, to be put together and cut. Immutable.
+ * The offset and outcome of each record of a write that had duplicates by record id. Can be
+ * combined and split. Immutable.
  */
 final class RecordOutcomes {
   /** What all results have in common. */
@@ -112,7 +112,9 @@ final class RecordOutcomes {
             .clearRecordIndexes()
             .clearRecordOffsets()
             .setOutcome(
-                isDuplicate ? WriteOutcome.WRITE_OUTCOME_DUPLICATE : WriteOutcome.WRITE_OUTCOME_APPLIED)
+                isDuplicate
+                    ? WriteOutcome.WRITE_OUTCOME_DUPLICATE
+                    : WriteOutcome.WRITE_OUTCOME_APPLIED)
             .setFirstOffset(at.get(0))
             .setRecordCount(records.size());
     if (isDuplicate) {

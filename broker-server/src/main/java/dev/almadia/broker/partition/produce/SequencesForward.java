@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerStamp;
@@ -16,7 +15,7 @@ import dev.almadia.raft.core.NewerVersionException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What one broker tells another of the sequences in a write that it forwards. */
+/** Encodes and decodes the sequences of a forwarded write. */
 final class SequencesForward {
   private SequencesForward() {}
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Writes: batches are checked, cut into parts for partitions, and appended by their leaders. */
+/** The write path: batches are checked, split by partition, and appended by the leaders. */
 @NullMarked
 package dev.almadia.broker.partition.produce;
 

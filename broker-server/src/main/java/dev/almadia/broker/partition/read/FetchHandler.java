@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.read;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.RecordFilter;
@@ -131,9 +131,13 @@ public final class FetchHandler {
           "min_offset", String.valueOf(request.getMinOffset()), "must not be negative");
     }
     BrokerError staleness = ReplicaFetch.refusalOf(request);
-    if (staleness != null) { return staleness; }
- Decision<Ok> filter = RecordFilter.check(request.getFilter());
- return filter.isRefused() ? filter.error() : Positions.refusalOf("position", request.getPosition());
+    if (staleness != null) {
+      return staleness;
+    }
+    Decision<Ok> filter = RecordFilter.check(request.getFilter());
+    return filter.isRefused()
+        ? filter.error()
+        : Positions.refusalOf("position", request.getPosition());
   }
 
   /** One fetch; one step at a time. */

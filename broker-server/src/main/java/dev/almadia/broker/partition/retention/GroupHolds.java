@@ -17,9 +17,9 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * What is kept for consumer groups that topics wait for. Their committed offsets are asked for now
- * and then. They only rise, but for a reset, so what was heard before keeps too much and not too
- * little; until something was heard, everything is kept up to the topic's bound. Any thread.
+ * Computes the retention holds of topics with {@code retention.group}. It polls the groups'
+ * committed offsets. Offsets only rise, except for resets, so a stale answer keeps too much rather
+ * than too little. Before the first answer everything is kept, up to the topic's limit. Any thread.
  */
 final class GroupHolds {
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -56,7 +56,8 @@ final class GroupHolds {
     if (group.isEmpty()) {
       return RetentionHold.NONE;
     }
-    PartitionId place = new PartitionId(partition.topic().topicId(), partition.partition().partition());
+    PartitionId place =
+        new PartitionId(partition.topic().topicId(), partition.partition().partition());
     long bytes = config.getRetentionGroupMaxBytes();
     return new RetentionHold(
         progress(group).offsets().getOrDefault(place, 0L), bytes < 0 ? Long.MAX_VALUE : bytes);

@@ -18,9 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds places in the logs of partitions that have a replica here. First batches are remembered: so
- * the size and the age of a log are known without a read. Any thread; what asks the store is for
- * the read pool.
+ * Searches the logs of local replicas. It caches each log's first batch, so size and age are known
+ * without a read. Any thread, but methods that read the store must run on the read pool.
  */
 public final class PartitionLogs {
   /** By less than this times of leaders differ. */
@@ -28,7 +27,7 @@ public final class PartitionLogs {
 
   private final BrokerContext broker;
 
-  /** By group. */
+  /** The first batch of each log, by Raft group; stale once the log's start has moved. */
   private final Map<Long, First> firsts = new ConcurrentHashMap<>();
 
   /**
@@ -46,8 +45,9 @@ public final class PartitionLogs {
   }
 
   /**
-   * The log up to what is both applied and on this disk. Its lookups read the store: read pool
-   * only, and they throw NOT_FOUND if the log was cut since the view.
+   * The log up to the last entry that is both applied and durable here. Its look-ups read the
+   * store, so they must run on the read pool. They throw NOT_FOUND if the log was trimmed since the
+   * view.
    */
   public PartitionLog of(GroupView view) {
     return of(view, AppendTimeBounds.ITSELF);
@@ -78,7 +78,7 @@ public final class PartitionLogs {
     long index = store.indexOfOffset(groupId, offset);
     if (index != 0) {
       Entry entry = store.read(groupId, index, index, 1).get(0);
-      // If the log was cut since the view, it may begin with an entry without records.
+      // If the log was trimmed since the view, it may begin with an entry without records.
       if (entry.kind() == EntryKind.DATA) {
         LoggedBatch batch = LoggedBatch.of(index, entry.payload());
         if (batch.firstOffset() <= offset) {
@@ -125,12 +125,10 @@ public final class PartitionLogs {
    */
   public long bytes(GroupView view) {
     LoggedBatch first = first(view);
-    return first == null
-        ? 0
-        : Math.max(0, broker.loggedBytes(view.groupId()) - first.startBytes());
+    return first == null ? 0 : Math.max(0, broker.loggedBytes(view.groupId()) - first.startBytes());
   }
 
-  /** What of a partition that is led here is outside of these limits now. Read pool only. */
+  /** Finds the trim point of a led partition for these limits. Read pool only. */
   public TrimPoint beyond(GroupView view, RetentionLimits limits, RetentionHold hold) {
     // Also tells by when the others were appended.
     LoggedBatch unused = first(view);

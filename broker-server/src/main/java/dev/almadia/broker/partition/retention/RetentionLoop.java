@@ -26,23 +26,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the partitions that this broker leads forget what is outside of their topics' limits.
+ * Trims the partitions that this broker leads to their topics' retention limits.
  *
- * <p>Each second, or more often while there is much to do, it looks at all of them, without a read:
- * the first batch of a log is remembered, and by it alone it is known whether anything is to go.
- * Where that is so the read pool finds the place, and the group's leader says to all replicas where
- * the log starts from now on. Nothing is remembered that a next leader would need.
+ * <p>The loop checks all partitions every second, and more often when busy. The cached first batch
+ * shows without a read whether a trim is due. The read pool then finds the trim point, and the
+ * leader replicates the new log start. The next leader needs none of this class's state.
  *
- * <p>A cut costs each replica a write, so a partition is cut when one of its limits is passed by a
- * little, or when it has rested for a minute: then exactly.
+ * <p>A trim costs each replica a write. So within a minute of the last trim a limit may be exceeded
+ * slightly; after that it applies exactly.
  */
 public final class RetentionLoop {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionLoop.class);
   private static final long TURN_MS = 1000;
 
-  /**
-   * While something was due in the last turns: a log that grows fast is over its limit again soon.
-   */
+  /** Interval after recent trims, because a fast-growing log soon exceeds its limit again. */
   private static final long BUSY_TURN_MS = 200;
 
   private static final int BUSY_TURNS = 25;
@@ -59,14 +56,14 @@ public final class RetentionLoop {
   private final Counter records;
   private final Counter bytes;
 
-  /** By group. Used by one turn at a time, which ends with its reads. */
+  /** By Raft group. Only one turn, including its reads, uses it at a time. */
   private final Map<Long, Cooldown> cooldowns = new HashMap<>();
 
   /**
-   * A partition that was looked at a moment ago.
+   * The period after a trim or a failed read.
    *
-   * @param untilNanos monotonic time
-   * @param failed its log could not be read
+   * @param untilNanos its end, monotonic time
+   * @param failed the log could not be read
    */
   private record Cooldown(long untilNanos, boolean failed) {}
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Leaders remove what is not kept of their partitions, by the rules of partition.core.retention. */
+/** Leaders trim their partitions by the rules of partition.core.retention. */
 @NullMarked
 package dev.almadia.broker.partition.retention;
 

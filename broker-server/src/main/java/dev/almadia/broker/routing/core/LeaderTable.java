@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing.core;
 
-/** Who leads which group, as far as this broker has heard. Any thread may read. */
+/** The leader of each Raft group, as known on this broker. Any thread may read. */
 public interface LeaderTable {
   /**
    * A leader and its term.

@@ -3,7 +3,7 @@ package dev.almadia.broker.routing.core;
 
 import dev.almadia.broker.core.BrokerError;
 
-/** Where a call about one partition (or the metadata) is to be done. */
+/** The destination of a call about one partition or the metadata. */
 public sealed interface Route {
   /** Here: this broker leads the group and may serve. */
   record Local(long groupId, long term) implements Route {}

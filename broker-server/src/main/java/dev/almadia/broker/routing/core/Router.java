@@ -17,11 +17,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides where a call is done. Immutable; any thread may call if the sources may be read by any.
+ * Decides which broker serves a call. Immutable, and thread-safe if its sources are.
  *
- * <p>Two sources know leaders: the replica's own view if there is one here, and the table of what
- * brokers announced. The higher term wins; a term has one leader. A leader that has not committed
- * in its own term yet may not serve (bug class 11) and counts as none.
+ * <p>It has two sources: the local replica's view, if any, and the table of announced leaders. The
+ * higher term wins, and a term has one leader. A leader that has not yet committed in its own term
+ * must not serve, and counts as no leader.
  */
 public final class Router {
   /** Stands for the metadata where an error names a topic. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which broker serves what. Pure. */
+/** Decides which broker serves a call. Pure. */
 @NullMarked
 package dev.almadia.broker.routing.core;
 

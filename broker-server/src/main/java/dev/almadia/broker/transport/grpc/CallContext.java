@@ -28,7 +28,13 @@ import org.jspecify.annotations.Nullable;
  * @param context the call's context: ends with it, and ends what was started in it
  */
 public record CallContext(
-    Hop hop, boolean isChecksummed, String requestedBy, int clientBytesMax, long topicId, Object caller, Context context) {
+    Hop hop,
+    boolean isChecksummed,
+    String requestedBy,
+    int clientBytesMax,
+    long topicId,
+    Object caller,
+    Context context) {
   /** Who makes the calls that other brokers pass on, and those of this broker itself. */
   public static final Object BROKERS = new Object();
 
@@ -61,12 +67,14 @@ public record CallContext(
 
   /** The same, about this topic and no other by its name. */
   public CallContext about(long wantedTopicId) {
-    return new CallContext(hop, isChecksummed, requestedBy, clientBytesMax, wantedTopicId, caller, context);
+    return new CallContext(
+        hop, isChecksummed, requestedBy, clientBytesMax, wantedTopicId, caller, context);
   }
 
   /** The same, with what is started in it ending with this context. */
   public CallContext in(Context shorter) {
-    return new CallContext(hop, isChecksummed, requestedBy, clientBytesMax, topicId, caller, shorter);
+    return new CallContext(
+        hop, isChecksummed, requestedBy, clientBytesMax, topicId, caller, shorter);
   }
 
   /** The same for a session, which passes on whatever its client asks for. */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
-import dev.almadia.broker.core.Decision;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.core.Decision;
 import dev.almadia.v1.ConsumeCredit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,7 +72,8 @@ class CreditTest {
   @ParameterizedTest
   @CsvSource({"-1,5,credit.records", "5,-1,credit.bytes", "0,0,credit"})
   void refusesWhatIsNoCredit(long records, long bytes, String field) {
-    assertThat(Credit.check(credit(records, bytes)).error().metadata()).containsEntry("field", field);
+    assertThat(Credit.check(credit(records, bytes)).error().metadata())
+        .containsEntry("field", field);
   }
 
   @Test

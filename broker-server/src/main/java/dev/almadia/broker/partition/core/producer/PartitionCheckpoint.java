@@ -7,14 +7,13 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a partition as bytes: a version, the log's clock and size, the length of the
- * producers' bytes, these, and those of the record ids to the end. Nothing at all of a partition
- * that never had a record or a producer.
+ * The checkpoint format of a partition: version, log time, log size, length of the producer table,
+ * the table, then the record ids. Empty if the partition never had a record or a producer.
  *
- * @param timeMs the log's clock, milliseconds since 1970
- * @param logBytes bytes of all batches since the partition's beginning
- * @param producers bytes of the producers
- * @param recordIdsStart where those of the ids begin
+ * @param timeMs the log's time, milliseconds since 1970
+ * @param logBytes bytes of all batches since the partition was created
+ * @param producers the encoded producer table
+ * @param recordIdsStart position at which the record ids begin
  */
 @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
 record PartitionCheckpoint(long timeMs, long logBytes, byte[] producers, int recordIdsStart) {

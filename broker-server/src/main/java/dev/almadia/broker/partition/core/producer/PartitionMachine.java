@@ -14,9 +14,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * What follows from a partition's log beside the records themselves: its producers, the ids of
- * records that it remembers, its clock and its size. One for each life of a replica. Shard thread
- * only.
+ * The state machine of a partition. It derives producers, record ids, log time and log size from
+ * the log. One instance per opened replica. Shard thread only.
  */
 public final class PartitionMachine implements StateMachine {
   private final Consumer<GroupView> views;
@@ -32,10 +31,11 @@ public final class PartitionMachine implements StateMachine {
   private volatile long loggedBytes;
 
   /**
-   * An empty one.
+   * Creates an empty machine.
    *
-   * @param views hears of each view
-   * @param steadyTime whether the time has gone evenly for long; see {@link LogGrowth}
+   * @param views receives each new view
+   * @param steadyTime whether the clock has run without a jump for a long time; see {@link
+   *     LogGrowth}
    */
   public PartitionMachine(Consumer<GroupView> views, BooleanSupplier steadyTime) {
     this.views = views;

@@ -10,36 +10,38 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The producers of a partition on one replica: the table of what is applied, and, while it leads,
- * what it appended and has not applied yet. One thread.
+ * The producers of a partition on one replica: the applied table and, on the leader, the pending
+ * entries, which are appended but not yet applied. One thread.
  *
- * <p>A leader that takes writes has applied everything up to the first entry of its term, and all
- * that is behind is its own; so the two together say what its log will say. A verdict that rests on
- * what is only appended is true when that is committed, and is to be told then. When the leadership
- * ends nobody knows what becomes of it: it is forgotten, and the table learns what is committed.
+ * <p>A leader accepts writes only after it has applied everything up to the first entry of its
+ * term. All later entries are its own, so table and pending entries describe its whole log. A
+ * verdict that depends on pending entries may be sent only after they commit. When the leadership
+ * ends their outcome is unknown. They are cleared, and those that commit reach the table when they
+ * are applied.
  */
 public final class PartitionProducers {
-  /** Something appended, and what was known before it beside the table: null for nothing. */
+  /** A pending entry, with the producer's previous pending state; null if it had none. */
   private record Pending(String producerId, @Nullable PendingState before) {}
 
-  /** A state with all that is appended, and how many entries of the producer that is. */
+  /** A producer's state including its pending entries, and the number of those entries. */
   private record PendingState(ProducerState state, int entries) {}
 
+  /** State after the last applied entry; the same on every replica at that index. */
   private final ProducerTable table;
 
-  /** Producers that have something pending. */
+  /** By producer id; holds exactly the producers with a pending entry. */
   private final Map<String, PendingState> pendingStates = new HashMap<>();
 
-  /** In the order of the log. */
+  /** Entries that are appended and not yet applied, in log order. */
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
-  /** Lasting producers with something pending that the table does not have. */
+  /** Number of non-transient producers that are pending and not yet in the table. */
   private int pendingNewProducers;
 
-  /** Term in which all of that was appended. */
+  /** Term of all pending entries; 0 after they were cleared. */
   private long term;
 
-  /** Nothing is known yet. */
+  /** Creates an empty table. */
   public PartitionProducers() {
     this(FrozenLimits.TRANSIENT_PRODUCERS_MAX);
   }
@@ -48,14 +50,14 @@ public final class PartitionProducers {
     table = new ProducerTable(transientMax);
   }
 
-  /** What the leader of a term says to a write. */
+  /** Validates a write against the applied and pending state. */
   public Verdict validate(long leaderTerm, ProducerWrite write, int producersMax) {
     enterTerm(leaderTerm);
     Verdict verdict = ProducerRules.validate(state(write.producerId()), write);
     return limited(verdict, write.producerId(), producersMax);
   }
 
-  /** What the leader of a term says to an opening. */
+  /** Validates a new epoch against the applied and pending state. */
   public Verdict validateOpening(
       long leaderTerm, String producerId, long epoch, long session, int producersMax) {
     enterTerm(leaderTerm);
@@ -90,16 +92,16 @@ public final class PartitionProducers {
   }
 
   /**
-   * The leader appends records of a producer.
+   * Records a pending entry with a producer's records.
    *
-   * @return to be given to {@link #rollBack} should the log not take them
+   * @return a mark for {@link #rollBack}, in case the log rejects the entry
    */
   public int appended(ProducerStamp stamp, long firstOffset, long appendMs) {
     String id = stamp.producerId();
     return push(id, state(id).appended(stamp, firstOffset, appendMs));
   }
 
-  /** The leader appends an opening. */
+  /** Records a pending opening, and returns a mark for {@link #rollBack}. */
   public int opened(String producerId, long epoch, long session) {
     return push(producerId, state(producerId).opened(epoch, session));
   }
@@ -107,7 +109,8 @@ public final class PartitionProducers {
   private int push(String producerId, ProducerState after) {
     int mark = pending.size();
     PendingState before = pendingStates.get(producerId);
-    pendingStates.put(producerId, new PendingState(after, before == null ? 1 : before.entries() + 1));
+    pendingStates.put(
+        producerId, new PendingState(after, before == null ? 1 : before.entries() + 1));
     if (before == null && isNewLasting(producerId)) {
       pendingNewProducers++;
     }
@@ -116,10 +119,10 @@ public final class PartitionProducers {
   }
 
   /**
-   * The log did not take what was appended from this place on. To be called before anything else is
-   * asked, once for each or for the first of them.
+   * Undoes the pending entries from this mark on, because the log rejected them. Call it before the
+   * next validation, for each rejected entry or only for the first.
    *
-   * @param leaderTerm term in which it was to be appended
+   * @param leaderTerm term in which the entry was drafted
    */
   public void rollBack(long leaderTerm, int mark) {
     if (leaderTerm != term) {
@@ -137,7 +140,7 @@ public final class PartitionProducers {
     }
   }
 
-  /** The leadership ended. */
+  /** Drops all pending entries when the leadership ends. */
   public void clearPending() {
     pendingStates.clear();
     pending.clear();
@@ -145,14 +148,14 @@ public final class PartitionProducers {
     term = 0;
   }
 
-  /** An entry of this term with records of a producer is committed. */
+  /** Applies a committed entry with a producer's records. */
   public void apply(long entryTerm, ProducerStamp stamp, long firstOffset, long appendMs) {
     boolean wasNew = isNewLasting(stamp.producerId());
     table.append(stamp, firstOffset, appendMs);
     applied(entryTerm, stamp.producerId(), wasNew);
   }
 
-  /** An entry of this term with an opening is committed. */
+  /** Applies a committed opening. */
   public void applyOpening(long entryTerm, String producerId, long epoch, long session) {
     boolean wasNew = isNewLasting(producerId);
     table.open(producerId, epoch, session);
@@ -182,12 +185,12 @@ public final class PartitionProducers {
     return table.has(producerId);
   }
 
-  /** What is applied of a producer. */
+  /** A producer's state without its pending entries. */
   public ProducerState applied(String producerId) {
     return table.state(producerId);
   }
 
-  /** The lowest names of producers that are applied, behind one, in the order of characters. */
+  /** The next applied producer ids after this one, in lexicographic order. */
   public List<String> idsAfter(String producerId, int limit) {
     return table.idsAfter(producerId, limit);
   }
@@ -197,7 +200,7 @@ public final class PartitionProducers {
     return table.size();
   }
 
-  /** What is applied, as bytes. */
+  /** Encodes the applied table. */
   public byte[] checkpoint() {
     return table.encode();
   }
@@ -207,7 +210,7 @@ public final class PartitionProducers {
     return ProducerTableCodec.decode(state) != null;
   }
 
-  /** Takes what {@link #checkpoint} gave. */
+  /** Replaces the state with a {@link #checkpoint}. */
   public void restore(byte[] state) {
     clearPending();
     table.replace(ProducerTableCodec.decode(state));

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.producer;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Who a caller says it is, and how it numbers the records of a batch.
+ * The producer id, epoch and first sequence that a caller sends with a batch.
  *
- * @param producerId its name, empty if it gave none
- * @param epoch its epoch
- * @param firstSequence sequence of the first record of the batch
+ * @param producerId empty for an anonymous producer
+ * @param epoch the producer's epoch
+ * @param firstSequence sequence of the batch's first record
  */
 public record ProducerClaim(String producerId, long epoch, long firstSequence) {
   /** Longest name, in characters. */
@@ -31,22 +30,27 @@ public record ProducerClaim(String producerId, long epoch, long firstSequence) {
     return !producerId.isEmpty();
   }
 
-  /** Why this cannot be believed of a batch of so many records, null if it can. */
+  /** Checks id, epoch and sequence for a batch of this many records. */
   public Decision<Ok> check(int recordCount) {
     if (!isNamed()) {
       if (firstSequence != 0) {
         return Decision.refuse(invalid("first_sequence", firstSequence, "needs a producer_id"));
       }
-      return epoch == 0 ? Decision.ok() : Decision.refuse(invalid("producer_epoch", epoch, "needs a producer_id"));
+      return epoch == 0
+          ? Decision.ok()
+          : Decision.refuse(invalid("producer_epoch", epoch, "needs a producer_id"));
     }
-    Decision<Ok> validId = checkId(producerId); if (validId.isRefused()) { return validId;
+    Decision<Ok> validId = checkId(producerId);
+    if (validId.isRefused()) {
+      return validId;
     }
     if (epoch < 0) {
       return Decision.refuse(invalid("producer_epoch", epoch, "must not be negative"));
     }
     return firstSequence < 1 || firstSequence > Long.MAX_VALUE - recordCount
-        ? Decision.refuse(invalid(
-            "first_sequence", firstSequence, "must be at least 1 and leave room for the batch"))
+        ? Decision.refuse(
+            invalid(
+                "first_sequence", firstSequence, "must be at least 1 and leave room for the batch"))
         : Decision.ok();
   }
 
@@ -54,9 +58,11 @@ public record ProducerClaim(String producerId, long epoch, long firstSequence) {
     return Errors.invalid(field, String.valueOf(value), rule);
   }
 
-  /** Why this is no name of a producer, null if it is one. */
+  /** Checks the syntax of a producer id. */
   public static Decision<Ok> checkId(String id) {
-    return isValid(id) ? Decision.ok() : Decision.refuse(Errors.invalid("producer_id", id, ID_RULE));
+    return isValid(id)
+        ? Decision.ok()
+        : Decision.refuse(Errors.invalid("producer_id", id, ID_RULE));
   }
 
   private static boolean isValid(String id) {
@@ -75,17 +81,16 @@ public record ProducerClaim(String producerId, long epoch, long firstSequence) {
                     || c == '-');
   }
 
-  /** What it asks of a partition that it named. */
+  /** The write to a partition that the caller named. */
   public ProducerWrite named(int recordCount) {
     Segment segment = new Segment(firstSequence, firstSequence + recordCount - 1, recordCount);
     return ProducerWrite.of(producerId, epoch, false, segment, firstSequence - 1);
   }
 
   /**
-   * What it asks of one of the partitions that the broker chose. Of what was sent there before only
-   * this batch is known here.
+   * The write to one partition that the broker chose. It vouches for this batch only.
    *
-   * @param recordIndexes numbers of the records in the batch, ascending
+   * @param recordIndexes positions of the records in the batch, ascending
    */
   public ProducerWrite routed(int[] recordIndexes) {
     Segment segment =

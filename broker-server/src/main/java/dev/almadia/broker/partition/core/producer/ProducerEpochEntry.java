@@ -7,11 +7,11 @@ import dev.almadia.internal.v1.ProducerOpening;
 import dev.almadia.raft.core.NewerVersionException;
 
 /**
- * An instance of a producer takes an epoch. The content of a control entry.
+ * The control entry with which a producer instance takes an epoch, also called an opening.
  *
  * @param producerId the producer
  * @param epoch the epoch, at least 1
- * @param session drawn by chance, so that two that took the same epoch are told apart
+ * @param session random number that distinguishes two instances that try the same epoch
  */
 public record ProducerEpochEntry(String producerId, long epoch, long session) {
   /** Checks the bounds. */

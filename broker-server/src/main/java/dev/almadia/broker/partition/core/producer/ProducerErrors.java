@@ -4,7 +4,7 @@ package dev.almadia.broker.partition.core.producer;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.v1.ErrorReason;
 
-/** What a caller hears of a refusal. */
+/** Errors for refused writes and openings of producers. */
 public final class ProducerErrors {
   private ProducerErrors() {}
 
@@ -22,7 +22,10 @@ public final class ProducerErrors {
       case FENCED ->
           epoch(
               ErrorReason.ERROR_REASON_PRODUCER_FENCED,
-              producer + "was opened again with epoch " + state.epoch() + "; this one ends",
+              producer
+                  + "was opened again with epoch "
+                  + state.epoch()
+                  + "; this instance is fenced",
               write,
               state);
       case UNKNOWN_EPOCH ->
@@ -44,15 +47,18 @@ public final class ProducerErrors {
           sequence(
               ErrorReason.ERROR_REASON_SEQUENCE_REGRESSED,
               producer
-                  + ("has "
+                  + ("is at sequence "
                       + state.lastSequence()
-                      + " already: a resend must use the same batches"),
+                      + ": a resend must use the same batches"),
               write,
               state);
       case GAP ->
           sequence(
               ErrorReason.ERROR_REASON_SEQUENCE_GAP,
-              producer + "has only " + state.lastSequence() + ": records before these are missing",
+              producer
+                  + "is only at sequence "
+                  + state.lastSequence()
+                  + ": records before these are missing",
               write,
               state);
       case LIMIT -> limit(id, topic, partition, producersMax);
@@ -72,7 +78,7 @@ public final class ProducerErrors {
             + topic
             + "' is new, and the partition has "
             + producersMax
-            + " already",
+            + " producers already",
         "producer_id",
         producerId,
         "limit",
@@ -90,7 +96,7 @@ public final class ProducerErrors {
             + tried.producerId()
             + "' of '"
             + topic
-            + "' is opened by others at the same time; it has epoch "
+            + "' is being opened by other instances; it has epoch "
             + currentEpoch,
         "producer_id",
         tried.producerId(),

@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What may be appended. A sequence that is there is never appended again, and none is appended
- * before the one that it follows; so each record is there once, in the producer's order, however
- * often and over whatever connections it is sent.
+ * The rules of idempotent writes. A sequence is never appended twice, and never before its
+ * predecessor. So each record is in the log once and in the producer's order, however often and
+ * over whichever connections it is sent.
  */
 final class ProducerRules {
   private ProducerRules() {}
 
-  /** All parts or none are appended, but for those at the beginning that are there already. */
+  /** Accepts all parts or none. Leading parts that are duplicates are skipped. */
   static Verdict validate(ProducerState state, ProducerWrite write) {
     if (write.epoch() < state.epoch()) {
       return new Verdict.Refused(Refusal.FENCED, state);
@@ -50,22 +50,19 @@ final class ProducerRules {
   }
 
   /**
-   * Whether records at or before the last sequence, of which no run is remembered, are certainly
-   * there. Where sequences have gaps a later batch may have come before an earlier one, which is
-   * not there then. To tell others that a batch is there which is not would lose it.
+   * Whether records up to the last sequence are certainly in the log, although their run is
+   * forgotten. With routed sequences a later batch can overtake an earlier one. Acknowledging the
+   * earlier one as a duplicate would lose it.
    *
    * <pre>
-   *   two calls at once, routed: 6..10 comes first and is appended; 1..5 comes, and is refused
+   * two concurrent routed calls: 6..10 arrives first and is appended; 1..5 is then refused
    * </pre>
    */
   private static boolean isInLog(ProducerState state, ProducerWrite write, Segment segment) {
     return !write.routed() || state.isComplete(segment);
   }
 
-  /**
-   * An opening takes an epoch that is above the present one. The same again, with the same session,
-   * is the same opening sent twice.
-   */
+  /** An opening needs a higher epoch. The same epoch with the same session is a duplicate. */
   static Verdict validateOpening(ProducerState state, long epoch, long session) {
     if (epoch > state.epoch()) {
       return new Verdict.Append(List.of());

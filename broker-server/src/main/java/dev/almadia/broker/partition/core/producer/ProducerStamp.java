@@ -4,14 +4,14 @@ package dev.almadia.broker.partition.core.producer;
 import java.util.List;
 
 /**
- * What an entry says about the producer of its records.
+ * The producer information stored in a data entry.
  *
  * @param producerId the producer
  * @param epoch its epoch
  * @param routed whether the broker chose the partition of each record
- * @param completeFrom if routed: from this sequence on the partition has all that is for it, up to
- *     these records
- * @param segments one for each batch in the entry, in the order of the records
+ * @param completeFrom if routed: the partition has all its records from this sequence up to this
+ *     entry
+ * @param segments one per batch in the entry, in record order
  */
 public record ProducerStamp(
     String producerId, long epoch, boolean routed, long completeFrom, List<Segment> segments) {

@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A stamp as the bytes of an almadia.v1.ProducerStamp, and back: byte for byte what protobuf would
- * write, by hand because there are hundreds of ranges in an entry of small batches, and each
- * replica reads them.
+ * Encodes and decodes an almadia.v1.ProducerStamp, byte for byte as protobuf would. It avoids the
+ * generated code because an entry of small batches has hundreds of ranges, and every replica reads
+ * them.
  */
 public final class ProducerStamps {
   private static final int VARINT = 0;

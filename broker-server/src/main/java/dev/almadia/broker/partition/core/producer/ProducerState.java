@@ -6,18 +6,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a partition knows of one producer. Immutable: a leader keeps what is appended beside what is
- * applied.
+ * The state of one producer in one partition. Immutable, so that a leader can hold a pending state
+ * beside the applied one.
  *
- * @param epoch raised by each opening; 0 if it was never opened
- * @param session number that the opening drew, so that two that took the same epoch are told apart
- * @param numbering how it numbers its records
- * @param lastSequence the highest sequence here, 0 if there is none
+ * @param epoch raised by each opening; 0 if the producer was never opened
+ * @param session the opening's random number; distinguishes two instances that try the same epoch
+ * @param numbering how the producer numbers its records
+ * @param lastSequence highest sequence in this partition, 0 if there is none
  * @param lastOffset offset of the record with that sequence, -1 if there is none
- * @param lastAppendMs when it was appended, milliseconds since 1970; 0 if there is none
- * @param runs where its newest records are, ascending
- * @param complete sequences of which all that were sent here are here, ascending; none if it names
- *     the partition, because then it is all of them up to the last
+ * @param lastAppendMs its append time, milliseconds since 1970; 0 if there is none
+ * @param runs offsets of the newest records, ascending
+ * @param complete ascending ranges in which no record for this partition is missing; empty if the
+ *     producer names the partition, because then none is missing at all
  */
 public record ProducerState(
     long epoch,
@@ -39,7 +39,7 @@ public record ProducerState(
   }
 
   /**
-   * Records side by side.
+   * Records at consecutive offsets.
    *
    * @param segment their sequences
    * @param firstOffset offset of the first
@@ -78,8 +78,8 @@ public record ProducerState(
   }
 
   /**
-   * After records were appended. The epoch is that of the records where the producer is transient,
-   * and was forgotten between the leader's judgement and now: what the leader knew is in the stamp.
+   * The state after an append. The stamp's epoch counts if it is higher, because a transient
+   * producer can be evicted between validation and apply.
    */
   ProducerState appended(ProducerStamp stamp, long firstOffset, long appendMs) {
     List<Run> newRuns = new ArrayList<>(runs);

@@ -11,20 +11,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All producers of a partition, as its committed entries say. The same entries give the same table
- * on every broker, in the same order. One thread.
+ * All producers of a partition, derived from its committed entries. The same entries give the same
+ * table, in the same order, on every broker. One thread.
  *
- * <p>Lasting producers never expire: one may come back after years, and its first resend must not
- * be taken for something new. Of transient ones only the newest are remembered. That is safe
- * because those write only with an epoch that they were opened with here: one that is forgotten is
- * not known to have been, and is refused. How many they are must not be a setting, or brokers would
- * differ.
+ * <p>Lasting producers never expire: one may return after years, and its first resend must be
+ * recognized. Only the newest transient producers are kept. That is safe because they must be
+ * opened before they write, so an evicted one is refused. Their limit must not be a setting, or
+ * replicas would diverge.
  */
 final class ProducerTable {
   private final int transientMax;
+
+  /** Non-transient producers by id; never removed. */
   private NavigableMap<String, ProducerState> lasting = new TreeMap<>();
 
-  /** The one that was silent for longest first. */
+  /** Transient producers, least recently active first. */
   private Map<String, ProducerState> transients = new LinkedHashMap<>();
 
   /**

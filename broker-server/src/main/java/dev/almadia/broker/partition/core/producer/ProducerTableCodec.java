@@ -16,9 +16,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table as bytes: nothing if it is empty, else a version, the number of lasting producers, each
- * of them, and the same of the transient ones, in their order. Numbers are of variable length;
- * those of a run count from the run before, so that a usual producer takes some 40 bytes.
+ * Encodes a producer table: a version, then count and states of the lasting producers, then the
+ * same for the transient ones, in order. An empty table has no bytes. Numbers are varints and runs
+ * are delta-encoded, so a typical producer takes about 40 bytes.
  */
 final class ProducerTableCodec {
   /** How {@link Numbering} is written. */

@@ -5,15 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a producer asks a partition to append in one entry.
+ * The sequences that a producer wants to append to one partition in one entry.
  *
  * @param producerId the producer
  * @param epoch its epoch, 0 if it was never opened
- * @param routed whether the broker chose the partition of each record: then the partition sees
- *     sequences with gaps
- * @param completeFrom if routed: of the records from this sequence on and before the first part,
- *     the partition has all that are for it
- * @param parts what comes from each batch, at least one, by rising sequences
+ * @param routed whether the broker chose the partition of each record; the partition then sees gaps
+ * @param completeFrom if routed: the partition has all its records from this sequence up to the
+ *     first part
+ * @param parts one per batch, at least one, in ascending order of sequences
  */
 public record ProducerWrite(
     String producerId, long epoch, boolean routed, long completeFrom, List<Part> parts) {
@@ -46,7 +45,7 @@ public record ProducerWrite(
         List.of(new Part(segment, previousSequence)));
   }
 
-  /** What the entry says that has its parts from this one on. */
+  /** The stamp of an entry that holds the parts from this one on. */
   public ProducerStamp stampFrom(int part) {
     List<Segment> segments = new ArrayList<>(parts.size() - part);
     for (Part appended : parts.subList(part, parts.size())) {

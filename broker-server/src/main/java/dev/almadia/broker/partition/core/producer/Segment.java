@@ -2,9 +2,8 @@
 package dev.almadia.broker.partition.core.producer;
 
 /**
- * What one batch of a producer brings to one partition. Its records have rising sequences: without
- * gaps where the producer names the partition, with gaps where other records of the batch went
- * elsewhere.
+ * The sequences of one batch in one partition. They ascend. They have gaps only if the broker
+ * routed some of the batch's records elsewhere.
  *
  * @param firstSequence sequence of the first record, at least 1
  * @param lastSequence sequence of the last record

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.producer;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.core.producer.ProducerState.Numbering;
 import dev.almadia.v1.ErrorReason;
@@ -13,18 +13,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the batches of one stream of a producer follow each other. One thread.
+ * Checks and tracks the sequences on one ProduceStream. One thread.
  *
- * <p>Where the client names the partition, sequences go on without gaps in each; the first one
- * there is judged by the partition's leader alone. Where it does not, they go on without gaps over
- * the whole stream, so that the stream knows of each partition what it has sent there, and that
- * this is all there was to send from its first sequence on. It says so to the leaders: many batches
- * may be under way at once, and none can be taken for a duplicate because a later one came first.
+ * <p>If the client names partitions, sequences are consecutive per partition, and only the leader
+ * checks the first one. Otherwise they are consecutive over the whole stream. The stream then knows
+ * that it has sent each partition all its records since the first sequence, and tells the leaders
+ * so. Many batches can be in flight, and none is mistaken for a duplicate because a later one
+ * overtook it.
  *
  * <pre>
- *   a stream begins with 11: 11..20 has 13 and 15 for partition 0, 21..30 has none, 31..40 has 32.
- *   Partition 0 is told "13..15, complete from 11, nothing before", then "32, complete from 11, 15
- *   before"
+ * a stream begins with 11: 11..20 has 13 and 15 for partition 0, 21..30 has none, 31..40 has 32.
+ * Partition 0 is told "13..15, complete from 11, nothing before", then "32, complete from 11, 15
+ * before"
  * </pre>
  */
 public final class StreamNumbering {
@@ -86,18 +86,25 @@ public final class StreamNumbering {
   }
 
   /**
-   * Takes the next batch.
+   * Accepts the next batch if it follows the previous one. A refusal changes nothing.
    *
    * @param count number of its records
-   * @param partition as the client named it, null if it did not
-   * @return why it cannot be the next one, null if it was taken
+   * @param partition the partition that the client named, or null
    */
   public Decision<Ok> take(long firstSequence, int count, @Nullable Integer partition) {
     Numbering other = partition == null ? Numbering.NAMED : Numbering.ROUTED;
-Decision<Ok> valid = new ProducerClaim(owner.producerId(), owner.epoch(), firstSequence).check(count)
-.then(ok -> numbering == other ? Decision.refuse(mixed()) : checkOpened(partition))
-.then(ok -> partition == null ? checkRouted(firstSequence) : checkNamed(firstSequence, partition));
-if (valid.isRefused()) { return valid; }
+    Decision<Ok> valid =
+        new ProducerClaim(owner.producerId(), owner.epoch(), firstSequence)
+            .check(count)
+            .then(ok -> numbering == other ? Decision.refuse(mixed()) : checkOpened(partition))
+            .then(
+                ok ->
+                    partition == null
+                        ? checkRouted(firstSequence)
+                        : checkNamed(firstSequence, partition));
+    if (valid.isRefused()) {
+      return valid;
+    }
     if (partition == null && numbering == Numbering.NONE) {
       completeFrom = firstSequence;
     }
@@ -110,10 +117,11 @@ if (valid.isRefused()) { return valid; }
   private Decision<Ok> checkOpened(@Nullable Integer partition) {
     return partitions.isEmpty() || (partition != null && partitions.contains(partition))
         ? Decision.ok()
-        : Decision.refuse(Errors.invalid(
-            "batch.partition",
-            partition == null ? "" : String.valueOf(partition),
-            "must be one of those that the stream was opened for"));
+        : Decision.refuse(
+            Errors.invalid(
+                "batch.partition",
+                partition == null ? "" : String.valueOf(partition),
+                "must be one of those that the stream was opened for"));
   }
 
   private Decision<Ok> checkNamed(long firstSequence, int partition) {
@@ -133,25 +141,28 @@ if (valid.isRefused()) { return valid; }
       return Decision.ok();
     }
     boolean isGap = firstSequence > last;
-    return Decision.refuse(BrokerError.of(
-        isGap ? ErrorReason.ERROR_REASON_SEQUENCE_GAP : ErrorReason.ERROR_REASON_SEQUENCE_REGRESSED,
-        "Producer '"
-            + owner.producerId()
-            + "' of '"
-            + owner.topic()
-            + "' sent "
-            + firstSequence
-            + (isGap ? " after only " : " after ")
-            + last
-            + ": on a stream each batch follows the one before",
-        "producer_id",
-        owner.producerId(),
-        "last_sequence",
-        last,
-        "got",
-        firstSequence,
-        "topic",
-        owner.topic()));
+    return Decision.refuse(
+        BrokerError.of(
+            isGap
+                ? ErrorReason.ERROR_REASON_SEQUENCE_GAP
+                : ErrorReason.ERROR_REASON_SEQUENCE_REGRESSED,
+            "Producer '"
+                + owner.producerId()
+                + "' of '"
+                + owner.topic()
+                + "' sent "
+                + firstSequence
+                + (isGap ? " after only " : " after ")
+                + last
+                + ": on a stream each batch follows the one before",
+            "producer_id",
+            owner.producerId(),
+            "last_sequence",
+            last,
+            "got",
+            firstSequence,
+            "topic",
+            owner.topic()));
   }
 
   private BrokerError mixed() {

@@ -3,7 +3,7 @@ package dev.almadia.broker.partition.core.producer;
 
 import java.util.List;
 
-/** What a leader says to a {@link ProducerWrite} or an opening. */
+/** The result of validating a {@link ProducerWrite} or an opening at the leader. */
 public sealed interface Verdict {
   /** Why something is refused. */
   enum Refusal {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
-import org.jspecify.annotations.Nullable;
-import dev.almadia.broker.core.Decision.Ok;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
@@ -14,13 +13,14 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.RecordSet;
 import dev.almadia.v1.TopicConfig;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
-/** Checks what a producer sent, before anything is done with it. */
+/** Validates a produced batch before the broker uses it. */
 public final class BatchChecks {
   /** Setting that is named when a batch is too large. */
   public static final String BATCH_SETTING = "max.batch.bytes";
 
-  /** Inflated size up to which a check is done at once, by whoever brings the batch. */
+  /** Largest inflated size that is checked on the calling thread. */
   private static final int SHORT_BYTES_MAX = 32 << 10;
 
   private static final int COMPRESSED_SLACK = 128;
@@ -28,11 +28,11 @@ public final class BatchChecks {
   private BatchChecks() {}
 
   /**
-   * Checks a batch. The size comes first, so that nothing large is worked on in vain; the checksum
-   * before the content, because flipped bits are not the producer's garbage. A compressed batch is
-   * inflated for it, which takes up to some 10 ms a mebibyte: see {@link #isSlow}.
+   * Checks a batch. Size comes first, to avoid wasted work. The checksum comes before the content,
+   * so that flipped bits are not reported as malformed records. Inflating a compressed batch takes
+   * up to about 10 ms per MiB; see {@link #isSlow}.
    *
-   * @param content the bytes of its field records or compressed
+   * @param content bytes of the field records or compressed
    * @param topic name of the topic, for errors
    */
   public static Decision<ProducedBatch> check(
@@ -46,7 +46,12 @@ public final class BatchChecks {
    *
    * @param forwardedScan replaces the inflation of a compressed batch; null to inflate it here
    */
-  public static Decision<ProducedBatch> check(OpaqueRecordBatch batch, ByteSlice content, String topic, TopicConfig config, RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
+  public static Decision<ProducedBatch> check(
+      OpaqueRecordBatch batch,
+      ByteSlice content,
+      String topic,
+      TopicConfig config,
+      RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
     return switch (batch.getContentCase()) {
       case RECORDS -> checkPlain(batch, content, topic, config);
       case COMPRESSED -> checkCompressed(batch, content, topic, config, forwardedScan);
@@ -70,7 +75,9 @@ public final class BatchChecks {
     if (batch.hasCrc32C() && batch.getCrc32C() != crc) {
       return Decision.refuse(checksumMismatch(batch.getCrc32C(), crc));
     }
-    Decision<Ok> allowed = TopicCodecs.check(topic, config, Codec.CODEC_UNSPECIFIED); if (allowed.isRefused()) { return Decision.refuse(allowed.error());
+    Decision<Ok> allowed = TopicCodecs.check(topic, config, Codec.CODEC_UNSPECIFIED);
+    if (allowed.isRefused()) {
+      return Decision.refuse(allowed.error());
     }
     RecordSetScanner.Scan scan = RecordSetScanner.scan(records, readsIds(config));
     if (scan instanceof RecordSetScanner.Scan.Unsound unsound) {
@@ -99,7 +106,12 @@ public final class BatchChecks {
   }
 
   private static Decision<ProducedBatch> checkCompressed(
-      OpaqueRecordBatch batch, ByteSlice content, String topic, TopicConfig config, RecordSetScanner.Scan.@Nullable Sound forwardedScan) { long bytesMax = config.getMaxBatchBytes();
+      OpaqueRecordBatch batch,
+      ByteSlice content,
+      String topic,
+      TopicConfig config,
+      RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
+    long bytesMax = config.getMaxBatchBytes();
     if (content.length() > compressedBytesMax(bytesMax)) {
       return Decision.refuse(batchTooLarge(content.length(), bytesMax));
     }
@@ -112,9 +124,18 @@ public final class BatchChecks {
     if (batch.hasCrc32C() && batch.getCrc32C() != crc) {
       return Decision.refuse(checksumMismatch(batch.getCrc32C(), crc));
     }
-    Decision<RecordSetScanner.Scan.Sound> scan = CompressedChecks.checkHeader(set, bytesMax).then(ok -> TopicCodecs.check(topic, config, set.codec())).then(ok -> forwardedScan != null ? Decision.accept(forwardedScan) : CompressedChecks.scan(set, readsIds(config)));
-if (scan.isRefused()) { return Decision.refuse(scan.error()); }
-RecordSetScanner.Scan.Sound sound = scan.value();
+    Decision<RecordSetScanner.Scan.Sound> scan =
+        CompressedChecks.checkHeader(set, bytesMax)
+            .then(ok -> TopicCodecs.check(topic, config, set.codec()))
+            .then(
+                ok ->
+                    forwardedScan != null
+                        ? Decision.accept(forwardedScan)
+                        : CompressedChecks.scan(set, readsIds(config)));
+    if (scan.isRefused()) {
+      return Decision.refuse(scan.error());
+    }
+    RecordSetScanner.Scan.Sound sound = scan.value();
     if (sound.hasLongTag()) {
       return Decision.refuse(
           RecordSetScanner.malformed("a tag in compressed records has more bytes than it needs"));
@@ -146,7 +167,7 @@ RecordSetScanner.Scan.Sound sound = scan.value();
     }
   }
 
-  /** Who remembers no ids does not pay for them. */
+  /** Whether record ids are needed. Topics without deduplication do not pay for reading them. */
   public static boolean readsIds(TopicConfig config) {
     return config.getDedupWindowMs() > 0;
   }
@@ -184,7 +205,7 @@ RecordSetScanner.Scan.Sound sound = scan.value();
     String actualHex = Integer.toHexString(actual);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_CHECKSUM_MISMATCH,
-        "CRC32C of the batch is " + actualHex + ", not " + expectedHex + " as it says",
+        "CRC32C of the batch is " + actualHex + ", not " + expectedHex + " as declared",
         "expected",
         expectedHex,
         "actual",
@@ -194,7 +215,7 @@ RecordSetScanner.Scan.Sound sound = scan.value();
   private static BrokerError countMismatch(int expected, int actual) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_COUNT_MISMATCH,
-        "The batch has " + actual + " records, not " + expected + " as it says",
+        "The batch has " + actual + " records, not " + expected + " as declared",
         "expected",
         expected,
         "actual",

@@ -1,44 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.codec.CodecException;
 import dev.almadia.codec.Codecs;
 import dev.almadia.codec.Unpacker;
 import dev.almadia.v1.ErrorReason;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Looks into a compressed batch, once, when it comes in: inflates it piece by piece and scans the
- * pieces as a plain set is scanned. Whatever the bytes claim or hold, no more is inflated than was
- * declared and one piece, and no more is held than a record and what the codec needs.
+ * Checks a compressed batch when it arrives: inflates it in pieces and scans them like plain
+ * records. For any input it inflates at most the declared size plus one piece, and holds only one
+ * record plus the codec's state.
  */
 final class CompressedChecks {
   private static final int PIECE_BYTES = 64 << 10;
 
   private CompressedChecks() {}
 
-  /** What is wrong with what is declared; null if it can be inflated. */
+  /** Checks the declared codec, record count and size, without inflating. */
   static Decision<Ok> checkHeader(CompressedSet set, long batchBytesMax) {
     if (!Codecs.isKnown(set.codec())) {
-      return Decision.refuse(Errors.invalid(
-          "batch.compressed.codec",
-          String.valueOf(set.codecNumber()),
-          "must be a codec that this server knows"));
+      return Decision.refuse(
+          Errors.invalid(
+              "batch.compressed.codec",
+              String.valueOf(set.codecNumber()),
+              "must be a codec that this server knows"));
     }
     if (set.count() < 1) {
-      return Decision.refuse(Errors.invalid(
-          "batch.compressed.record_count", String.valueOf(set.count()), "must be at least 1"));
+      return Decision.refuse(
+          Errors.invalid(
+              "batch.compressed.record_count", String.valueOf(set.count()), "must be at least 1"));
     }
     if (set.uncompressedBytes() < 1) {
-      return Decision.refuse(Errors.invalid(
-          "batch.compressed.uncompressed_bytes",
-          String.valueOf(set.uncompressedBytes()),
-          "must be at least 1"));
+      return Decision.refuse(
+          Errors.invalid(
+              "batch.compressed.uncompressed_bytes",
+              String.valueOf(set.uncompressedBytes()),
+              "must be at least 1"));
     }
     return set.uncompressedBytes() > batchBytesMax
         ? Decision.refuse(BatchChecks.batchTooLarge(set.uncompressedBytes(), batchBytesMax))
@@ -95,7 +97,7 @@ final class CompressedChecks {
             + (actual > expected ? "more than " + expected : actual)
             + " bytes, not "
             + expected
-            + " as it says",
+            + " as declared",
         "expected",
         expected,
         "actual",

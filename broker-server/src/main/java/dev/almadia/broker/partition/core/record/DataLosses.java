@@ -7,8 +7,8 @@ import dev.almadia.v1.ErrorReason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Readers that retention has overtaken. What is lost is in the error with which the partition's
- * replica refused them, whichever broker that was.
+ * Computes the loss of a reader that retention has overtaken. The numbers come from the replica's
+ * error, so it does not matter which broker served the read.
  */
 public final class DataLosses {
   private DataLosses() {}

@@ -8,9 +8,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Splits a scanned set into parts by key, for requests that name no partition. The order of records
- * in each part is that of the set, and equal keys land in one part. Records without a key go by
- * their id, so that one that is sent again finds its original.
+ * Splits checked records by key, for requests that name no partition. Each part keeps the records'
+ * order, and equal keys land in the same part. Records without a key are routed by their id, so
+ * that a resend meets its original.
  */
 public final class KeySplitter {
   /**

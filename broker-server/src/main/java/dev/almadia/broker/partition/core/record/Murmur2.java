@@ -2,8 +2,8 @@
 package dev.almadia.broker.partition.core.record;
 
 /**
- * 32-bit murmur2 with the seed of Kafka's default partitioner, so that a key goes to the partition
- * of the same number as there.
+ * 32-bit murmur2 with the seed of Kafka's default partitioner, so a key maps to the same partition
+ * number as in Kafka.
  */
 public final class Murmur2 {
   private static final int SEED = 0x9747b28c;

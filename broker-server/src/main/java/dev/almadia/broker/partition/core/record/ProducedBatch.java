@@ -25,7 +25,7 @@ public record ProducedBatch(
     boolean compressed,
     RecordIds ids) {
 
-  /** None of its records stands for a later time if it is appended at this one. */
+  /** Upper bound of the records' times if the batch is appended at this time. */
   public long highestTimestampMs(long appendTimeMs) {
     long given = RecordTimes.highest(highestTimestampMs, appendTimeMs);
     return someWithoutTimestamp ? Math.max(given, appendTimeMs) : given;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.core.WireReader;
@@ -13,8 +12,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Picks the records that a reader wants out of plain record sets, without decoding them: it walks
- * over the fields and compares bytes. Immutable; any thread.
+ * Selects the records that match a reader's filter from plain record sets. It compares field bytes
+ * and decodes nothing. Immutable; any thread.
  */
 public final class RecordFilter {
   private static final int BYTES_MAX = 4096;
@@ -48,18 +47,21 @@ public final class RecordFilter {
         : new RecordFilter(filter);
   }
 
-  /** Why a filter is not allowed, null if it is. */
+  /** Checks a filter's size and number of headers. */
   public static Decision<Ok> check(Filter filter) {
     if (filter.getHeadersCount() > HEADERS_MAX) {
-      return Decision.refuse(Errors.invalid(
-          "filter.headers",
-          filter.getHeadersCount() + " headers",
-          "must be at most " + HEADERS_MAX));
+      return Decision.refuse(
+          Errors.invalid(
+              "filter.headers",
+              filter.getHeadersCount() + " headers",
+              "must be at most " + HEADERS_MAX));
     }
     int bytes = filter.getSerializedSize();
     return bytes <= BYTES_MAX
         ? Decision.ok()
-        : Decision.refuse(Errors.invalid("filter", bytes + " bytes", "must have at most " + BYTES_MAX + " bytes"));
+        : Decision.refuse(
+            Errors.invalid(
+                "filter", bytes + " bytes", "must have at most " + BYTES_MAX + " bytes"));
   }
 
   /**

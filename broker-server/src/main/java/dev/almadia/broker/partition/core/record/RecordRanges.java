@@ -5,8 +5,8 @@ import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.core.WireReader;
 
 /**
- * Finds records in a set that was scanned when it came in. A range of records is a range of bytes,
- * because a set is nothing but its records one after the other.
+ * Finds records in a checked record set. A set is a concatenation of records, so a range of records
+ * is a range of bytes.
  */
 public final class RecordRanges {
   private RecordRanges() {}

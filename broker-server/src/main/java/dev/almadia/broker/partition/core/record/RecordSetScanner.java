@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
-import java.util.Arrays;
-import java.security.NoSuchAlgorithmException;
-import java.security.MessageDigest;
-import java.nio.ByteBuffer;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.core.WireReader;
 import dev.almadia.v1.ErrorReason;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks once over the bytes of a serialized RecordSet: counts records, bounds them, and proves that
- * every parser will take them, without decoding or allocating anything per record. The broker
- * stores these bytes as they are, so this is the only gate between a producer and all consumers: a
- * set that one consumer's parser refuses would stop that consumer for good.
+ * Validates a serialized RecordSet in one pass, without decoding or allocating per record. It
+ * counts the records, checks their sizes, and proves that every parser accepts them. The broker
+ * stores the bytes unchanged, so this is the only check between producer and consumers. A set that
+ * a consumer cannot parse would block it forever.
  *
- * <p>A set that comes in pieces, because it is inflated, goes through the same: what is held of it
- * is the present record, so at most {@link #RECORD_BYTES_MAX} and a piece. One thread.
+ * <p>An inflated set is scanned in pieces. The scanner then holds only the current record: at most
+ * {@link #RECORD_BYTES_MAX} plus one piece. One thread.
  */
 public final class RecordSetScanner {
   /** Largest record, in bytes of its serialized form. */
@@ -279,7 +279,7 @@ public final class RecordSetScanner {
   static BrokerError malformed(String detail) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_MALFORMED_RECORDS,
-        "The bytes are no valid record set: " + detail,
+        "The bytes are not a valid record set: " + detail,
         "detail",
         detail);
   }
@@ -308,7 +308,7 @@ public final class RecordSetScanner {
             + count
             + " of the batch has "
             + length
-            + " bytes; the largest that the brokers take is "
+            + " bytes; the limit is "
             + RECORD_BYTES_MAX,
         "size",
         length,

@@ -4,12 +4,11 @@ package dev.almadia.broker.partition.core.record;
 import java.util.concurrent.TimeUnit;
 
 /**
- * For which time a record stands when somebody looks for a time: its timestamp, or when it was
- * appended if it has none.
+ * Defines a record's time for look-ups: its timestamp, or its append time if it has none.
  *
- * <p>A timestamp that is far ahead of the append is no time but a mistake, most often microseconds.
- * It counts as none: else all that follows in the log would be "after" it, and no look-up by time
- * would find its place any more.
+ * <p>A timestamp far ahead of the append time is a mistake, usually microseconds, and counts as
+ * absent. Otherwise it would stay the log's highest timestamp and break look-ups of all later
+ * records.
  */
 public final class RecordTimes {
   /** Clocks and time zones of producers are wrong by less. */

@@ -10,9 +10,9 @@ import dev.almadia.internal.v1.OpaqueStoredBatch;
 import dev.almadia.raft.core.NewerVersionException;
 
 /**
- * The payload of a partition's data entry: a serialized almadia.v1.StoredBatch, written by hand so
- * that the records are copied once, from the request into the entry, and read without touching
- * them. Byte for byte what protobuf would write.
+ * Writes and reads the payload of a data entry: an almadia.v1.StoredBatch, byte for byte as
+ * protobuf would write it. Unlike generated code it copies the records only once, from request to
+ * entry, and reads the other fields without touching them.
  */
 public final class StoredBatches {
   private static final int FIRST_OFFSET_TAG = WireReader.tagOf(1, WireReader.VARINT);

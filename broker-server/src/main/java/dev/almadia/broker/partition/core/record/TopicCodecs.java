@@ -1,25 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.TopicCompression;
 import dev.almadia.v1.TopicConfig;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
-/** Which batches a topic takes. */
+/** Enforces a topic's compression setting. */
 final class TopicCodecs {
   private TopicCodecs() {}
 
   /**
-   * Why a batch is not taken.
+   * Checks that the topic allows the codec.
    *
    * @param codec CODEC_UNSPECIFIED for a plain batch
-   * @return null if it is taken
    */
   static Decision<Ok> check(String topic, TopicConfig config, Codec codec) {
     TopicCompression allowed = config.getCompression();
@@ -33,7 +31,9 @@ final class TopicCodecs {
           // A setting of a newer version: better refuse than store what it forbids.
           case UNRECOGNIZED -> false;
         };
-    return isAllowed ? Decision.ok() : Decision.refuse(notAllowed(topic, nameOf(codec), nameOf(allowed)));
+    return isAllowed
+        ? Decision.ok()
+        : Decision.refuse(notAllowed(topic, nameOf(codec), nameOf(allowed)));
   }
 
   private static BrokerError notAllowed(String topic, String codec, String allowed) {

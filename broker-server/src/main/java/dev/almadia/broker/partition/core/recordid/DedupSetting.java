@@ -2,11 +2,11 @@
 package dev.almadia.broker.partition.core.recordid;
 
 /**
- * How long a topic's ids are known, as of some change of its settings. Brokers hear of changes at
- * different times, so each entry says which one it was appended with, and the newest of all counts.
+ * A topic's deduplication window at one metadata revision. Brokers learn of changes at different
+ * times, so each entry stores the setting that its leader used, and the newest revision wins.
  *
- * @param revision metadata index of the change; 0 before any that matters here
- * @param windowMs how long, in milliseconds; 0 for not at all
+ * @param revision metadata index of the change; 0 before any relevant change
+ * @param windowMs length of the window; 0 turns deduplication off
  */
 public record DedupSetting(long revision, long windowMs) {
   /** Of a topic that never remembered any. */

@@ -2,12 +2,11 @@
 package dev.almadia.broker.partition.core.recordid;
 
 /**
- * Ids in the order of the log, each with its offset and its time, and a way to find the newest of
- * one. Some 40 bytes an id, and nothing while there are none. One thread.
+ * A ring of record ids in log order, each with offset and time, and an open-addressed hash table
+ * over it. Takes about 40 bytes per id and nothing when empty. One thread.
  *
- * <p>The places of a ring, and an open-addressed table of them. Where an id is there twice, which
- * only producers that number their records can bring about, the table names the newer one; the
- * older one is passed over until it is dropped.
+ * <p>Only producers with sequences can add an id twice. The table then points to the newer one, and
+ * the older one is ignored until it is dropped.
  */
 // hot path
 final class IdRing {
@@ -65,9 +64,7 @@ final class IdRing {
     return table[slotOf(high, low)] - 1;
   }
 
-  /**
-   * Whoever is from a later time than this is from then: the log's time was wrong, and has fallen.
-   */
+  /** Lowers all later times to this one, after the log's time was corrected backwards. */
   void clampTimesTo(long timeMs) {
     for (int i = size - 1; i >= 0 && times[place(i)] > timeMs; i--) {
       times[place(i)] = timeMs;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.recordid;
 
-/** What a leader says to the ids of a batch. */
+/** The result of validating a batch's record ids at the leader. */
 public sealed interface IdVerdict {
   /** No record is known: all are to be appended. */
   record Append() implements IdVerdict {}

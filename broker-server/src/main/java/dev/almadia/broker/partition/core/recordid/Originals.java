@@ -4,10 +4,10 @@ package dev.almadia.broker.partition.core.recordid;
 import java.util.Arrays;
 
 /**
- * Which records of a batch are there already. Immutable.
+ * Identifies the duplicates in a batch. Immutable.
  *
- * <p>For each record: where its original is, {@link #NEW} if it has none, or that it is the same as
- * an earlier one of the batch, which is new itself.
+ * <p>Each record has the offset of its original, or is {@link #NEW}, or repeats an earlier new
+ * record of the same batch.
  */
 public final class Originals {
   /** The record is to be appended. */

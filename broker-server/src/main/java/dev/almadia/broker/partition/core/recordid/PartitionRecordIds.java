@@ -8,44 +8,48 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record ids of a partition on one replica: what is applied, and, while it leads, what it
- * appended and has not applied yet. One thread.
+ * The record ids of a partition on one replica: the applied index and, on the leader, the ids of
+ * pending entries. One thread.
  *
- * <p>As with producers: a leader that takes writes has applied everything up to the first entry of
- * its term, and all that is behind is its own. A verdict that rests on what is only appended is
- * true when that is committed, and is to be told then.
+ * <p>A leader accepts writes only after it has applied everything up to the first entry of its
+ * term, and all later entries are its own. A verdict that depends on pending entries may be sent
+ * only after they commit.
  */
 public final class PartitionRecordIds {
-  /** An entry that is appended and not applied: how many ids it has, and what holds behind it. */
+  /** A pending entry: its number of ids, and the setting and log time after it. */
   private record Pending(int ids, DedupSetting setting, long timeMs) {}
 
   /**
-   * What a leader judges.
+   * A batch to validate.
    *
-   * @param ids of the batch
+   * @param ids its record ids
    * @param recordCount its number of records
-   * @param isDeduplicated false if its producer numbers its records: then sequences say what is there,
-   *     and the ids are only to be remembered
+   * @param isDeduplicated false if sequences detect its duplicates; its ids are then only stored
    */
   public record Batch(RecordIds ids, int recordCount, boolean isDeduplicated) {}
 
   /**
-   * What a leader goes by.
+   * The limits of a validation.
    *
-   * @param setting the topic's, as far as this broker has heard
+   * @param setting the topic's window, as known on this broker
    * @param nowMs the log's time if a batch is appended now, milliseconds since 1970
-   * @param idsMax how many ids the partition may remember
+   * @param idsMax most ids that the partition may hold
    */
   public record Limits(DedupSetting setting, long nowMs, int idsMax) {}
 
+  /** State after the last applied entry; the same on every replica at that index. */
   private final RecordIdIndex index = new RecordIdIndex();
+
+  /** Ids of the pending entries, in log order. */
   private final IdRing pendingIds = new IdRing();
+
+  /** Stamped entries that are appended and not yet applied, in log order. */
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
-  /** Term in which all of that was appended. */
+  /** Term of all pending entries; 0 after they were cleared. */
   private long term;
 
-  /** What the leader of a term says to a batch. */
+  /** Validates a batch against the applied and pending ids. */
   public IdVerdict validate(long leaderTerm, Batch batch, Limits limits) {
     enterTerm(leaderTerm);
     DedupSetting setting = setting().newest(limits.setting());
@@ -130,8 +134,8 @@ public final class PartitionRecordIds {
   }
 
   /**
-   * What the entry of a batch is to say of its ids; null if nothing. To be asked after {@link
-   * #validate}, in the same term.
+   * The stamp for the batch's entry; null if it needs none. Call it after {@link #validate}, in the
+   * same term.
    */
   public @Nullable RecordIdStamp stamp(RecordIds ids, DedupSetting known) {
     DedupSetting before = setting();
@@ -144,9 +148,9 @@ public final class PartitionRecordIds {
   }
 
   /**
-   * The leader appends an entry with a stamp.
+   * Records a pending entry with a stamp.
    *
-   * @return to be given to {@link #rollBack} should the log not take it
+   * @return a mark for {@link #rollBack}, in case the log rejects the entry
    */
   public int appended(RecordIdStamp stamp, long firstOffset, long appendMs) {
     int place = pending.size();
@@ -161,10 +165,10 @@ public final class PartitionRecordIds {
   }
 
   /**
-   * The log did not take what was appended from this place on. To be called before anything else is
-   * asked, once for each or for the first of them.
+   * Undoes the pending entries from this mark on, because the log rejected them. Call it before the
+   * next validation, for each rejected entry or only for the first.
    *
-   * @param leaderTerm term in which it was to be appended
+   * @param leaderTerm term in which the entry was drafted
    */
   public void rollBack(long leaderTerm, int place) {
     if (leaderTerm != term) {
@@ -177,14 +181,14 @@ public final class PartitionRecordIds {
     pendingIds.dropNewest(ids);
   }
 
-  /** The leadership ended. */
+  /** Drops all pending entries when the leadership ends. */
   public void clearPending() {
     pendingIds.clear();
     pending.clear();
     term = 0;
   }
 
-  /** An entry of this term with a stamp is committed. */
+  /** Applies a committed entry with a stamp. */
   public void apply(long entryTerm, RecordIdStamp stamp, long firstOffset, long appendMs) {
     index.apply(stamp, firstOffset, appendMs);
     if (entryTerm != term || pending.isEmpty()) {
@@ -203,7 +207,7 @@ public final class PartitionRecordIds {
     return index.ring().size();
   }
 
-  /** What is applied, as bytes; none for a partition that never heard of ids. */
+  /** Encodes the applied index; empty if the partition never used record ids. */
   public byte[] checkpoint() {
     return RecordIdCodec.encode(index);
   }

@@ -6,9 +6,9 @@ import dev.almadia.broker.transport.core.WireWriter;
 import dev.almadia.raft.core.NewerVersionException;
 
 /**
- * An index as bytes: nothing if it is that of a partition that never heard of ids, else a version,
- * the setting, the log's time, and each id from the oldest on. Offsets and times count from the id
- * before, as numbers of variable length, so that an id takes some 18 bytes.
+ * Encodes a record id index: version, setting, log time, then the ids, oldest first. A partition
+ * that never used ids has no bytes. Offsets and times are delta-encoded varints, so an id takes
+ * about 18 bytes.
  */
 final class RecordIdCodec {
   private static final int VERSION = 1;

@@ -5,16 +5,22 @@ import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.partition.core.retention.LogGrowth;
 
 /**
- * The ids that a partition remembers, as its committed entries say. The same entries give the same
- * on every broker: time is that of the log ({@link LogGrowth}), and no clock. One thread.
+ * The record ids of a partition, derived from its committed entries. It uses the log's time ({@link
+ * LogGrowth}) and no clock, so all replicas agree. One thread.
  *
- * <p>An id of time t is known while t + window is above the time that asks. Who asks never asks for
- * a time before that of the log, so what is dropped here is never missed: the window is exact. Only
- * a window that is made longer begins with what the shorter one left.
+ * <p>An id appended at time t is known while t + window is above the query's time. Queries never
+ * use a time before the log's, so the window is exact. A window that was extended starts with the
+ * ids that the shorter one kept.
  */
 final class RecordIdIndex {
+
+  /** Ids within the window at timeMs, oldest first. */
   private final IdRing ring = new IdRing();
+
+  /** The newest setting in any applied stamp. */
   private DedupSetting setting = DedupSetting.NEVER;
+
+  /** Log time at the last stamped entry, milliseconds since 1970. */
   private long timeMs;
 
   /** An entry with a stamp is committed. */

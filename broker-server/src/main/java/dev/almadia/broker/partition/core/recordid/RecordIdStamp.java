@@ -10,10 +10,9 @@ import dev.almadia.raft.core.NewerVersionException;
 import java.nio.ByteBuffer;
 
 /**
- * What the entry of a batch says of its record ids, so that who applies it need not look at the
- * records.
+ * The record ids stored in a data entry, so that replicas apply it without reading the records.
  *
- * @param setting what the leader went by
+ * @param setting the window that the leader used
  * @param ids of the batch's records
  */
 public record RecordIdStamp(DedupSetting setting, RecordIds ids) {

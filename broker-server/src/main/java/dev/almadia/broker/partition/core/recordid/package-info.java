@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a partition knows of the ids of its records, so that a record that is sent again within its
- * topic's window is there once. Pure: it follows from the partition's entries, and is kept and sent
- * as bytes.
+ * Deduplication by record id within a topic's window. The state is derived from the log and stored
+ * in checkpoints. Pure.
  */
 @NullMarked
 package dev.almadia.broker.partition.core.recordid;

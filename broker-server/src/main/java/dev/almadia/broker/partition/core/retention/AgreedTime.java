@@ -5,23 +5,22 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * What time it is by the clocks of all brokers, of which up to half may be wrong. A clock is given
- * by what it is ahead of this broker's monotonic clock, so that what was heard once stays good.
+ * The time according to all brokers' clocks, of which up to half may be wrong. Each clock is stored
+ * as an offset from this broker's monotonic clock, so a reading stays valid.
  *
- * <p>If the wrong ones cannot be told from the right ones the time is only known to lie between two
- * clocks. Batches are then appended at the later one, and ages are judged by the earlier one: so
- * what is kept is kept long enough, whichever clock is wrong.
+ * <p>If the wrong clocks cannot be identified, the time lies between two clocks. Appends then use
+ * the later one and ages the earlier one, so records are never removed early.
  *
  * <pre>
- *   three brokers, clock 3 is a day behind      append by   ages by
- *   all are heard                               1 or 2      the same
- *   1 and 3 are heard                           1           3
- *   only 3 is heard                             3           nothing is old
+ * three brokers, clock 3 is a day behind   appends use   ages use
+ * all are known                            1 or 2        the same
+ * 1 and 3 are known                        1             3
+ * only 3 is known                          3             nothing expires
  * </pre>
  *
- * @param appendOffsetMs the time is at most so far ahead of the monotonic clock
- * @param agingOffsetMs and at least so far; means nothing unless it is known
- * @param isKnown whether enough clocks are known to judge ages
+ * @param appendOffsetMs upper bound of time minus monotonic clock
+ * @param agingOffsetMs lower bound of the same; valid only if isKnown
+ * @param isKnown whether enough clocks are known to compute ages
  */
 public record AgreedTime(long appendOffsetMs, long agingOffsetMs, boolean isKnown) {
   /**

@@ -2,22 +2,22 @@
 package dev.almadia.broker.partition.core.retention;
 
 /**
- * By when the first batches of a log were appended at the latest, though they say a time that is
- * still to come: their leader's clock was ahead. What was appended behind them came later, so its
- * time is a bound for theirs; without it they would be kept for as long as that clock was ahead.
+ * An upper bound for the real append time of a log's first batches, if their leader's clock was
+ * ahead and their stored time is in the future. A later batch's time gives the bound. Without it
+ * they would be kept longer by that clock's error.
  *
- * @param endOffset this is known of all batches that end here or before
- * @param timeMs they were appended then or before, milliseconds since 1970
+ * @param endOffset the bound holds for all batches that end at or before this offset
+ * @param timeMs the bound, milliseconds since 1970
  */
 public record AppendTimeBounds(long endOffset, long timeMs) {
   /** Nothing is known but what the batches say. */
   public static final AppendTimeBounds ITSELF = new AppendTimeBounds(0, 0);
 
   /**
-   * What is known of a log now. Searches, as a cut does: a few batches are looked at.
+   * Finds the bound by a binary search that reads a few batches.
    *
-   * @param first its first batch
-   * @param nowMs what time it is
+   * @param first the log's first batch
+   * @param nowMs the current time
    */
   public static AppendTimeBounds of(PartitionLog log, LoggedBatch first, long nowMs) {
     if (first.appendTimeMs() <= nowMs) {

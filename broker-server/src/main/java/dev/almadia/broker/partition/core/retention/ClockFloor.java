@@ -5,15 +5,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The lowest that the time was in the last so many milliseconds, whatever it is now. Immutable.
+ * Tracks the lowest clock offset of a recent period. Immutable.
  *
- * <p>A clock that is behind is set right one day: then all that was appended by it looks older than
- * it is. So ages are judged by the lowest time of as long as a record is kept. What is removed by
- * it was appended longer ago than that, by any clock, and also by the monotonic one.
+ * <p>When a slow clock is corrected, the batches appended by it look older than they are. So ages
+ * use the lowest offset within the retention time. A removed batch is then older than that time by
+ * any clock, including the monotonic one.
  *
  * <pre>
- *   a topic keeps an hour, the clock is two hours behind and is set right at 10:00
- *   until 11:00 ages are judged by the clock as it was; from then on by the right one
+ * a topic keeps an hour; the clock is two hours behind and is corrected at 10:00
+ * until 11:00 ages use the old clock, afterwards the corrected one
  * </pre>
  */
 public final class ClockFloor {

@@ -5,27 +5,36 @@ import dev.almadia.broker.partition.core.record.StoredBatches;
 import java.util.function.BooleanSupplier;
 
 /**
- * The clock and the size of a partition's log: when the last batch was appended, and the bytes of
- * all batches since its beginning. Every replica derives them from the log; the leader goes on from
- * them, so that in the log neither falls when the next leader's time is a little behind. Shard
- * thread only.
+ * The time and size of a partition's log: the last append time, and the bytes of all batches ever
+ * appended. Every replica derives both from the log. A leader continues from them, so neither
+ * decreases if its clock is slightly behind. Shard thread only.
  *
- * <p>The log's time falls in one case: it is far ahead of what the clocks have said for long. Then
- * a leader appended by a wrong clock, as leaders of the first version did, and nothing would get
- * old for as long as that clock was ahead.
+ * <p>The log's time decreases only if it is far ahead of clocks that have been steady for long. A
+ * leader then used a wrong clock, as leaders of the first version could. Without the correction
+ * nothing would expire until the real time caught up.
  *
- * <p>A leader counts what it has appended and not yet seen applied. It drafts nothing before it has
- * applied all of the terms before its own, so with a new term it begins at what is applied.
+ * <p>A leader also counts its pending entries. It drafts nothing before it has applied all earlier
+ * terms, so each term starts from the applied values.
  */
 public final class LogGrowth {
   /** By less than this leaders may differ, and the log's time waits for them. */
   private static final long AHEAD_MS_MAX = 60_000;
 
   private final BooleanSupplier steadyTime;
+
+  /** Append time of the last applied batch, milliseconds since 1970. */
   private long appliedTimeMs;
+
+  /** Bytes of all applied batches, with overhead; a trim does not lower it. */
   private long appliedBytes;
+
+  /** Leader term for which timeMs and bytes are valid; 0 for none. */
   private long term;
+
+  /** Like appliedTimeMs, including the leader's pending batches. */
   private long timeMs;
+
+  /** Like appliedBytes, including the leader's pending batches. */
   private long bytes;
 
   /**
@@ -52,7 +61,7 @@ public final class LogGrowth {
     return logTimeMs - nowMs > AHEAD_MS_MAX;
   }
 
-  /** When a batch is appended, if it is {@code nowMs}. */
+  /** The append time for a batch, given the clock's time. */
   public long timeOf(long leaderTerm, long nowMs) {
     begin(leaderTerm);
     return isWrong(timeMs, nowMs) && steadyTime.getAsBoolean() ? nowMs : Math.max(nowMs, timeMs);

@@ -4,14 +4,14 @@ package dev.almadia.broker.partition.core.retention;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 
 /**
- * Where a batch stands in its partition. None of the numbers is below that of the batch before.
+ * The position of a batch in its partition. No number is below that of the previous batch.
  *
  * @param index index of its entry
  * @param firstOffset offset of its first record
  * @param nextOffset offset after its last record
- * @param appendTimeMs when it was appended by the log's clock, milliseconds since 1970
- * @param startBytes bytes of all batches before it, since the partition's beginning
- * @param endBytes the same with it
+ * @param appendTimeMs append time by the log's clock, milliseconds since 1970
+ * @param startBytes bytes of all earlier batches since the partition was created
+ * @param endBytes the same, including this batch
  */
 public record LoggedBatch(
     long index,

@@ -2,10 +2,10 @@
 package dev.almadia.broker.partition.core.retention;
 
 /**
- * A partition's log as it was at one moment, for those who look for a place in it.
+ * A snapshot of a partition's log bounds, for searches.
  *
  * @param firstIndex index of the first entry
- * @param lastIndex index of the last entry that may go; firstIndex - 1 if there is none
+ * @param lastIndex index of the last entry that may be trimmed; firstIndex - 1 if there is none
  * @param startOffset first offset kept
  * @param endOffset offset after the last record up to lastIndex
  * @param batches finds the batch that holds an offset from startOffset to below endOffset

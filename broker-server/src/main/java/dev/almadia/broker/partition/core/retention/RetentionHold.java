@@ -2,10 +2,10 @@
 package dev.almadia.broker.partition.core.retention;
 
 /**
- * What is kept for a reader who has not read it yet, up to a bound.
+ * Protects a reader's unread records from retention, up to a size limit.
  *
- * @param offset first offset that the reader has not read
- * @param bytesMax so many of the newest bytes at most
+ * @param offset first unread offset
+ * @param bytesMax at most this many of the newest bytes are protected
  */
 public record RetentionHold(long offset, long bytesMax) {
   /** Nobody is waited for. */

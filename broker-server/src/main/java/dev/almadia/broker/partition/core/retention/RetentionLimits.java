@@ -5,22 +5,23 @@ import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.v1.TopicConfig;
 
 /**
- * What is kept of each partition of a topic. A batch goes when it is wholly outside of any of them.
+ * A topic's retention limits, per partition. A batch is trimmed when all of it is beyond any one of
+ * them.
  *
- * @param timeMs so long after its append, in milliseconds
- * @param bytes so many of the newest bytes
- * @param records so many of the newest records
+ * @param timeMs time to keep a batch after its append
+ * @param bytes number of newest bytes to keep
+ * @param records number of newest records to keep
  */
 public record RetentionLimits(long timeMs, long bytes, long records) {
   private static final long NONE = Long.MAX_VALUE;
 
   /**
-   * The part of a limit by which it may be passed for a while: cutting a log costs each replica a
-   * write, however little goes.
+   * A limit may be exceeded by 1/SLACK for a while, because even a small trim costs each replica a
+   * write.
    */
   private static final int SLACK = 32;
 
-  /** More than that of bytes is worth a cut in any case: to write them has cost far more. */
+  /** This many excess bytes always justify a trim: writing them cost far more. */
   private static final long SLACK_BYTES_MAX = 8 << 20;
 
   /** The limits in a topic's settings. */

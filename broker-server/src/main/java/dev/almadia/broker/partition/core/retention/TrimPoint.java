@@ -6,15 +6,17 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The beginning of a log that is to go.
+ * The prefix of a log that is to be trimmed.
  *
- * @param index the last entry of it; 0 if nothing is to go
+ * @param index last entry to trim; 0 if there is none
  * @param startOffset first offset that is kept
- * @param records records that go
- * @param bytes their bytes
+ * @param records number of trimmed records
+ * @param bytes their size
  */
 public record TrimPoint(long index, long startOffset, long records, long bytes) {
-  /** Entries that a log without records may have: of elections, openings and earlier cuts. */
+  /**
+   * Most entries in a log without records. They come from elections, openings and earlier trims.
+   */
   private static final int RECORDLESS_ENTRIES_MAX = 1000;
 
   /**
@@ -36,12 +38,12 @@ public record TrimPoint(long index, long startOffset, long records, long bytes) 
         batch -> limits.isOutside(batch, end) && !hold.keeps(batch, end));
   }
 
-  /** Whether a log without records is to be cut all the same, so that it does not grow for ever. */
+  /** Whether a log without records needs a trim, so that it does not grow forever. */
   public static boolean hasTooManyWithoutRecords(long firstIndex, long lastIndex) {
     return lastIndex - firstIndex >= RECORDLESS_ENTRIES_MAX;
   }
 
-  /** What is before an offset: each batch that is wholly so. */
+  /** Selects the batches that lie wholly before an offset. */
   public static TrimPoint before(PartitionLog log, long offset) {
     return log.isEmpty()
         ? nothing(log)

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What of a partition's log is kept. Time and size of a log are its own: each batch says when it
- * was appended and how many bytes were there before it, and neither ever falls, so that every place
- * is found by a search.
+ * Retention rules. Each batch stores its append time and the log's size before it. Both ascend
+ * along the log, so a binary search finds any trim point.
  */
 @NullMarked
 package dev.almadia.broker.partition.core.retention;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.producer;
 
-import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Decision;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.v1.ErrorReason;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -72,7 +72,8 @@ class StreamNumberingTest {
     StreamNumbering routed = opened(0);
     assertThat(routed.take(1, 1, null)).isEqualTo(Decision.ok());
     for (Decision<Ok> mixed : List.of(named.take(2, 1, null), routed.take(2, 1, 0))) {
-      assertThat(mixed.error().reason()).isEqualTo(ErrorReason.ERROR_REASON_PRODUCER_NUMBERING_MIXED);
+      assertThat(mixed.error().reason())
+          .isEqualTo(ErrorReason.ERROR_REASON_PRODUCER_NUMBERING_MIXED);
     }
   }
 

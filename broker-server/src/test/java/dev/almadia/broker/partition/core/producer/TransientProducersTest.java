@@ -56,7 +56,8 @@ class TransientProducersTest {
     producers.applyOpening(1, "~d", 1, 78);
 
     assertRefused(write("~b", 1, 1, 5), Refusal.UNKNOWN_EPOCH);
-    assertThat(producers.validate(2, write("~a", 1, 1, 5), MAX)).isInstanceOf(Verdict.Duplicate.class);
+    assertThat(producers.validate(2, write("~a", 1, 1, 5), MAX))
+        .isInstanceOf(Verdict.Duplicate.class);
     assertThat(producers.validate(2, write("~c", 1, 6, 1), MAX)).isInstanceOf(Verdict.Append.class);
     assertThat(producers.size()).isEqualTo(REMEMBERED);
   }
@@ -70,7 +71,8 @@ class TransientProducersTest {
       producers.applyOpening(2, "~" + i, 1, i);
     }
 
-    assertThat(producers.validate(2, write("lasting", 0, 6, 1), 1)).isInstanceOf(Verdict.Append.class);
+    assertThat(producers.validate(2, write("lasting", 0, 6, 1), 1))
+        .isInstanceOf(Verdict.Append.class);
     assertThat(producers.validate(2, write("another", 0, 1, 1), 1))
         .isEqualTo(new Verdict.Refused(Refusal.LIMIT, ProducerState.NEW));
     assertThat(producers.size()).isEqualTo(1 + REMEMBERED);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
-import dev.almadia.broker.core.Decision;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.v1.Filter;
 import dev.almadia.v1.Header;

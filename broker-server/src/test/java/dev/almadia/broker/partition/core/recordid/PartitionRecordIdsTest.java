@@ -100,7 +100,8 @@ class PartitionRecordIdsTest {
   @Test
   void whatIsFoundLaterOfTheNewRecordsIsPutToWhatWasFoundBefore() {
     apply(WINDOW, 10_000, "a");
-    Originals first = ((IdVerdict.Known) validate(10_001, "x", "a", "y", "x", "z", "y")).originals();
+    Originals first =
+        ((IdVerdict.Known) validate(10_001, "x", "a", "y", "x", "z", "y")).originals();
     apply(WINDOW, 10_001, "y");
     Originals later = ((IdVerdict.Known) validate(10_002, "x", "y", "z")).originals();
 
@@ -143,7 +144,8 @@ class PartitionRecordIdsTest {
 
     assertThat(ids.validate(2, unread, new Limits(DedupSetting.NEVER, 1, MAX)))
         .isEqualTo(new IdVerdict.Append());
-    assertThat(ids.validate(2, unread, new Limits(WINDOW, 1, MAX))).isEqualTo(new IdVerdict.Unread());
+    assertThat(ids.validate(2, unread, new Limits(WINDOW, 1, MAX)))
+        .isEqualTo(new IdVerdict.Unread());
     apply(WINDOW, 10_000);
     assertThat(ids.validate(2, unread, new Limits(DedupSetting.NEVER, 1, MAX)))
         .isEqualTo(new IdVerdict.Unread());
@@ -198,7 +200,8 @@ class PartitionRecordIdsTest {
         .isInstanceOf(IdVerdict.Known.class);
     assertThat(ids.validate(2, new Batch(of(List.of("", "", "")), 3, true), terms))
         .isEqualTo(new IdVerdict.Append());
-    assertThat(ids.validate(2, two, new Limits(WINDOW, 11_000, 3))).isEqualTo(new IdVerdict.Append());
+    assertThat(ids.validate(2, two, new Limits(WINDOW, 11_000, 3)))
+        .isEqualTo(new IdVerdict.Append());
   }
 
   @Test
@@ -309,7 +312,8 @@ class PartitionRecordIdsTest {
       DedupSetting heard = random.nextInt(10) == 0 ? older : newest;
       RecordIds asked = of(texts);
       IdVerdict verdict =
-          real.validate(term, new Batch(asked, count, isDeduplicated), new Limits(heard, nowMs, IDS_MAX));
+          real.validate(
+              term, new Batch(asked, count, isDeduplicated), new Limits(heard, nowMs, IDS_MAX));
       compare(verdict, texts, isDeduplicated, heard);
       if (!(verdict instanceof IdVerdict.Append)) {
         return;
