@@ -25,7 +25,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Encodes and decodes frames between brokers, including protobuf: heartbeats of 1,000 Raft groups, 16 Raft groups with a 1 KiB entry each, and one with a 128 KiB entry.
+ * Encodes and decodes frames between brokers, including protobuf: heartbeats of 1,000 Raft groups,
+ * 16 Raft groups with a 1 KiB entry each, and one with a 128 KiB entry.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

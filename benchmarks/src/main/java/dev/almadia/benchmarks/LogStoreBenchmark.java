@@ -28,8 +28,13 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * Compares synced appends of the log store with a plain file that gets the same bytes and syncs. The two alternate in one process, because shared disks change speed within seconds. The file is pre-written and overwritten, which gives the fastest possible sync. Further parts measure sustained writes (to expose compactions), reads, and startup with many Raft groups.
- * <p>It does not use JMH: a sync is far above its resolution, and the alternation matters. Usage: {@code LogStoreBenchmark [DIRECTORY [PART...]]}, see {@link Part}; the default is all parts.
+ * Compares synced appends of the log store with a plain file that gets the same bytes and syncs.
+ * The two alternate in one process, because shared disks change speed within seconds. The file is
+ * pre-written and overwritten, which gives the fastest possible sync. Further parts measure
+ * sustained writes (to expose compactions), reads, and startup with many Raft groups.
+ *
+ * <p>It does not use JMH: a sync is far above its resolution, and the alternation matters. Usage:
+ * {@code LogStoreBenchmark [DIRECTORY [PART...]]}, see {@link Part}; the default is all parts.
  */
 public final class LogStoreBenchmark {
   /** Short turns: the pace of a shared disk changes within a second. */

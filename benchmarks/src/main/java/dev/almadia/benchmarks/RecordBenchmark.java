@@ -24,7 +24,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures a broker's work on a 128 KiB batch between socket and log: checksum, record scan, stored form, sealed entry and fetch response.
+ * Measures a broker's work on a 128 KiB batch between socket and log: checksum, record scan, stored
+ * form, sealed entry and fetch response.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

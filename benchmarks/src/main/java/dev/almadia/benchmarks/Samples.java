@@ -14,9 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/**
- * Deterministic input data for the benchmarks.
- */
+/** Deterministic input data for the benchmarks. */
 final class Samples {
   private static final int SEED = 42;
 

@@ -3,6 +3,7 @@ package dev.almadia.history;
 
 /**
  * A topic change, with the details that the checkers need.
+ *
  * @param call client and times
  * @param action the kind of change
  * @param partition the topic; the partition number matters to {@link Action#TRIM} only

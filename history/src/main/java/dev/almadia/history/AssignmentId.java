@@ -4,7 +4,9 @@ package dev.almadia.history;
 import java.util.Comparator;
 
 /**
- * Identifies the assignment of a partition to one member's stream. Assignments of a partition are ordered by partition session, then by member epoch.
+ * Identifies the assignment of a partition to one member's stream. Assignments of a partition are
+ * ordered by partition session, then by member epoch.
+ *
  * @param group name of the group
  * @param partitionSession as the broker numbered it; 0 where nobody had the partition
  * @param memberEpoch of the membership; 0 where nobody had the partition

@@ -3,6 +3,7 @@ package dev.almadia.history;
 
 /**
  * The client, session and times of an operation. Immutable.
+ *
  * @param id number of the operation, unique in its history
  * @param client number of the client, at least 0
  * @param session one incarnation or stream of a client; its observations are monotonic

@@ -3,6 +3,7 @@ package dev.almadia.history;
 
 /**
  * A commit, reset or query of a group's offset in one partition. All are linearizable.
+ *
  * @param call client and times
  * @param partition the partition
  * @param tenure the assignment at the time of the request; no owner for a query or reset

@@ -4,7 +4,9 @@ package dev.almadia.history;
 import java.util.List;
 
 /**
- * A linearizable read of a whole partition after healing. Either all partitions of a topic have one or none has.
+ * A linearizable read of a whole partition after healing. Either all partitions of a topic have one
+ * or none has.
+ *
  * @param call client and times
  * @param partition the partition
  * @param logStartOffset first offset that is kept; -1 if the read failed

@@ -10,9 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * All client operations, in invocation order. Immutable.
- */
+/** All client operations, in invocation order. Immutable. */
 public final class History {
   private final List<Operation> operations;
 
@@ -39,9 +37,7 @@ public final class History {
     }
   }
 
-  /**
-   * Writes one JSON object per line; see design/recording.md for the format.
-   */
+  /** Writes one JSON object per line; see design/recording.md for the format. */
   public void write(Path file) throws IOException {
     try (BufferedWriter writer = Files.newBufferedWriter(file)) {
       HistoryFile.write(this, writer);

@@ -2,7 +2,8 @@
 package dev.almadia.history;
 
 /**
- * One client operation. Immutable. An operation that never completed keeps its initial state, with {@link Call#NEVER}.
+ * One client operation. Immutable. An operation that never completed keeps its initial state, with
+ * {@link Call#NEVER}.
  */
 public sealed interface Operation
     permits Produce, Read, Resolve, Admin, FinalRead, ReplicaLog, Ownership, Commit {

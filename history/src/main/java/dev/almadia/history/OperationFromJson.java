@@ -7,9 +7,7 @@ import com.google.gson.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Parses an operation from a JSON line. Missing or invalid fields cause an unchecked exception.
- */
+/** Parses an operation from a JSON line. Missing or invalid fields cause an unchecked exception. */
 final class OperationFromJson {
   private final JsonObject line;
   private final PartitionId partition;

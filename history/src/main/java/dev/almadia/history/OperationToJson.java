@@ -5,9 +5,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import java.util.List;
 
-/**
- * Writes an operation as a JSON line, omitting default values.
- */
+/** Writes an operation as a JSON line, omitting default values. */
 final class OperationToJson {
   private OperationToJson() {}
 

@@ -3,6 +3,7 @@ package dev.almadia.history;
 
 /**
  * A group member was assigned a partition.
+ *
  * @param call client and times; reads under this assignment use the same session
  * @param partition the assigned partition
  * @param tenure the assignment, as identified by the broker

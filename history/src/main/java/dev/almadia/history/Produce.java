@@ -26,13 +26,9 @@ public record Produce(
 
   /** How many copies of a record there may be, however often it is sent. */
   public enum Copies {
-    /**
-     * One per attempt.
-     */
+    /** One per attempt. */
     AS_SENT,
-    /**
-     * One: the producer is idempotent.
-     */
+    /** One: the producer is idempotent. */
     ONE,
     /** One in a window of the topic, if that has one: the record has an id. */
     ONE_IN_WINDOW
@@ -108,9 +104,7 @@ public record Produce(
     return ended(new Written(Outcome.NOT_APPLIED, NO_OFFSET, reason));
   }
 
-  /**
-   * Failed with an unknown outcome.
-   */
+  /** Failed with an unknown outcome. */
   public Produce unknown(String reason) {
     return ended(new Written(Outcome.UNKNOWN, NO_OFFSET, reason));
   }

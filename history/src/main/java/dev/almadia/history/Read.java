@@ -5,6 +5,7 @@ import java.util.List;
 
 /**
  * A read of one partition: a fetch, or one response of a subscription.
+ *
  * @param call client and times
  * @param partition the partition
  * @param kind how it was read
@@ -29,6 +30,7 @@ public record Read(Call call, PartitionId partition, Kind kind, long requestedOf
 
   /**
    * The response to a read.
+   *
    * @param records in the order they came, after dropping those before the requested offset
    * @param nextOffset where to read on, or -1 if the read failed
    * @param highWatermark end of what is readable as told, or -1
@@ -50,9 +52,7 @@ public record Read(Call call, PartitionId partition, Kind kind, long requestedOf
     }
   }
 
-  /**
-   * The requested offset of a read that continues at its session's position.
-   */
+  /** The requested offset of a read that continues at its session's position. */
   public static final long ON = -1;
 
   /** A read that has begun. */

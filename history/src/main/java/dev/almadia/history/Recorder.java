@@ -40,7 +40,9 @@ public final class Recorder {
     }
 
     /**
-     * Records the completion at the current time. The function receives the operation's initial state.
+     * Records the completion at the current time. The function receives the operation's initial
+     * state.
+     *
      * @throws IllegalStateException if it was already completed
      */
     public void complete(UnaryOperator<T> change) {
@@ -56,6 +58,7 @@ public final class Recorder {
 
   /**
    * Records an invocation at the current time.
+   *
    * @param client number of the client
    * @param session its incarnation or stream
    * @param operation the operation as it begins, given its call
@@ -71,9 +74,7 @@ public final class Recorder {
     }
   }
 
-  /**
-   * Returns a snapshot. Pending operations stay pending in it.
-   */
+  /** Returns a snapshot. Pending operations stay pending in it. */
   public History history() {
     synchronized (operations) {
       return new History(operations);

@@ -4,7 +4,9 @@ package dev.almadia.history;
 import java.util.List;
 
 /**
- * The committed records that one broker stores after healing. Its log may be shorter than the others.
+ * The committed records that one broker stores after healing. Its log may be shorter than the
+ * others.
+ *
  * @param call client and times
  * @param partition the partition
  * @param broker number of the broker

@@ -3,6 +3,7 @@ package dev.almadia.history;
 
 /**
  * An offset lookup.
+ *
  * @param call client and times
  * @param partition the partition
  * @param question what was asked

@@ -3,6 +3,7 @@ package dev.almadia.history;
 
 /**
  * An observed record.
+ *
  * @param offset its offset
  * @param value its value; {@link Value#DAMAGED} if corrupt
  * @param timestampMillis the record's time as time lookups use it, or {@link #NO_TIME}

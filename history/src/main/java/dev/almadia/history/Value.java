@@ -5,8 +5,12 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The self-describing payload of a test record: writer, sequence, topic incarnation and a checksum over all bytes. Immutable.
- * <p>Layout, big endian: CRC32C of the rest (4), total length (4), client (4), sequence (8), topic id (8), padding. The padding depends on position and sequence, so swapped bytes are detected too.
+ * The self-describing payload of a test record: writer, sequence, topic incarnation and a checksum
+ * over all bytes. Immutable.
+ *
+ * <p>Layout, big endian: CRC32C of the rest (4), total length (4), client (4), sequence (8), topic
+ * id (8), padding. The padding depends on position and sequence, so swapped bytes are detected too.
+ *
  * @param client number of the writer, at least 0
  * @param sequence unique per client in the whole history
  * @param topicId incarnation of the topic that the writer meant

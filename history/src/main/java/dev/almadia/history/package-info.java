@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Histories of client operations and their checkers. Independent of broker code.
- */
+/** Histories of client operations and their checkers. Independent of broker code. */
 @NullMarked
 package dev.almadia.history;
 

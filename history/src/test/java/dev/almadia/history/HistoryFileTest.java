@@ -75,7 +75,8 @@ class HistoryFileTest {
         ReplicaLog.begun(call(10), PARTITION, 3).answered(SEEN),
         new Ownership(call(12), PARTITION, TENURE, 7, 4, new Ownership.Terms(true, false)),
         Commit.begun(call(13), PARTITION, TENURE, Commit.Kind.COMMIT, 5).applied(6),
-        Commit.begun(open(14), PARTITION, AssignmentId.nobody("readers"), Commit.Kind.READ, Commit.NONE));
+        Commit.begun(
+            open(14), PARTITION, AssignmentId.nobody("readers"), Commit.Kind.READ, Commit.NONE));
   }
 
   private static Call call(long id) {

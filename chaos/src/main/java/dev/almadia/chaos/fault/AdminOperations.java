@@ -15,9 +15,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Administrative operations under load: leader transfers, replica moves and drains.
- */
+/** Administrative operations under load: leader transfers, replica moves and drains. */
 final class AdminOperations {
   private final Site site;
   private final Admin admin;

@@ -7,9 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * Network partition shapes, as sets of cut directions. Pure.
- */
+/** Network partition shapes, as sets of cut directions. Pure. */
 final class Cuts {
   private Cuts() {}
 

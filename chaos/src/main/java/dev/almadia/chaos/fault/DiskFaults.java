@@ -6,9 +6,7 @@ import dev.almadia.chaos.site.Site;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/**
- * Full, slow, corrupt and lost disks, and power losses.
- */
+/** Full, slow, corrupt and lost disks, and power losses. */
 final class DiskFaults {
   private static final Kind.Need POWER = site -> site.disk(any(site)).powerCutMissing();
 
@@ -29,7 +27,10 @@ final class DiskFaults {
                 POWER.and(site -> site.disk(any(site)).missing(DiskFailureMode.SYNCS_FAIL)),
                 DiskFaults::failedSyncAndPowerLoss)
             .withDiskAtRisk(),
-        trouble("wrong-reads", "reads from a broker's disk return flipped bits", DiskFailureMode.WRONG_READS),
+        trouble(
+            "wrong-reads",
+            "reads from a broker's disk return flipped bits",
+            DiskFailureMode.WRONG_READS),
         new Kind(
                 "bit-flip",
                 "a bit changes on the disk of a broker while it is down",
@@ -62,7 +63,8 @@ final class DiskFaults {
         .withDiskAtRisk();
   }
 
-  private static Fault draw(FaultContext context, Victim victim, String text, DiskFailureMode trouble) {
+  private static Fault draw(
+      FaultContext context, Victim victim, String text, DiskFailureMode trouble) {
     Site site = context.site();
     int[] hit = {0};
     return ScriptedFault.of(

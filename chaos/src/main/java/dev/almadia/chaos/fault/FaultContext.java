@@ -6,6 +6,7 @@ import dev.almadia.client.Admin;
 
 /**
  * The context of a fault.
+ *
  * @param site the brokers
  * @param admin a client for finding leaders and requesting moves
  */

@@ -5,9 +5,7 @@ import dev.almadia.chaos.site.Site;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/**
- * A kind of fault, from which each run draws its own occurrences.
- */
+/** A kind of fault, from which each run draws its own occurrences. */
 public interface FaultKind {
   /** Its name in plans: lower case, with hyphens. */
   String name();
@@ -15,18 +13,18 @@ public interface FaultKind {
   /** One line for people. */
   String text();
 
-  /**
-   * The reason and remedy if the site does not support this fault; otherwise empty.
-   */
+  /** The reason and remedy if the site does not support this fault; otherwise empty. */
   Optional<String> missing(Site site);
 
   /**
-   * Whether the target may need an empty disk afterwards. Two such faults at once could destroy a majority, which no guarantee covers.
+   * Whether the target may need an empty disk afterwards. Two such faults at once could destroy a
+   * majority, which no guarantee covers.
    */
   boolean mayCostDisk();
 
   /**
    * Draws the target and severity.
+   *
    * @param random the only source of randomness, so that a seed gives the same plan
    */
   Fault draw(SplittableRandom random, FaultContext context);

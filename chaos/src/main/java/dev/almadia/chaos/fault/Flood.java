@@ -10,6 +10,7 @@ import java.util.List;
 
 /**
  * A set of idle connections.
+ *
  * @param channels open ones; a broker may have closed its end
  */
 record Flood(List<SocketChannel> channels) implements AutoCloseable {

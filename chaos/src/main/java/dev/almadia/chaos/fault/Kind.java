@@ -5,9 +5,7 @@ import dev.almadia.chaos.site.Site;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/**
- * One row of a fault table.
- */
+/** One row of a fault table. */
 record Kind(String name, String text, Need need, Drawing drawing, boolean mayCostDisk)
     implements FaultKind {
   Kind(String name, String text, Need need, Drawing drawing) {

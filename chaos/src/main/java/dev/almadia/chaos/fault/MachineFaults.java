@@ -6,9 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/**
- * Clock jumps and shortages of CPU, memory or sockets.
- */
+/** Clock jumps and shortages of CPU, memory or sockets. */
 final class MachineFaults {
   private static final Kind.Need CLOCK = site -> site.machine(site.brokers().get(0)).clockMissing();
   private static final Kind.Need LIMITS =

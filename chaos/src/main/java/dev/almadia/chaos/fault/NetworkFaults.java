@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.fault;
 
+import dev.almadia.chaos.site.Direction;
 import dev.almadia.chaos.site.Network;
 import dev.almadia.chaos.site.Site;
-import dev.almadia.chaos.site.Direction;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -11,9 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/**
- * Network partitions, delay and packet loss.
- */
+/** Network partitions, delay and packet loss. */
 final class NetworkFaults {
   private static final Kind.Need CUTS =
       site -> site.network().canCut() ? Optional.empty() : Optional.of("needs Linux");
@@ -50,11 +48,7 @@ final class NetworkFaults {
             "each broker reaches only its neighbours",
             CUTS.and(Kind.Need.brokers(4)),
             NetworkFaults::ring),
-        new Kind(
-            "one-way",
-            "a broker can only send or only receive",
-            two,
-            NetworkFaults::oneWay),
+        new Kind("one-way", "a broker can only send or only receive", two, NetworkFaults::oneWay),
         new Kind(
             "flapping",
             "a broker is isolated briefly and repeatedly",

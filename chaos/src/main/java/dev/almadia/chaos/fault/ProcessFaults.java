@@ -7,9 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/**
- * Broker crashes, restarts and pauses.
- */
+/** Broker crashes, restarts and pauses. */
 final class ProcessFaults {
   private static final Duration STOP_MAX = Duration.ofSeconds(30);
 

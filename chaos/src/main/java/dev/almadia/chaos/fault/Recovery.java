@@ -8,12 +8,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Recovers from a fault as an operator would: heals the site, starts stopped brokers, and replaces a disk that its broker rejects.
+ * Recovers from a fault as an operator would: heals the site, starts stopped brokers, and replaces
+ * a disk that its broker rejects.
  */
 public final class Recovery {
-  /**
-   * Allows for journal replay while other brokers start on the same machine.
-   */
+  /** Allows for journal replay while other brokers start on the same machine. */
   private static final long START_SECONDS_MAX = 60;
 
   private static final long LOOK_MILLIS = 100;
@@ -21,9 +20,7 @@ public final class Recovery {
 
   private Recovery() {}
 
-  /**
-   * Heals all faults and starts all stopped brokers. Attempts every step before it throws.
-   */
+  /** Heals all faults and starts all stopped brokers. Attempts every step before it throws. */
   public static void restore(Site site) {
     List<Runnable> steps = new ArrayList<>();
     steps.add(site.network()::heal);
@@ -75,7 +72,9 @@ public final class Recovery {
   }
 
   /**
-   * Brings back a broker after a disk fault was healed. If it exits, it is restarted; if it exits again, it gets an empty disk.
+   * Brings back a broker after a disk fault was healed. If it exits, it is restarted; if it exits
+   * again, it gets an empty disk.
+   *
    * @param wasDown whether this is already its second start
    * @return a description of the outcome
    */
@@ -95,7 +94,8 @@ public final class Recovery {
   }
 
   /**
-   * Like {@link #revive}, for a disk known to be corrupt. The disk is always replaced: the broker might otherwise hit the corruption hours later, when other disks are corrupt too.
+   * Like {@link #revive}, for a disk known to be corrupt. The disk is always replaced: the broker
+   * might otherwise hit the corruption hours later, when other disks are corrupt too.
    */
   static String replaceDisk(Site site, int broker, boolean wasDown) {
     String became = revive(site, broker, wasDown);

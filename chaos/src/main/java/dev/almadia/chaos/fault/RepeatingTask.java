@@ -5,9 +5,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Repeats an action on its own thread. One thread starts and stops it, once.
- */
+/** Repeats an action on its own thread. One thread starts and stops it, once. */
 final class RepeatingTask {
   /** One of them. */
   interface Step {

@@ -32,7 +32,8 @@ final class ScriptedFault implements Fault {
   private volatile String text;
   private @Nullable RepeatingTask steps;
 
-  private ScriptedFault(Site site, String text, Supplier<String> beginning, RepeatingTask.Step step, Ending ending) {
+  private ScriptedFault(
+      Site site, String text, Supplier<String> beginning, RepeatingTask.Step step, Ending ending) {
     this.site = site;
     this.text = text;
     this.beginning = beginning;

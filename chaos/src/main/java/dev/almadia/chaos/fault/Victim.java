@@ -9,7 +9,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * The target of a fault. It is drawn with the plan, but a leader is resolved only when the fault begins.
+ * The target of a fault. It is drawn with the plan, but a leader is resolved only when the fault
+ * begins.
  */
 final class Victim {
   private final FaultContext context;

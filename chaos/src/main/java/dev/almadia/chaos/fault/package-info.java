@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Faults for real brokers.
- */
+/** Faults for real brokers. */
 @NullMarked
 package dev.almadia.chaos.fault;
 

@@ -5,9 +5,7 @@ import dev.almadia.chaos.site.Site;
 import dev.almadia.client.HostAndPort;
 import java.util.List;
 
-/**
- * The client addresses of a site.
- */
+/** The client addresses of a site. */
 final class Addresses {
   private Addresses() {}
 

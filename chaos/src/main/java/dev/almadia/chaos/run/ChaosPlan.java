@@ -5,6 +5,7 @@ import java.util.List;
 
 /**
  * The faults and workloads of a chaos run. Immutable.
+ *
  * @param name for people, and for {@code almadia chaos run NAME}
  * @param text one line for people
  * @param brokers how many form the cluster

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The result of a chaos run. JSON keys are the component names. Times are seconds since the start unless stated otherwise.
+ * The result of a chaos run. JSON keys are the component names. Times are seconds since the start
+ * unless stated otherwise.
+ *
  * @param plan the plan's name
  * @param seed the source of all random choices
  * @param command repeats it
@@ -37,6 +39,7 @@ public record ChaosReport(
 
   /**
    * A part of the run with its own topics and verdicts.
+   *
    * @param faults names of the injected faults
    * @param from when its load began
    * @param to when it was checked
@@ -55,9 +58,7 @@ public record ChaosReport(
       List<Verdict> verdicts,
       List<Meter.Second> load,
       List<String> problems) {
-    /**
-     * Whether a guarantee was violated.
-     */
+    /** Whether a guarantee was violated. */
     public boolean isBroken() {
       return verdicts.stream().anyMatch(verdict -> !verdict.broken().isEmpty());
     }
@@ -65,6 +66,7 @@ public record ChaosReport(
 
   /**
    * One injection of one or more concurrent faults.
+   *
    * @param healed when it was healed
    * @param starting seconds from then until all brokers had started and were ready
    * @param recovery seconds from readiness until normal service; -1 if it never returned
@@ -80,6 +82,7 @@ public record ChaosReport(
 
   /**
    * The result of checking one workload.
+   *
    * @param operations by kind and outcome
    * @param broken violations, one line each
    */
@@ -90,18 +93,14 @@ public record ChaosReport(
     }
   }
 
-  /**
-   * A copy that names the directory with the kept files.
-   */
+  /** A copy that names the directory with the kept files. */
   public ChaosReport withKept(String place) {
     return new ChaosReport(
         plan, seed, command, version, startedAt, seconds, brokers, episodes, leftOut, samples,
         growth, place);
   }
 
-  /**
-   * Whether a guarantee was violated.
-   */
+  /** Whether a guarantee was violated. */
   public boolean isBroken() {
     return episodes.stream().anyMatch(Episode::isBroken) || !growth.isEmpty();
   }

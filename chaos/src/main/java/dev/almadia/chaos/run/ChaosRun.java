@@ -23,6 +23,7 @@ public final class ChaosRun {
 
   /**
    * The inputs of a run.
+   *
    * @param seed the source of all random choices
    * @param faults the available faults; the plan selects from them
    * @param workloads the available workloads
@@ -50,6 +51,7 @@ public final class ChaosRun {
 
   /**
    * Prepares a run.
+   *
    * @param site a site without running brokers
    * @param progress receives progress lines
    */
@@ -70,6 +72,7 @@ public final class ChaosRun {
 
   /**
    * Runs all episodes.
+   *
    * @param soFar receives the report after each episode, so that an aborted run leaves one
    * @throws IllegalStateException if the cluster does not form, or the tool fails
    */
@@ -123,9 +126,7 @@ public final class ChaosRun {
         "");
   }
 
-  /**
-   * The plan's faults that this site supports, in plan order.
-   */
+  /** The plan's faults that this site supports, in plan order. */
   private List<FaultKind> possible() {
     List<FaultKind> possible = new ArrayList<>();
     for (FaultKind kind : Named.chosen(order.plan().faults(), order.faults(), FaultKind::name)) {

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.run;
 
-import dev.almadia.chaos.fault.Recovery;
 import dev.almadia.chaos.fault.Fault;
-import dev.almadia.chaos.fault.FaultKind;
 import dev.almadia.chaos.fault.FaultContext;
+import dev.almadia.chaos.fault.FaultKind;
+import dev.almadia.chaos.fault.Recovery;
 import dev.almadia.chaos.site.Site;
 import dev.almadia.chaos.workload.Account;
 import dev.almadia.chaos.workload.Meter;
 import dev.almadia.chaos.workload.SteadyWorkload;
 import dev.almadia.chaos.workload.Workload;
-import dev.almadia.chaos.workload.WorkloadKind;
 import dev.almadia.chaos.workload.WorkloadContext;
+import dev.almadia.chaos.workload.WorkloadKind;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.history.check.Anomaly;
 import dev.almadia.history.check.Checks;
@@ -41,7 +41,9 @@ import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 
 /**
- * Runs one episode: starts the workloads, repeatedly injects and heals faults, then reads everything and checks the history. Each episode has its own topics and history, so memory does not limit the length of a run. One thread.
+ * Runs one episode: starts the workloads, repeatedly injects and heals faults, then reads
+ * everything and checks the history. Each episode has its own topics and history, so memory does
+ * not limit the length of a run. One thread.
  */
 final class EpisodeRun {
   private static final long HOLD_MILLIS_MIN = 4_000;
@@ -52,13 +54,12 @@ final class EpisodeRun {
   private static final Duration FINISH = Duration.ofSeconds(60);
   private static final int PARTITIONS = 12;
 
-  /**
-   * A workload with fewer successful operations counts as untested.
-   */
+  /** A workload with fewer successful operations counts as untested. */
   private static final long SUCCEEDED_MIN = 50;
 
   /**
    * The context of an episode.
+   *
    * @param client of the whole cluster
    * @param workloads beside the steady load
    * @param directory receives the histories of failed workloads
@@ -82,9 +83,7 @@ final class EpisodeRun {
   private final List<ChaosReport.Case> cases = new ArrayList<>();
   private final List<String> problems = Collections.synchronizedList(new ArrayList<>());
 
-  /**
-   * Violations that belong to no single workload.
-   */
+  /** Violations that belong to no single workload. */
   private final List<String> broken = new ArrayList<>();
 
   EpisodeRun(Stage stage, Schedule.Next next) {
@@ -147,9 +146,7 @@ final class EpisodeRun {
         List.copyOf(problems));
   }
 
-  /**
-   * Starts the workloads. No fault is active, so creating their topics must succeed.
-   */
+  /** Starts the workloads. No fault is active, so creating their topics must succeed. */
   private boolean isStarted() {
     Map<String, String> failures = new TreeMap<>();
     together(
@@ -164,9 +161,7 @@ final class EpisodeRun {
     return failures.isEmpty();
   }
 
-  /**
-   * Waits for normal service before the first fault, as a baseline.
-   */
+  /** Waits for normal service before the first fault, as a baseline. */
   private boolean isServed() throws InterruptedException {
     boolean isServed = awaitRecovery(System.nanoTime()).isPresent();
     if (!isServed) {
@@ -195,9 +190,7 @@ final class EpisodeRun {
     }
   }
 
-  /**
-   * Injects and heals the episode's faults once. Returns whether the cluster recovered.
-   */
+  /** Injects and heals the episode's faults once. Returns whether the cluster recovered. */
   private boolean breakOnce() throws InterruptedException {
     long fromNanos = System.nanoTime();
     double from = stage.seconds().getAsDouble();
@@ -220,8 +213,7 @@ final class EpisodeRun {
             heal(
                 fault,
                 ended,
-                failure ->
-                    problems.add("a fault could not be healed: " + failure.getMessage())));
+                failure -> problems.add("a fault could not be healed: " + failure.getMessage())));
     double starting = stage.seconds().getAsDouble() - healed;
     OptionalLong recovery = awaitRecovery(System.nanoTime());
     double disturbed = steady.meter().disturbedMillis(fromNanos, System.nanoTime()) / 1_000.0;
@@ -249,9 +241,7 @@ final class EpisodeRun {
     return missing.isEmpty();
   }
 
-  /**
-   * An attempt to inject a fault. A failed attempt may still have had effects.
-   */
+  /** An attempt to inject a fault. A failed attempt may still have had effects. */
   private record Attempt(Fault fault, boolean hasBegun) {}
 
   private List<Attempt> begin() {
@@ -299,6 +289,7 @@ final class EpisodeRun {
 
   /**
    * Runs an action on all workloads in parallel, since each mostly waits.
+   *
    * @param failures receives errors by workload name
    */
   private <T> Map<String, T> together(

@@ -9,9 +9,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/**
- * Manages the files that a run keeps for diagnosis.
- */
+/** Manages the files that a run keeps for diagnosis. */
 public final class Evidence {
   private Evidence() {}
 

@@ -11,7 +11,9 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * Detects resource growth over hours. It compares the medians of the first and last third, so single peaks do not count. It considers only long-lived processes and skips their first minutes, when caches fill.
+ * Detects resource growth over hours. It compares the medians of the first and last third, so
+ * single peaks do not count. It considers only long-lived processes and skips their first minutes,
+ * when caches fill.
  */
 final class Growth {
   private static final double WARM_SECONDS = 1_200;

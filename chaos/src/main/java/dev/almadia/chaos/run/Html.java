@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.run;
 
-/**
- * Escapes text for HTML.
- */
+/** Escapes text for HTML. */
 final class Html {
   private Html() {}
 

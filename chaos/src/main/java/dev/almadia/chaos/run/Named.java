@@ -5,9 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * Selects items by name.
- */
+/** Selects items by name. */
 final class Named {
   private Named() {}
 

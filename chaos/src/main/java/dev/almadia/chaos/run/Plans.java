@@ -12,9 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The built-in plans, and the parser for plan files.
- */
+/** The built-in plans, and the parser for plan files. */
 public final class Plans {
   private static final int RATE = 300;
   private static final int CLIENT_RATE = 40;

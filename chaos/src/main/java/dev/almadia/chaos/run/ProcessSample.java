@@ -3,6 +3,7 @@ package dev.almadia.chaos.run;
 
 /**
  * One sample of a broker's resource usage.
+ *
  * @param at seconds since the run began
  * @param process the process id, which changes with each start
  * @param memoryBytes resident memory (RSS)

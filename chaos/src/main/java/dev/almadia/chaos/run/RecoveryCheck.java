@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Waits until a cluster has fully recovered, since an earlier next fault could destroy a majority. Its methods describe what is still missing in one line, which is empty on success.
+ * Waits until a cluster has fully recovered, since an earlier next fault could destroy a majority.
+ * Its methods describe what is still missing in one line, which is empty on success.
  */
 final class RecoveryCheck {
   /** On a small machine the brokers start one after the other. */
@@ -29,16 +30,12 @@ final class RecoveryCheck {
     this.admin = admin;
   }
 
-  /**
-   * Waits until every broker serves clients.
-   */
+  /** Waits until every broker serves clients. */
   String awaitReady() throws InterruptedException {
     return await(READY_MILLIS_MAX, this::notReady);
   }
 
-  /**
-   * Waits until the cluster reports no health findings.
-   */
+  /** Waits until the cluster reports no health findings. */
   String awaitWhole() throws InterruptedException {
     return await(WHOLE_MILLIS_MAX, this::notWhole);
   }

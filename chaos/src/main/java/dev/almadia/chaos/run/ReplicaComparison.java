@@ -10,9 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Asks the brokers to compare all replicas entry by entry, after writes have stopped.
- */
+/** Asks the brokers to compare all replicas entry by entry, after writes have stopped. */
 final class ReplicaComparison {
   private static final Duration CALL = Duration.ofSeconds(10);
 

@@ -3,9 +3,7 @@ package dev.almadia.chaos.run;
 
 import java.util.Locale;
 
-/**
- * Renders a report as one self-contained HTML page, without scripts, fonts or network access.
- */
+/** Renders a report as one self-contained HTML page, without scripts, fonts or network access. */
 public final class ReportPage {
   private static final String STYLE =
       """

@@ -13,7 +13,8 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 
 /**
- * Samples the broker processes periodically. It has its own thread, so a hung disk blocks nothing else. Without /proc it takes no samples.
+ * Samples the broker processes periodically. It has its own thread, so a hung disk blocks nothing
+ * else. Without /proc it takes no samples.
  */
 final class Sampler implements AutoCloseable {
   private static final long PAUSE_MILLIS = 5_000;

@@ -7,9 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/**
- * Draws the faults of each episode from a plan and a seed. One thread.
- */
+/** Draws the faults of each episode from a plan and a seed. One thread. */
 final class Schedule {
   /** Odd, with bits all over: numbers of episodes become seeds that have nothing in common. */
   private static final long GAMMA = 0x9E3779B97F4A7C15L;

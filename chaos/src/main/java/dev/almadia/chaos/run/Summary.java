@@ -3,9 +3,7 @@ package dev.almadia.chaos.run;
 
 import java.util.Locale;
 
-/**
- * Summarizes a run in a few lines.
- */
+/** Summarizes a run in a few lines. */
 public final class Summary {
   private Summary() {}
 

@@ -7,9 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/**
- * Draws the faults, throughput and latency of a run as SVG.
- */
+/** Draws the faults, throughput and latency of a run as SVG. */
 final class Timeline {
   private static final int WIDTH = 1_120;
   private static final int LEFT = 64;

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Plans, episodes and reports.
- */
+/** Plans, episodes and reports. */
 @NullMarked
 package dev.almadia.chaos.run;
 

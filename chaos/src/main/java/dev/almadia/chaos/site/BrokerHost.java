@@ -6,6 +6,7 @@ import java.util.Map;
 
 /**
  * The resources of one broker.
+ *
  * @param entry the prefix of its command line
  * @param environment variables needed for fault injection
  */

@@ -7,9 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Creates each broker's resources, with the best isolation that this machine supports.
- */
+/** Creates each broker's resources, with the best isolation that this machine supports. */
 final class BrokerHosts {
   private final SiteSpec spec;
   private final CleanupLog cleanupLog;

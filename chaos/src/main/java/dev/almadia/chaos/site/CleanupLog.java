@@ -17,7 +17,9 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * A file that lists every resource that a site creates on this machine. Each resource is listed before it is created, and the file is locked while the process lives. After a crash, the next run finds the unlocked file and removes the resources. Any thread.
+ * A file that lists every resource that a site creates on this machine. Each resource is listed
+ * before it is created, and the file is locked while the process lives. After a crash, the next run
+ * finds the unlocked file and removes the resources. Any thread.
  */
 final class CleanupLog implements AutoCloseable {
   private static final String ENDING = ".ledger";
@@ -26,7 +28,8 @@ final class CleanupLog implements AutoCloseable {
   private static final int MAKING_MILLIS_MAX = 300;
 
   /**
-   * The logs of this process. They must not be reopened, because closing any descriptor releases the lock.
+   * The logs of this process. They must not be reopened, because closing any descriptor releases
+   * the lock.
    */
   private static final Set<Path> OPEN = new HashSet<>();
 
@@ -42,15 +45,14 @@ final class CleanupLog implements AutoCloseable {
   }
 
   /**
-   * This user's directory of logs. Others must not be able to write there, since the logs determine what is deleted.
+   * This user's directory of logs. Others must not be able to write there, since the logs determine
+   * what is deleted.
    */
   static Path home() {
     return Path.of(System.getProperty("user.home"), ".almadia", "chaos");
   }
 
-  /**
-   * Removes the resources of dead runs, then starts a new log.
-   */
+  /** Removes the resources of dead runs, then starts a new log. */
   static CleanupLog open(Path home) {
     synchronized (OPEN) {
       try {
@@ -94,14 +96,13 @@ final class CleanupLog implements AutoCloseable {
     for (String line : text.substring(0, text.lastIndexOf('\n') + 1).lines().toList()) {
       int space = line.indexOf(' ');
       traces.add(
-          new HostResource(HostResource.Kind.valueOf(line.substring(0, space)), line.substring(space + 1)));
+          new HostResource(
+              HostResource.Kind.valueOf(line.substring(0, space)), line.substring(space + 1)));
     }
     return traces;
   }
 
-  /**
-   * A random name that makes resource names unique.
-   */
+  /** A random name that makes resource names unique. */
   String name() {
     String name = String.valueOf(file.getFileName());
     return name.substring(0, name.length() - ENDING.length());
@@ -109,6 +110,7 @@ final class CleanupLog implements AutoCloseable {
 
   /**
    * Lists a resource before it is created, or a process just after its start.
+   *
    * @throws IllegalStateException if the log is closed; the resource is then removed too
    */
   synchronized void note(HostResource trace) {
@@ -128,9 +130,7 @@ final class CleanupLog implements AutoCloseable {
     traces.add(trace);
   }
 
-  /**
-   * Cleans up at JVM shutdown, possibly while a resource is being created.
-   */
+  /** Cleans up at JVM shutdown, possibly while a resource is being created. */
   private void end() {
     synchronized (this) {
       closed = true;

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Limits a broker's CPU and memory with cgroups: one cgroup in version 2, one per resource in version 1. The limits affect only that broker, never the machine.
+ * Limits a broker's CPU and memory with cgroups: one cgroup in version 2, one per resource in
+ * version 1. The limits affect only that broker, never the machine.
  */
 final class ControlGroup {
   private static final Path MOUNT = Path.of("/sys/fs/cgroup");

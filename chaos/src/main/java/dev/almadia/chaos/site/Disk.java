@@ -5,16 +5,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/**
- * A broker's disk, with fault injection. Any thread.
- */
+/** A broker's disk, with fault injection. Any thread. */
 public interface Disk {
   /** The broker's data directory. */
   Path directory();
 
-  /**
-   * The reason and remedy if this failure is unsupported; otherwise empty.
-   */
+  /** The reason and remedy if this failure is unsupported; otherwise empty. */
   Optional<String> missing(DiskFailureMode trouble);
 
   /**
@@ -22,18 +18,15 @@ public interface Disk {
    */
   void begin(DiskFailureMode trouble);
 
-  /**
-   * Ends all failures. Lost or corrupt data is not restored.
-   */
+  /** Ends all failures. Lost or corrupt data is not restored. */
   void heal();
 
-  /**
-   * The reason and remedy if power cuts are unsupported; otherwise empty.
-   */
+  /** The reason and remedy if power cuts are unsupported; otherwise empty. */
   Optional<String> powerCutMissing();
 
   /**
-   * Discards unsynced data, including pages of a failed sync that were not rewritten. The broker must be down.
+   * Discards unsynced data, including pages of a failed sync that were not rewritten. The broker
+   * must be down.
    */
   void cutPower();
 
@@ -42,6 +35,7 @@ public interface Disk {
 
   /**
    * Flips a bit in a non-empty file. The broker must be down.
+   *
    * @return a description of the location
    */
   String flipBit(SplittableRandom random);

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
-/**
- * Disk failures that can be switched on and off while a broker runs.
- */
+/** Disk failures that can be switched on and off while a broker runs. */
 public enum DiskFailureMode {
   /** There is no space left. */
   FULL,

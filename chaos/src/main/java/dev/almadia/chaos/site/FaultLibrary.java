@@ -10,7 +10,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compiles {@code faults.c} for this machine. Preloaded into a broker, it injects disk and clock faults.
+ * Compiles {@code faults.c} for this machine. Preloaded into a broker, it injects disk and clock
+ * faults.
  */
 final class FaultLibrary {
   private static final String SOURCE = "faults.c";

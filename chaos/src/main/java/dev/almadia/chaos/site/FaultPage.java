@@ -9,7 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * The shared control values that {@code faults.c} reads in a broker. Changes take effect immediately. Any thread.
+ * The shared control values that {@code faults.c} reads in a broker. Changes take effect
+ * immediately. Any thread.
  */
 final class FaultPage {
   /** What can be told; described in {@code faults.c}. */

@@ -7,7 +7,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds an unused /24 in 198.18.0.0/15. That range is reserved for network tests (RFC 2544), so no real host becomes unreachable.
+ * Finds an unused /24 in 198.18.0.0/15. That range is reserved for network tests (RFC 2544), so no
+ * real host becomes unreachable.
  */
 final class FreeSubnet {
   private static final int FIRST = (198 << 24) | (18 << 16);

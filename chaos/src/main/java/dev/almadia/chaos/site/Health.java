@@ -5,9 +5,7 @@ import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 
-/**
- * Queries a broker's health endpoint.
- */
+/** Queries a broker's health endpoint. */
 final class Health {
   private static final int WAIT_MILLIS = 1_000;
 

@@ -4,9 +4,7 @@ package dev.almadia.chaos.site;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Assigns addresses to local brokers and provides what their processes need to use them.
- */
+/** Assigns addresses to local brokers and provides what their processes need to use them. */
 interface HostNetwork extends Network, AutoCloseable {
   /** Where the brokers are, to stand behind "3 brokers". */
   String text();

@@ -14,7 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A resource that a site created on this machine. A later process can remove it after a crash. Removing a missing resource does nothing. Any thread.
+ * A resource that a site created on this machine. A later process can remove it after a crash.
+ * Removing a missing resource does nothing. Any thread.
+ *
  * @param what its name, or its path
  */
 record HostResource(Kind kind, String what) {

@@ -5,9 +5,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
-/**
- * The clock and resource limits of a local broker process.
- */
+/** The clock and resource limits of a local broker process. */
 record LocalMachine(FaultPage page, Optional<String> clockMissing, Optional<ControlGroup> group)
     implements Machine {
   private interface Change {

@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Runs brokers on this machine, with addresses from a {@link HostNetwork}. Every resource is listed in the {@link CleanupLog}. {@link #close} removes exactly those, and also runs at JVM shutdown.
+ * Runs brokers on this machine, with addresses from a {@link HostNetwork}. Every resource is listed
+ * in the {@link CleanupLog}. {@link #close} removes exactly those, and also runs at JVM shutdown.
  */
 final class LocalSite implements Site {
   private final SiteSpec spec;
@@ -43,10 +44,10 @@ final class LocalSite implements Site {
         ids.stream()
             .map(id -> id + "=" + network.internalAddress(id))
             .collect(Collectors.joining(","));
-    ids.forEach(id -> host(id, List.of("--initial-brokers", all)));
+    ids.forEach(id -> addHost(id, List.of("--initial-brokers", all)));
   }
 
-  private void host(int broker, List<String> flags) {
+  private void addHost(int broker, List<String> flags) {
     try {
       hosts.put(broker, maker.make(broker));
       membership.put(broker, flags);
@@ -64,7 +65,7 @@ final class LocalSite implements Site {
     String others =
         hosts.keySet().stream().map(network::internalAddress).collect(Collectors.joining(","));
     network.add(broker);
-    host(broker, List.of("--join", others));
+    addHost(broker, List.of("--join", others));
     return broker;
   }
 

@@ -10,9 +10,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
-/**
- * Runs all brokers on 127.0.0.1. Every connection goes through a {@link Proxy}.
- */
+/** Runs all brokers on 127.0.0.1. Every connection goes through a {@link Proxy}. */
 final class LoopbackNetwork implements HostNetwork {
   /**
    * Below the ports that systems give to outgoing connections: one of those could else take that of
@@ -154,7 +152,8 @@ final class LoopbackNetwork implements HostNetwork {
     if (loss > 0) {
       throw new IllegalArgumentException("a stream cannot lose packets");
     }
-    proxy.trouble(new Direction(from, to), new ProxyStream.Trouble(false, delayMillis, jitterMillis));
+    proxy.trouble(
+        new Direction(from, to), new ProxyStream.Trouble(false, delayMillis, jitterMillis));
   }
 
   @Override

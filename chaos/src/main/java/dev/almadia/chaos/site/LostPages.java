@@ -14,9 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/**
- * The real disk content under pages whose sync failed, as recorded by {@code faults.c}.
- */
+/** The real disk content under pages whose sync failed, as recorded by {@code faults.c}. */
 final class LostPages {
   private static final int PAGE_BYTES = 4096;
 

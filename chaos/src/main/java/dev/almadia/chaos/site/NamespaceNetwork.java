@@ -11,8 +11,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Gives each broker its own network namespace and address. A bridge in a further namespace, outside the host's firewall, connects the brokers and the host.
- * <p>A fault changes the sender's neighbour entry for the receiver. With the sender's own MAC address, the bridge drops the packets. With an address of the {@link PacketRelay}, they are delayed or lost. This works per direction and on open connections, notifies neither end, and needs only {@code ip}. Other traffic runs at full speed.
+ * Gives each broker its own network namespace and address. A bridge in a further namespace, outside
+ * the host's firewall, connects the brokers and the host.
+ *
+ * <p>A fault changes the sender's neighbour entry for the receiver. With the sender's own MAC
+ * address, the bridge drops the packets. With an address of the {@link PacketRelay}, they are
+ * delayed or lost. This works per direction and on open connections, notifies neither end, and
+ * needs only {@code ip}. Other traffic runs at full speed.
  */
 final class NamespaceNetwork implements HostNetwork {
   /** Its device, in its namespace. */

@@ -17,8 +17,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Emulates packet loss, delay and reordering in user space, so the kernel needs no netem. It is a bridge port that ends in this process. Packets of an impaired direction are addressed to {@code 02:61:6c:01:FROM:TO}. The relay drops them or forwards them late to {@code 02:61:6c:00:TO:TO}.
- * <p>The port is a macvtap device, which Java can read and write as a file. A sender may pass up to 64 KiB at once; that counts as one packet and is lost as a whole.
+ * Emulates packet loss, delay and reordering in user space, so the kernel needs no netem. It is a
+ * bridge port that ends in this process. Packets of an impaired direction are addressed to {@code
+ * 02:61:6c:01:FROM:TO}. The relay drops them or forwards them late to {@code 02:61:6c:00:TO:TO}.
+ *
+ * <p>The port is a macvtap device, which Java can read and write as a file. A sender may pass up to
+ * 64 KiB at once; that counts as one packet and is lost as a whole.
+ *
  * <p>Any thread may configure directions. One thread reads and one writes.
  */
 final class PacketRelay implements AutoCloseable {

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
-/**
- * Sleeps while waiting for the operating system.
- */
+/** Sleeps while waiting for the operating system. */
 final class Pause {
   private Pause() {}
 

@@ -20,8 +20,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A loopback proxy in front of the brokers' ports. It holds back bytes of cut or delayed directions; connections stay open and neither end is notified. One thread moves all bytes, and any thread may configure directions.
- * <p>A cut differs from packet loss in two ways. New connections are accepted and then stay silent. The reverse direction keeps working, because no TCP acknowledgement is lost.
+ * A loopback proxy in front of the brokers' ports. It holds back bytes of cut or delayed
+ * directions; connections stay open and neither end is notified. One thread moves all bytes, and
+ * any thread may configure directions.
+ *
+ * <p>A cut differs from packet loss in two ways. New connections are accepted and then stay silent.
+ * The reverse direction keeps working, because no TCP acknowledgement is lost.
  */
 final class Proxy implements AutoCloseable {
   /** Says who has opened a connection, by its port. */

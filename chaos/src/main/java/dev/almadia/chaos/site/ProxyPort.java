@@ -7,9 +7,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 
-/**
- * One end of a proxied connection, with its inbound and outbound streams. Proxy thread only.
- */
+/** One end of a proxied connection, with its inbound and outbound streams. Proxy thread only. */
 final class ProxyPort {
   private final SocketChannel channel;
   private final SelectionKey key;
@@ -29,7 +27,8 @@ final class ProxyPort {
   }
 
   /** Joins two channels. Bytes flow once {@link #watch} is called on both. */
-  static ProxyPort join(Selector selector, SocketChannel opener, SocketChannel target, Direction way)
+  static ProxyPort join(
+      Selector selector, SocketChannel opener, SocketChannel target, Direction way)
       throws IOException {
     ProxyStream forth = new ProxyStream(way);
     ProxyStream back = new ProxyStream(new Direction(way.to(), way.from()));

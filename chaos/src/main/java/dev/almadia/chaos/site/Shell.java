@@ -8,9 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Runs short system commands. Any thread.
- */
+/** Runs short system commands. Any thread. */
 final class Shell {
   /** Far longer than any of them takes; a disk that hangs must not hang the tool. */
   private static final int SECONDS_MAX = 30;

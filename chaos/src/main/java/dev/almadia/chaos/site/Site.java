@@ -6,31 +6,26 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A cluster of broker processes on this machine, each with its own address and disk, with fault injection. It only ever kills processes that it started. Any thread.
+ * A cluster of broker processes on this machine, each with its own address and disk, with fault
+ * injection. It only ever kills processes that it started. Any thread.
  */
 public interface Site extends AutoCloseable {
   /** Most brokers that a site can have. */
   int BROKERS_MAX = 100;
 
-  /**
-   * Describes the number of brokers and where they run.
-   */
+  /** Describes the number of brokers and where they run. */
   String text();
 
   /** Ids of all brokers, running or not, ascending. */
   List<Integer> brokers();
 
-  /**
-   * Adds a broker that joins the cluster when started. Returns its id.
-   */
+  /** Adds a broker that joins the cluster when started. Returns its id. */
   int add();
 
   /** Where clients in this process reach a broker: {@code host:port}. It never changes. */
   String address(int broker);
 
-  /**
-   * Starts a stopped broker on its existing directory. Does not wait for readiness.
-   */
+  /** Starts a stopped broker on its existing directory. Does not wait for readiness. */
   void start(int broker);
 
   /** Starts all that do not run. */
@@ -64,17 +59,13 @@ public interface Site extends AutoCloseable {
   /** Whether its process is there, frozen or not. */
   boolean isRunning(int broker);
 
-  /**
-   * Whether {@code /health/ready} reports ready within one second.
-   */
+  /** Whether {@code /health/ready} reports ready within one second. */
   boolean isReady(int broker);
 
   /** What a broker writes to its standard output and error, over all of its starts. */
   Path log(int broker);
 
-  /**
-   * The network between all brokers and clients.
-   */
+  /** The network between all brokers and clients. */
   Network network();
 
   /** The disk of a broker. */
@@ -83,9 +74,7 @@ public interface Site extends AutoCloseable {
   /** The clock, processors and memory of a broker. */
   Machine machine(int broker);
 
-  /**
-   * Kills all brokers and removes the site's namespaces, mounts and files. Never throws.
-   */
+  /** Kills all brokers and removes the site's namespaces, mounts and files. Never throws. */
   @Override
   void close();
 }

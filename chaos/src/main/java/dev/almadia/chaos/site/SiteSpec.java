@@ -7,6 +7,7 @@ import java.util.Map;
 
 /**
  * The brokers to run and their directory.
+ *
  * @param brokers how many form the cluster; their ids begin at 1
  * @param directory gets their data and logs; made if it is not there. The logs stay
  * @param command the broker command, {@code almadia server} with any common flags

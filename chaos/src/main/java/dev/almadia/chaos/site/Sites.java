@@ -5,9 +5,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Function;
 
-/**
- * Creates sites. It first removes resources left behind by killed runs.
- */
+/** Creates sites. It first removes resources left behind by killed runs. */
 public final class Sites {
   private Sites() {}
 

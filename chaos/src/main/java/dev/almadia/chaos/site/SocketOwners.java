@@ -10,7 +10,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds the process that opened a loopback connection, using {@code /proc}, since all have the same address. Any thread.
+ * Finds the process that opened a loopback connection, using {@code /proc}, since all have the same
+ * address. Any thread.
  */
 final class SocketOwners {
   private static final Path PROC = Path.of("/proc");

@@ -10,8 +10,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A file system in an image file, which can fill up or lose power without affecting the host. Not thread-safe.
- * <p>A power loss aborts the file system, so the kernel writes neither data nor journal. After remounting, it has all synced data and whatever else had reached the device.
+ * A file system in an image file, which can fill up or lose power without affecting the host. Not
+ * thread-safe.
+ *
+ * <p>A power loss aborts the file system, so the kernel writes neither data nor journal. After
+ * remounting, it has all synced data and whatever else had reached the device.
  */
 final class Volume {
   /** Taken from the disk below only as it is written to. */

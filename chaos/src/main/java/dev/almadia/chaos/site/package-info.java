@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Local broker processes, with fault injection for their networks and disks.
- */
+/** Local broker processes, with fault injection for their networks and disks. */
 @NullMarked
 package dev.almadia.chaos.site;
 

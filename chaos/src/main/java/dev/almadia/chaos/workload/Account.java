@@ -10,6 +10,7 @@ import java.util.TreeMap;
 
 /**
  * The result of a workload.
+ *
  * @param history all operations, to be checked
  * @param broken violations that clients detected immediately
  * @param operations how many there were, by kind and outcome, such as {@code produce applied}

@@ -22,7 +22,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the simulator's clients against real brokers. As in the simulator, one thread handles their timers and responses.
+ * Runs the simulator's clients against real brokers. As in the simulator, one thread handles their
+ * timers and responses.
  */
 final class ClientWorkload implements Workload {
   private static final long TOPICS_MILLIS_MAX = 30_000;

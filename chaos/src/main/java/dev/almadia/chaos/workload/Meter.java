@@ -8,17 +8,14 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures an open-loop load: records are due at fixed times, regardless of earlier acknowledgements. Latency counts from the due time. Any thread; times come from System.nanoTime.
+ * Measures an open-loop load: records are due at fixed times, regardless of earlier
+ * acknowledgements. Latency counts from the due time. Any thread; times come from System.nanoTime.
  */
 public final class Meter implements SteadyWriters.Listener {
-  /**
-   * The latency limit for normal service.
-   */
+  /** The latency limit for normal service. */
   public static final long USUAL_MILLIS = 500;
 
-  /**
-   * Service must be normal for this long to count as recovered.
-   */
+  /** Service must be normal for this long to count as recovered. */
   public static final long STEADY_MILLIS = 2_000;
 
   private static final long SLOT_MILLIS = 100;
@@ -108,9 +105,7 @@ public final class Meter implements SteadyWriters.Listener {
     failed++;
   }
 
-  /**
-   * The number of acknowledged records.
-   */
+  /** The number of acknowledged records. */
   public synchronized long acknowledged() {
     return acknowledged;
   }
@@ -138,9 +133,7 @@ public final class Meter implements SteadyWriters.Listener {
     return OptionalLong.empty();
   }
 
-  /**
-   * The time within an interval during which service was not normal.
-   */
+  /** The time within an interval during which service was not normal. */
   public synchronized long disturbedMillis(long fromNanos, long toNanos) {
     int end = Math.min(slots.size(), numberOf(toNanos));
     long disturbed = 0;

@@ -29,7 +29,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * The client environment for real brokers. Each client has its own connections. All methods and responses run on the {@link RealTime} thread.
+ * The client environment for real brokers. Each client has its own connections. All methods and
+ * responses run on the {@link RealTime} thread.
  */
 final class RealEnvironment implements ClientEnvironment {
   /** A machine that is busy with brokers that start may keep a thread waiting for seconds. */

@@ -8,7 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Runs an event loop in real time, handling broker responses between events. Everything runs on the thread that calls {@link #runUntil}. Any thread may submit tasks.
+ * Runs an event loop in real time, handling broker responses between events. Everything runs on the
+ * thread that calls {@link #runUntil}. Any thread may submit tasks.
  */
 final class RealTime implements Executor {
   /** After so many events the answers have their turn, and the other way round. */

@@ -26,7 +26,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The readers of the steady load, recorded in a history. Subscriptions share the partitions and start at their initial end; a final read covers everything. Call {@link #start} and later methods from one thread.
+ * The readers of the steady load, recorded in a history. Subscriptions share the partitions and
+ * start at their initial end; a final read covers everything. Call {@link #start} and later methods
+ * from one thread.
  */
 public final class SteadyReaders {
   private static final Duration POLL = Duration.ofMillis(200);

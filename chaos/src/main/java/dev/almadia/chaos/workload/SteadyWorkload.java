@@ -20,7 +20,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fixed-rate load from the Java client's idempotent producers and subscriptions. Its {@link Meter} measures availability and latency. One thread, except for {@link #meter}.
+ * A fixed-rate load from the Java client's idempotent producers and subscriptions. Its {@link
+ * Meter} measures availability and latency. One thread, except for {@link #meter}.
  */
 public final class SteadyWorkload implements Workload {
   private static final int STREAMS = 3;

@@ -28,7 +28,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writers of the steady load, recorded in a history. Streams share the load, start at different brokers and fail over as the Java client does. Each broker also gets a few unary calls without retry or failover, which show what a client of only that broker sees. One thread calls; responses arrive on others.
+ * The writers of the steady load, recorded in a history. Streams share the load, start at different
+ * brokers and fail over as the Java client does. Each broker also gets a few unary calls without
+ * retry or failover, which show what a client of only that broker sees. One thread calls; responses
+ * arrive on others.
  */
 public final class SteadyWriters implements AutoCloseable {
   /** Answers of unary calls that may be missing at one time, for each broker. */

@@ -3,18 +3,18 @@ package dev.almadia.chaos.workload;
 
 import java.time.Duration;
 
-/**
- * A set of clients. One thread starts and finishes it, once.
- */
+/** A set of clients. One thread starts and finishes it, once. */
 public interface Workload extends AutoCloseable {
   /**
    * Creates the topics and returns once the clients run. Requires a cluster without faults.
+   *
    * @throws IllegalStateException if the topics cannot be created
    */
   void start();
 
   /**
-   * Stops the clients on a healed cluster and makes the final reads, which expose losses. A read that times out is a violation.
+   * Stops the clients on a healed cluster and makes the final reads, which expose losses. A read
+   * that times out is a violation.
    */
   Account finish(Duration atMost);
 

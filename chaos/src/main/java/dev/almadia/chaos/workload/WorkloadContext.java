@@ -7,6 +7,7 @@ import java.util.TreeMap;
 
 /**
  * The context of a workload.
+ *
  * @param addresses all brokers by id, {@code host:port}
  * @param prefix starts the names of its topics and groups, to keep workloads apart
  * @param seed the source of all random choices

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.workload;
 
-/**
- * A kind of workload. It records every request and response.
- */
+/** A kind of workload. It records every request and response. */
 public interface WorkloadKind {
   /** Its name in plans: lower case, with hyphens. */
   String name();

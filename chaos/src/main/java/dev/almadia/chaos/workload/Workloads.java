@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The table of all workloads. {@link SteadyWorkload} always runs in addition and provides the measurements.
+ * The table of all workloads. {@link SteadyWorkload} always runs in addition and provides the
+ * measurements.
  */
 public final class Workloads {
   private static final long MINUTE_MILLIS = 60_000;

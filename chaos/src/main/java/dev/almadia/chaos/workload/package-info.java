@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Workloads that record every request and response.
- */
+/** Workloads that record every request and response. */
 @NullMarked
 package dev.almadia.chaos.workload;
 

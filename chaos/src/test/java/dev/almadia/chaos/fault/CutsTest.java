@@ -10,9 +10,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks the connectivity of every partition shape at every cluster size.
- */
+/** Checks the connectivity of every partition shape at every cluster size. */
 class CutsTest {
   private static List<Integer> brokers(int count) {
     return IntStream.rangeClosed(1, count).boxed().toList();

@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A stand-in process that accepts a broker's flags and executes one-line commands. Tests use it to observe faults without waiting for a cluster.
+ * A stand-in process that accepts a broker's flags and executes one-line commands. Tests use it to
+ * observe faults without waiting for a cluster.
  */
 public final class EchoBroker {
   private static final String SILENCE = "silence";

@@ -19,9 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests process, network, disk and clock faults, with {@link EchoBroker}s in place of brokers.
- */
+/** Tests process, network, disk and clock faults, with {@link EchoBroker}s in place of brokers. */
 @Order(1)
 class SiteTest {
   private static final int LONG_MILLIS = 10_000;

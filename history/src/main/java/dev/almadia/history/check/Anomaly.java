@@ -5,6 +5,7 @@ import java.util.List;
 
 /**
  * A violation of a rule.
+ *
  * @param name name of the rule, as in {@link Rule#title}
  * @param guarantee the violated guarantee, such as "G1"
  * @param text one line for people: what, where, who, when

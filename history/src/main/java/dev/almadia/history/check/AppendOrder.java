@@ -8,9 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * Checks that a record sent after an offset was reported is stored after that offset.
- */
+/** Checks that a record sent after an offset was reported is stored after that offset. */
 final class AppendOrder implements Checker {
   private record Append(Produce produce, long offset) {}
 

@@ -4,9 +4,7 @@ package dev.almadia.history.check;
 import dev.almadia.history.History;
 import java.util.List;
 
-/**
- * Runs all checkers on a history. Immutable; any thread.
- */
+/** Runs all checkers on a history. Immutable; any thread. */
 public final class Checks {
   private static final Checks ALL =
       new Checks(
@@ -38,9 +36,7 @@ public final class Checks {
     return ALL;
   }
 
-  /**
-   * Returns the anomalies of a history, at most 50 per rule.
-   */
+  /** Returns the anomalies of a history, at most 50 per rule. */
   public List<Anomaly> check(History history) {
     Evidence evidence = new Evidence(history);
     Findings findings = new Findings();

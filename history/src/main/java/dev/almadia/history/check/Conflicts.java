@@ -6,7 +6,8 @@ import dev.almadia.history.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that an offset always has the same value. Responses that disagree are inconsistent offsets. If the final read disagrees, a read was dirty and an acknowledgement is a lost write.
+ * Checks that an offset always has the same value. Responses that disagree are inconsistent
+ * offsets. If the final read disagrees, a read was dirty and an acknowledgement is a lost write.
  */
 final class Conflicts implements Checker {
   @Override
@@ -21,7 +22,10 @@ final class Conflicts implements Checker {
   }
 
   private static void check(
-      OffsetEvidence cell, PartitionEvidence partition, @Nullable FinalRead last, Findings findings) {
+      OffsetEvidence cell,
+      PartitionEvidence partition,
+      @Nullable FinalRead last,
+      Findings findings) {
     Observation read = cell.read;
     if (read == null || read.value().damaged()) {
       return;

@@ -8,7 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a record id is stored once per deduplication window. The window uses log time, the highest append time so far.
+ * Checks that a record id is stored once per deduplication window. The window uses log time, the
+ * highest append time so far.
+ *
  * <pre>
  * window 1000   offset 4, time 7000: id a    5, 9000: b    6, 7100: a    is valid
  *               offset 4, time 7000: id a    5, 7900: b    6, 7950: a    is a duplicate

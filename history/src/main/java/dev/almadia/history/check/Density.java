@@ -8,9 +8,7 @@ import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Seen;
 import java.util.List;
 
-/**
- * Checks that the offsets in a response are consecutive.
- */
+/** Checks that the offsets in a response are consecutive. */
 final class Density implements Checker {
   @Override
   public void check(Evidence evidence, Findings findings) {

@@ -29,7 +29,10 @@ final class Duplicates implements Checker {
   }
 
   private static void count(
-      OffsetEvidence cell, PartitionEvidence partition, Map<Value, Copies> copies, Findings findings) {
+      OffsetEvidence cell,
+      PartitionEvidence partition,
+      Map<Value, Copies> copies,
+      Findings findings) {
     Value value = cell.settled();
     Sent sent = cell.sent;
     if (value == null || sent == null || value.topicId() != partition.id.topicId()) {

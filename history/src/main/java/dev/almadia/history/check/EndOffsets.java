@@ -9,7 +9,8 @@ import dev.almadia.history.Resolve;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks end offsets. A linearizable end covers everything reported before the request. No end covers records that never existed. A drained subscription has received all acknowledged records.
+ * Checks end offsets. A linearizable end covers everything reported before the request. No end
+ * covers records that never existed. A drained subscription has received all acknowledged records.
  */
 final class EndOffsets implements Checker {
   @Override

@@ -2,6 +2,7 @@
 package dev.almadia.history.check;
 
 import dev.almadia.history.Admin;
+import dev.almadia.history.AssignmentId;
 import dev.almadia.history.Call;
 import dev.almadia.history.Commit;
 import dev.almadia.history.FinalRead;
@@ -13,7 +14,6 @@ import dev.almadia.history.Produce;
 import dev.almadia.history.Read;
 import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Resolve;
-import dev.almadia.history.AssignmentId;
 import dev.almadia.history.Value;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -26,7 +26,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indexes a history for O(1) lookups by the checkers. Built once per check, then read-only. Nothing is iterated in hash order.
+ * Indexes a history for O(1) lookups by the checkers. Built once per check, then read-only. Nothing
+ * is iterated in hash order.
  */
 final class Evidence {
   private final Map<PartitionId, PartitionEvidence> partitions = new TreeMap<>();

@@ -7,9 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 
-/**
- * Collects anomalies. One thread.
- */
+/** Collects anomalies. One thread. */
 final class Findings {
   /** A broken run may break a rule at every offset; the first ones tell the story. */
   private static final int PER_RULE_MAX = 50;

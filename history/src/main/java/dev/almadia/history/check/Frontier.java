@@ -8,7 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the highest offset reported before a given time. Add all facts first, then query with non-decreasing times. One thread.
+ * Finds the highest offset reported before a given time. Add all facts first, then query with
+ * non-decreasing times. One thread.
  */
 final class Frontier {
   /** An answer that told of an offset. */

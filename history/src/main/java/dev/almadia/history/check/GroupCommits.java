@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.history.check;
 
+import dev.almadia.history.AssignmentId;
 import dev.almadia.history.Commit;
 import dev.almadia.history.Outcome;
 import dev.almadia.history.Ownership;
-import dev.almadia.history.AssignmentId;
 import dev.almadia.history.check.GroupEvidence.Told;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,8 +16,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that commits are accepted from one member at a time, are never lost, and never exceed what was requested.
- * <p>A reported offset must cover all offsets reported before the request. It must also cover all offsets ever reported to earlier owners, because their commits are refused once the next assignment begins. A reset in between lifts both requirements.
+ * Checks that commits are accepted from one member at a time, are never lost, and never exceed what
+ * was requested.
+ *
+ * <p>A reported offset must cover all offsets reported before the request. It must also cover all
+ * offsets ever reported to earlier owners, because their commits are refused once the next
+ * assignment begins. A reset in between lifts both requirements.
  */
 final class GroupCommits implements Checker {
   @Override

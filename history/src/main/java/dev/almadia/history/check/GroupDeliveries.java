@@ -14,7 +14,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks at-least-once and at-most-once delivery to a group. Partitions whose offsets were set externally are skipped.
+ * Checks at-least-once and at-most-once delivery to a group. Partitions whose offsets were set
+ * externally are skipped.
  */
 final class GroupDeliveries implements Checker {
   @Override

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.history.check;
 
+import dev.almadia.history.AssignmentId;
 import dev.almadia.history.Call;
 import dev.almadia.history.Commit;
 import dev.almadia.history.Outcome;
 import dev.almadia.history.Ownership;
 import dev.almadia.history.PartitionId;
-import dev.almadia.history.AssignmentId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * All operations of one group on one partition. Filled by {@link Evidence}, then read-only.
- */
+/** All operations of one group on one partition. Filled by {@link Evidence}, then read-only. */
 final class GroupEvidence {
   /** A group in a partition. */
   record Key(String group, PartitionId partition) implements Comparable<Key> {

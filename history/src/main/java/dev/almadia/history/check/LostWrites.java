@@ -13,7 +13,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Checks that the final read has every record acknowledged before it began. Records below the log start may be missing only after a recorded trim or retention setting.
+ * Checks that the final read has every record acknowledged before it began. Records below the log
+ * start may be missing only after a recorded trim or retention setting.
  */
 final class LostWrites implements Checker {
   @Override

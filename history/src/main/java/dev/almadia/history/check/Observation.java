@@ -4,9 +4,7 @@ package dev.almadia.history.check;
 import dev.almadia.history.Call;
 import dev.almadia.history.Value;
 
-/**
- * A value at an offset, and the call that observed it.
- */
+/** A value at an offset, and the call that observed it. */
 record Observation(long offset, Value value, Call call) {
   @Override
   public String toString() {

@@ -6,9 +6,7 @@ import dev.almadia.history.Seen;
 import dev.almadia.history.Value;
 import org.jspecify.annotations.Nullable;
 
-/**
- * All observations of one offset of one partition. Filled by {@link PartitionEvidence} only.
- */
+/** All observations of one offset of one partition. Filled by {@link PartitionEvidence} only. */
 final class OffsetEvidence {
   final long offset;
   @Nullable Observation acked;

@@ -8,7 +8,8 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A paged map by offset. It is as fast as an array for dense offsets and tolerates a wild offset from a faulty broker. One thread.
+ * A paged map by offset. It is as fast as an array for dense offsets and tolerates a wild offset
+ * from a faulty broker. One thread.
  */
 final class OffsetTable<T> {
   private static final int PAGE_BITS = 8;

@@ -7,7 +7,8 @@ import dev.almadia.history.Produce;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects values that are corrupt, were never sent, were refused, or belong to another incarnation of the topic.
+ * Detects values that are corrupt, were never sent, were refused, or belong to another incarnation
+ * of the topic.
  */
 final class Origins implements Checker {
   @Override

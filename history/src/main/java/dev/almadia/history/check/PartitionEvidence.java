@@ -14,9 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * All operations on one partition. Filled by {@link Evidence}, then read-only.
- */
+/** All operations on one partition. Filled by {@link Evidence}, then read-only. */
 final class PartitionEvidence {
   /** Two answers that do not agree. */
   record Conflict(Observation first, Observation second) {}

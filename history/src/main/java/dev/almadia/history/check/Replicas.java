@@ -4,9 +4,7 @@ package dev.almadia.history.check;
 import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Seen;
 
-/**
- * Checks that all brokers store the same record at an offset. A replica may be shorter.
- */
+/** Checks that all brokers store the same record at an offset. A replica may be shorter. */
 final class Replicas implements Checker {
   @Override
   public void check(Evidence evidence, Findings findings) {

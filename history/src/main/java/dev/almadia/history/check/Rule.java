@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.history.check;
 
-/**
- * The kinds of anomaly, each with the guarantee that it violates.
- */
+/** The kinds of anomaly, each with the guarantee that it violates. */
 public enum Rule {
   /** An acknowledged record is missing from the final read. */
   LOST_WRITE("lost write", "G1"),

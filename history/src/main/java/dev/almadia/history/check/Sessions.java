@@ -11,7 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a session continues at its position, is told about trimmed records, and never sees a watermark decrease.
+ * Checks that a session continues at its position, is told about trimmed records, and never sees a
+ * watermark decrease.
  */
 final class Sessions implements Checker {
   private static final class Session {

@@ -9,7 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a request's records in one partition are stored contiguously, in order and atomically. A trim may have removed the first ones.
+ * Checks that a request's records in one partition are stored contiguously, in order and
+ * atomically. A trim may have removed the first ones.
  */
 final class SplitRequests implements Checker {
   @Override
@@ -56,7 +57,8 @@ final class SplitRequests implements Checker {
     return "";
   }
 
-  private static String problem(@Nullable OffsetEvidence neighbour, OffsetEvidence cell, Value expected) {
+  private static String problem(
+      @Nullable OffsetEvidence neighbour, OffsetEvidence cell, Value expected) {
     Value there = neighbour == null ? null : neighbour.settled();
     if (there == null || there.damaged() || there.equals(expected)) {
       return "";

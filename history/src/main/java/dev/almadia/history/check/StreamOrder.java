@@ -5,9 +5,7 @@ import dev.almadia.history.Produce;
 import java.util.HashMap;
 import java.util.Map;
 
-/**
- * Checks that a session's ordered requests are stored in that order, unless they were resent.
- */
+/** Checks that a session's ordered requests are stored in that order, unless they were resent. */
 final class StreamOrder implements Checker {
   private record Last(Produce produce, long offset) {}
 

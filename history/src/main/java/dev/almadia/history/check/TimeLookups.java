@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks that a linearizable lookup by time returns the first record at or after that time. It uses only records that were known before the request and whose timestamps were read. It ignores records below the final log start or the one in the response, since replicas trim at different times.
+ * Checks that a linearizable lookup by time returns the first record at or after that time. It uses
+ * only records that were known before the request and whose timestamps were read. It ignores
+ * records below the final log start or the one in the response, since replicas trim at different
+ * times.
  */
 final class TimeLookups implements Checker {
   @Override

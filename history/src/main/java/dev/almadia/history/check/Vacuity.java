@@ -12,6 +12,7 @@ import java.util.TreeMap;
 
 /**
  * Counts operations to detect a history that is too small to prove anything. Immutable.
+ *
  * @param kinds counts by kind of operation ("Produce", "Read", ...), in the order of names
  */
 public record Vacuity(Map<String, Count> kinds) {

@@ -66,7 +66,10 @@ final class GroupCases {
         bad(rule, "nobody committed", member().committedIs(3)),
         bad(rule, "more than was committed", member().commits(1, 3).client(3).owns(2, 4)),
         ok(rule, "without an answer", member().never().triesToCommit(1, 3).client(3).owns(2, 3)),
-        ok(rule, "the group begins there", new HistoryBuilder().client(2).owns(1, 7).committedIs(7)),
+        ok(
+            rule,
+            "the group begins there",
+            new HistoryBuilder().client(2).owns(1, 7).committedIs(7)),
         ok(rule, "it was reset", member().resets(9).committedIs(9)),
         ok(
             rule,
@@ -86,9 +89,12 @@ final class GroupCases {
             .client(3)
             .owns(2, 2)
             .poll(2, same(2, 3));
-    HistoryBuilder before = new HistoryBuilder().acks(0, 3).client(2).owns(1, 2).poll(2, same(2, 3)).commits(1, 3);
-    HistoryBuilder reset = new HistoryBuilder().acks(0, 3).client(2).owns(1, 0).resets(3).committedIs(3);
-    HistoryBuilder open = new HistoryBuilder().acks(0, 3).client(2).owns(1, 0).poll(0, same(0, 1)).commits(1, 1);
+    HistoryBuilder before =
+        new HistoryBuilder().acks(0, 3).client(2).owns(1, 2).poll(2, same(2, 3)).commits(1, 3);
+    HistoryBuilder reset =
+        new HistoryBuilder().acks(0, 3).client(2).owns(1, 0).resets(3).committedIs(3);
+    HistoryBuilder open =
+        new HistoryBuilder().acks(0, 3).client(2).owns(1, 0).poll(0, same(0, 1)).commits(1, 1);
     return Stream.of(
         bad(rule, "between two members", between.end(same(0, 3))),
         bad(rule, "the group began too late", before.end(same(0, 3))),

@@ -184,8 +184,10 @@ class HandMadeTest {
   private static Stream<Case> order() {
     Rule rule = Rule.NON_MONOTONIC_APPEND;
     Produce.Sending stream = Produce.Sending.STREAMED;
-    HistoryBuilder streamed = story().at(10, 50).ack(stream, 1, v(1)).at(20, 60).ack(stream, 0, v(0));
-    HistoryBuilder two = story().at(10, 50).ack(stream, 1, v(1)).client(2).at(20, 60).ack(stream, 0, v(0));
+    HistoryBuilder streamed =
+        story().at(10, 50).ack(stream, 1, v(1)).at(20, 60).ack(stream, 0, v(0));
+    HistoryBuilder two =
+        story().at(10, 50).ack(stream, 1, v(1)).client(2).at(20, 60).ack(stream, 0, v(0));
     return Stream.of(
         bad(rule, "sent later, stored earlier", story().ack(1, v(1)).ack(0, v(0))),
         ok(
@@ -219,8 +221,10 @@ class HandMadeTest {
   private static Stream<Case> oldLives() {
     Rule rule = Rule.OLD_LIFE;
     List<Seen> old = List.of(seen(0, v(0)));
-    HistoryBuilder born = story().ack(0, v(0)).admin(Admin.Action.CREATE, 18).end(NEW_LIFE, 0, 1, old);
-    HistoryBuilder open = story().unknown(v(0)).admin(Admin.Action.CREATE, 18).end(NEW_LIFE, 0, 1, old);
+    HistoryBuilder born =
+        story().ack(0, v(0)).admin(Admin.Action.CREATE, 18).end(NEW_LIFE, 0, 1, old);
+    HistoryBuilder open =
+        story().unknown(v(0)).admin(Admin.Action.CREATE, 18).end(NEW_LIFE, 0, 1, old);
     HistoryBuilder fresh =
         story()
             .ack(0, v(0))

@@ -2,6 +2,7 @@
 package dev.almadia.history.check;
 
 import dev.almadia.history.Admin;
+import dev.almadia.history.AssignmentId;
 import dev.almadia.history.Call;
 import dev.almadia.history.Commit;
 import dev.almadia.history.FinalRead;
@@ -15,7 +16,6 @@ import dev.almadia.history.Read;
 import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Resolve;
 import dev.almadia.history.Seen;
-import dev.almadia.history.AssignmentId;
 import dev.almadia.history.Value;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 
 /**
- * Builds a history for a test. Operations start 10 ns apart and last 5 ns, unless {@link #at} sets the times of the next one.
+ * Builds a history for a test. Operations start 10 ns apart and last 5 ns, unless {@link #at} sets
+ * the times of the next one.
  */
 final class HistoryBuilder {
   static final PartitionId P0 = new PartitionId("orders", 17, 0);

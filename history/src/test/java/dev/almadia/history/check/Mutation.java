@@ -19,9 +19,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.Predicate;
 
-/**
- * One corruption of a correct history, and the rules of which at least one must detect it.
- */
+/** One corruption of a correct history, and the rules of which at least one must detect it. */
 enum Mutation {
   FINAL_RECORD_DROPPED(Rule.GAP) {
     @Override

@@ -7,9 +7,7 @@ import dev.almadia.raft.shard.GroupView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Gives the checks access to a broker's published views and to its disk.
- */
+/** Gives the checks access to a broker's published views and to its disk. */
 public interface BrokerWatch {
   /** Its id, from 1 to 31. */
   int id();

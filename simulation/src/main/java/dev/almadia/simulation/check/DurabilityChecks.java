@@ -11,7 +11,8 @@ import dev.almadia.simulation.check.GroupLedger.Ballot;
 import dev.almadia.simulation.check.GroupLedger.Known;
 
 /**
- * Checks outgoing messages against the sender's disk. A vote or an acknowledgement must be durable before it is sent, and acknowledged entries must match the leader's.
+ * Checks outgoing messages against the sender's disk. A vote or an acknowledgement must be durable
+ * before it is sent, and acknowledged entries must match the leader's.
  */
 final class DurabilityChecks {
   private final Violations violations;

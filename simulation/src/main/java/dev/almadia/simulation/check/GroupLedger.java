@@ -15,7 +15,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The full history of one Raft group: each payload by (term, index), the replicas that store it, committed entries, leaders and votes. Maps are only read by key, so their order cannot affect a run.
+ * The full history of one Raft group: each payload by (term, index), the replicas that store it,
+ * committed entries, leaders and votes. Maps are only read by key, so their order cannot affect a
+ * run.
  */
 final class GroupLedger {
   /** An entry that some broker made, and its fate. */

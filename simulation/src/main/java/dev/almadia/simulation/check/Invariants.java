@@ -21,13 +21,17 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the safety invariants after every step. Views are checked after a shard's turn, entries when they reach a disk, votes and acknowledgements when they are sent, and produce results when a client receives them. The cost depends on the step, not on the size of the cluster.
- * <p>The invariants are: one leader per term (I1), one payload per (term, index) and log matching (I2), an immutable committed prefix (I3), commits and acknowledgements only for entries on a majority (I4, I5), monotonic indexes and terms (I6), leader completeness (I7), dense offsets (I8), and equal metadata images at equal revisions (I9).
+ * Checks the safety invariants after every step. Views are checked after a shard's turn, entries
+ * when they reach a disk, votes and acknowledgements when they are sent, and produce results when a
+ * client receives them. The cost depends on the step, not on the size of the cluster.
+ *
+ * <p>The invariants are: one leader per term (I1), one payload per (term, index) and log matching
+ * (I2), an immutable committed prefix (I3), commits and acknowledgements only for entries on a
+ * majority (I4, I5), monotonic indexes and terms (I6), leader completeness (I7), dense offsets
+ * (I8), and equal metadata images at equal revisions (I9).
  */
 public final class Invariants {
-  /**
-   * The last view of a Raft group that one broker process published.
-   */
+  /** The last view of a Raft group that one broker process published. */
   private static final class Seen {
     long term;
     long commitIndex;
@@ -36,7 +40,8 @@ public final class Invariants {
     GroupView view;
 
     /**
-     * Configurations in force since the oldest commit that is unchecked because its entry was unavailable.
+     * Configurations in force since the oldest commit that is unchecked because its entry was
+     * unavailable.
      */
     final Set<GroupConfig> configs = new LinkedHashSet<>();
 
@@ -45,9 +50,7 @@ public final class Invariants {
     }
   }
 
-  /**
-   * An acknowledgement whose entry no replica has exposed yet.
-   */
+  /** An acknowledgement whose entry no replica has exposed yet. */
   private record Acknowledged(long groupId, String where, long nextOffset) {}
 
   private final Violations violations;
@@ -61,7 +64,9 @@ public final class Invariants {
 
   /**
    * Creates the checks of one run.
-   * @param mayLag whether caches are so small that a committed entry may be temporarily unobservable
+   *
+   * @param mayLag whether caches are so small that a committed entry may be temporarily
+   *     unobservable
    */
   public Invariants(Violations violations, boolean mayLag) {
     this.violations = violations;
@@ -72,6 +77,7 @@ public final class Invariants {
 
   /**
    * Registers a Raft group.
+   *
    * @param isPartition whether it holds records
    * @param synced whether its acknowledgements require a sync
    */
@@ -83,9 +89,7 @@ public final class Invariants {
     return ledgers.of(groupId);
   }
 
-  /**
-   * Resets the remembered views of a broker whose process starts.
-   */
+  /** Resets the remembered views of a broker whose process starts. */
   public void started(int brokerId) {
     seen.put(brokerId, new TreeMap<>());
   }
@@ -219,7 +223,8 @@ public final class Invariants {
   }
 
   /**
-   * The configurations that may have decided a commit. The leader uses the newest one in its log, which a follower may not have yet.
+   * The configurations that may have decided a commit. The leader uses the newest one in its log,
+   * which a follower may not have yet.
    */
   private Set<GroupConfig> configsFor(long groupId, Seen of) {
     Set<GroupConfig> configs = new LinkedHashSet<>(of.configs);
@@ -328,9 +333,7 @@ public final class Invariants {
     promises.synced(replicaId, groupId, term, index);
   }
 
-  /**
-   * A broker truncated an entry on its disk.
-   */
+  /** A broker truncated an entry on its disk. */
   public void truncated(int replicaId, long groupId, long term, long index) {
     promises.truncated(replicaId, groupId, term, index);
   }
@@ -340,16 +343,12 @@ public final class Invariants {
     promises.lost(replicaId, groupId, term, index);
   }
 
-  /**
-   * A replica was deliberately deleted from its disk.
-   */
+  /** A replica was deliberately deleted from its disk. */
   public void destroyed(long groupId, int replicaId) {
     members.destroyed(ledger(groupId), replicaId);
   }
 
-  /**
-   * Checks that the votes and acknowledgements in an outgoing batch are durable.
-   */
+  /** Checks that the votes and acknowledgements in an outgoing batch are durable. */
   public void sent(BrokerWatch broker, PeerBatch batch) {
     promises.sent(broker, batch);
   }
@@ -357,7 +356,9 @@ public final class Invariants {
   // ---- clients and metadata
 
   /**
-   * Checks that acknowledged records are committed. The entry may be unobservable if a tiny cache evicted it and the leader's disk lags its followers'. The check then repeats when the ledger catches up, and at the end.
+   * Checks that acknowledged records are committed. The entry may be unobservable if a tiny cache
+   * evicted it and the leader's disk lags its followers'. The check then repeats when the ledger
+   * catches up, and at the end.
    */
   public void acknowledged(long groupId, String where, long firstOffset, int records) {
     GroupLedger ledger = ledger(groupId);
@@ -386,6 +387,7 @@ public final class Invariants {
 
   /**
    * Checks on a converged cluster that everything acknowledged is committed.
+   *
    * @param exists whether a group has not been deleted since
    */
   public void rests(LongPredicate exists) {
@@ -410,16 +412,12 @@ public final class Invariants {
     }
   }
 
-  /**
-   * Marks a Raft group as deleted, so that removing its data is no violation.
-   */
+  /** Marks a Raft group as deleted, so that removing its data is no violation. */
   public void deleted(long groupId) {
     members.deleted(groupId);
   }
 
-  /**
-   * The metadata records that a Raft group reached the target membership of this revision.
-   */
+  /** The metadata records that a Raft group reached the target membership of this revision. */
   public void settled(long groupId, long targetRevision) {
     members.settled(ledger(groupId), targetRevision);
   }
@@ -429,9 +427,7 @@ public final class Invariants {
     members.removed(revision, brokerId, incarnation);
   }
 
-  /**
-   * This metadata revision registered a new broker.
-   */
+  /** This metadata revision registered a new broker. */
   public void registered(long revision, int brokerId, String incarnation) {
     members.registered(revision, brokerId, incarnation);
   }
@@ -449,9 +445,7 @@ public final class Invariants {
     return ledger(groupId).committed();
   }
 
-  /**
-   * The record offset after the last committed entry.
-   */
+  /** The record offset after the last committed entry. */
   public long committedOffset(long groupId) {
     GroupLedger ledger = ledger(groupId);
     return ledger.committedNextOffset(ledger.committed());

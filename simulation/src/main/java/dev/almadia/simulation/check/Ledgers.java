@@ -5,9 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The ledgers of all Raft groups.
- */
+/** The ledgers of all Raft groups. */
 final class Ledgers {
   /** What the checks have to know of a group. */
   record GroupFacts(boolean isPartition, boolean synced) {}

@@ -16,7 +16,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Checks membership changes: a Raft group makes one change at a time, keeps every replica that it may still need, and a removed broker does not rejoin by itself.
+ * Checks membership changes: a Raft group makes one change at a time, keeps every replica that it
+ * may still need, and a removed broker does not rejoin by itself.
  */
 final class MemberChecks {
   private final Violations violations;

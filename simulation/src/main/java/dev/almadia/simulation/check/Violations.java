@@ -7,7 +7,8 @@ import dev.almadia.simulation.run.Violation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the first violation of a run. It never throws: a check may run deep inside a broker, which would handle the exception as its own.
+ * Keeps the first violation of a run. It never throws: a check may run deep inside a broker, which
+ * would handle the exception as its own.
  */
 public final class Violations {
   private final EventLoop loop;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Invariants that hold after every step, under any fault. The checks observe the brokers from outside and remember the whole run.
+ * Invariants that hold after every step, under any fault. The checks observe the brokers from
+ * outside and remember the whole run.
  */
 @NullMarked
 package dev.almadia.simulation.check;

@@ -9,7 +9,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces an agent's thread: runs a turn when the agent is woken or its pause ends. A turn is instantaneous and its duration elapses before it, so work accumulates as it does during a disk sync.
+ * Replaces an agent's thread: runs a turn when the agent is woken or its pause ends. A turn is
+ * instantaneous and its duration elapses before it, so work accumulates as it does during a disk
+ * sync.
  */
 final class AgentRunner {
   private final SimProcess process;

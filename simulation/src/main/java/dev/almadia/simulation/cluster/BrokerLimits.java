@@ -7,7 +7,9 @@ import dev.almadia.raft.shard.ShardLimits;
 import dev.almadia.simulation.kernel.SimRandom;
 
 /**
- * A broker's buffer limits. Tiny limits make rare production events common: full windows, cache misses and refused loads.
+ * A broker's buffer limits. Tiny limits make rare production events common: full windows, cache
+ * misses and refused loads.
+ *
  * @param inflightMessagesMax see {@link GroupLimits}
  * @param inflightBytesMax see {@link GroupLimits}
  * @param appendBytesMax see {@link GroupLimits}

@@ -6,12 +6,14 @@ import java.util.List;
 
 /**
  * The configuration of a simulated cluster.
+ *
  * @param brokers how many, 1 to 7
  * @param shards per broker
  * @param limits of each broker
  * @param syncMicrosMax a sync of the disk takes up to this long
  * @param turnMicrosMax a turn of a shard takes up to this long
- * @param datagrams whether single frames between brokers may be lost, duplicated or reordered; otherwise they are lost only with their connection, as on TCP
+ * @param datagrams whether single frames between brokers may be lost, duplicated or reordered;
+ *     otherwise they are lost only with their connection, as on TCP
  * @param linkMillisMean approximate network latency; 0 for an idle local network
  * @param clockDriftPpmMax clocks run fast or slow by up to this
  */

@@ -19,7 +19,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether the healthy brokers have converged: they have the same metadata, every Raft group with a healthy majority has one serving leader, and its healthy replicas have the same log. The caller names the healthy brokers: all, or a majority while the rest stays broken.
+ * Decides whether the healthy brokers have converged: they have the same metadata, every Raft group
+ * with a healthy majority has one serving leader, and its healthy replicas have the same log. The
+ * caller names the healthy brokers: all, or a majority while the rest stays broken.
  */
 public final class Convergence {
   private final SimCluster cluster;
@@ -37,23 +39,17 @@ public final class Convergence {
     }
   }
 
-  /**
-   * Convergence of idle brokers: their logs must become equal.
-   */
+  /** Convergence of idle brokers: their logs must become equal. */
   public static Convergence atRest(SimCluster cluster, List<Integer> healthy) {
     return new Convergence(cluster, healthy, false);
   }
 
-  /**
-   * Convergence under load: all replicas must reach the current commit index.
-   */
+  /** Convergence under load: all replicas must reach the current commit index. */
   public static Convergence whileUsed(SimCluster cluster, List<Integer> healthy) {
     return new Convergence(cluster, healthy, true);
   }
 
-  /**
-   * Describes the first unmet condition; null once converged.
-   */
+  /** Describes the first unmet condition; null once converged. */
   public @Nullable String missing() {
     MetadataImage image = cluster.image();
     List<Integer> there = cluster.deployed().stream().filter(healthy::contains).toList();
@@ -85,9 +81,7 @@ public final class Convergence {
     return clientsRun ? null : leftBehind(image, there);
   }
 
-  /**
-   * A Raft group and its expected members.
-   */
+  /** A Raft group and its expected members. */
   private record Members(
       long groupId, List<Integer> voters, List<Integer> learners, boolean isSettled) {
     static Members of(PartitionImage partition) {

@@ -11,6 +11,7 @@ import java.util.TreeSet;
 
 /**
  * The peers that a broker is configured with. Immutable.
+ *
  * @param initialBrokers those that form the cluster, itself included; empty if it only joins
  * @param join brokers of the cluster to join; empty if it may form one
  */

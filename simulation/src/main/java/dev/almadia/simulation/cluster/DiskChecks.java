@@ -10,9 +10,7 @@ import dev.almadia.simulation.disk.StoredGroup;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Reports disk changes to the invariant checks.
- */
+/** Reports disk changes to the invariant checks. */
 final class DiskChecks implements DiskWatcher {
   /** An entry that was written and not synced. */
   private record Unsynced(long groupId, int replicaId, long term, long index) {}

@@ -10,7 +10,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Records whether a call to the internal port was forwarded, independently of how the broker treats the mark.
+ * Records whether a call to the internal port was forwarded, independently of how the broker treats
+ * the mark.
  */
 final class ForwardedMark implements ServerInterceptor {
   private static final Context.Key<Boolean> FORWARDED =

@@ -9,7 +9,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a converged cluster keeps its leaders, whatever a broken minority does. Raft groups whose membership changes meanwhile are exempt: a blocked operation may resume at any time, and a departing leader transfers leadership.
+ * Checks that a converged cluster keeps its leaders, whatever a broken minority does. Raft groups
+ * whose membership changes meanwhile are exempt: a blocked operation may resume at any time, and a
+ * departing leader transfers leadership.
  */
 public final class LeaderStability {
   private final SimCluster cluster;

@@ -3,9 +3,7 @@ package dev.almadia.simulation.cluster;
 
 import dev.almadia.simulation.kernel.SimRandom;
 
-/**
- * A machine's current disk and CPU delays. Faults change them.
- */
+/** A machine's current disk and CPU delays. Faults change them. */
 public final class MachineSpeed {
   private static final long NANOS_PER_MICRO = 1_000;
   private static final long NANOS_PER_MILLI = 1_000_000;

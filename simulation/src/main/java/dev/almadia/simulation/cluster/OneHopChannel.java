@@ -8,9 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A channel between brokers that detects a call being forwarded twice.
- */
+/** A channel between brokers that detects a call being forwarded twice. */
 final class OneHopChannel extends ManagedChannel {
   private final ManagedChannel channel;
   private final Violations violations;

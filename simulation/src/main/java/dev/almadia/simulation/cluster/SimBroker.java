@@ -41,7 +41,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One machine of the cluster: its disk, its clock and, while one runs, a broker process. The broker is production code on a simulated platform.
+ * One machine of the cluster: its disk, its clock and, while one runs, a broker process. The broker
+ * is production code on a simulated platform.
  */
 public final class SimBroker implements BrokerWatch {
   private static final int CALLS_MAX = 10_000;
@@ -63,9 +64,7 @@ public final class SimBroker implements BrokerWatch {
   private @Nullable Life life;
   private @Nullable String refusal;
 
-  /**
-   * The state of one broker process.
-   */
+  /** The state of one broker process. */
   private record Life(
       SimProcess process,
       SimPlatform platform,
@@ -107,9 +106,7 @@ public final class SimBroker implements BrokerWatch {
     return speed;
   }
 
-  /**
-   * Whether a process exists, even if paused.
-   */
+  /** Whether a process exists, even if paused. */
   public boolean isUp() {
     return life != null;
   }
@@ -129,16 +126,12 @@ public final class SimBroker implements BrokerWatch {
     return life == null ? null : life.running();
   }
 
-  /**
-   * Whether a broker is deployed on the machine, even if down.
-   */
+  /** Whether a broker is deployed on the machine, even if down. */
   public boolean isDeployed() {
     return deployment.isThere();
   }
 
-  /**
-   * Sets the peers that the broker uses from its next start.
-   */
+  /** Sets the peers that the broker uses from its next start. */
   void deploy(Deployment told) {
     deployment = told;
   }
@@ -290,9 +283,7 @@ public final class SimBroker implements BrokerWatch {
     defect(agent + " failed", cause);
   }
 
-  /**
-   * Gives the broker the empty disk that it asked for. In production the old data is set aside.
-   */
+  /** Gives the broker the empty disk that it asked for. In production the old data is set aside. */
   private void beginAnew() {
     world.trace().add(id, "sets its data aside");
     world
@@ -306,9 +297,7 @@ public final class SimBroker implements BrokerWatch {
             });
   }
 
-  /**
-   * Kills the process. A power loss may also discard unsynced writes.
-   */
+  /** Kills the process. A power loss may also discard unsynced writes. */
   public void kill(boolean losesPower) {
     Life ending = life;
     if (ending == null) {
@@ -342,9 +331,7 @@ public final class SimBroker implements BrokerWatch {
     }
   }
 
-  /**
-   * Pauses the process, like SIGSTOP.
-   */
+  /** Pauses the process, like SIGSTOP. */
   public void pause() {
     if (life != null && !life.process().isPaused()) {
       world.trace().add(id, "is paused");
@@ -352,9 +339,7 @@ public final class SimBroker implements BrokerWatch {
     }
   }
 
-  /**
-   * Resumes a paused process.
-   */
+  /** Resumes a paused process. */
   public void resume() {
     if (life != null && life.process().isPaused()) {
       world.trace().add(id, "goes on");
@@ -396,9 +381,7 @@ public final class SimBroker implements BrokerWatch {
         0);
   }
 
-  /**
-   * One shutdown step: a condition, its timeout and the next action.
-   */
+  /** One shutdown step: a condition, its timeout and the next action. */
   private record Step(BooleanSupplier isDone, long millisMax, Runnable next) {}
 
   private void advance(Life stopping, List<Step> steps, long waitedMillis) {
@@ -431,9 +414,7 @@ public final class SimBroker implements BrokerWatch {
 
   // ---- for the checks
 
-  /**
-   * Bytes reserved for writes in flight; 0 while no process runs.
-   */
+  /** Bytes reserved for writes in flight; 0 while no process runs. */
   public long heldBytes() {
     Gauge gauge = life == null ? null : life.meters().find(HELD).gauge();
     return gauge == null ? 0 : (long) gauge.value();
@@ -526,9 +507,7 @@ public final class SimBroker implements BrokerWatch {
       }
     }
 
-    /**
-     * Reports added and removed brokers, to check that a removed one does not rejoin by itself.
-     */
+    /** Reports added and removed brokers, to check that a removed one does not rejoin by itself. */
     private void noteBrokers(MetadataImage before, MetadataImage after) {
       before
           .brokers()

@@ -28,9 +28,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A simulated cluster: broker machines, network and clients, all on one thread.
- */
+/** A simulated cluster: broker machines, network and clients, all on one thread. */
 public final class SimCluster {
   private static final int LINES_KEPT = 400;
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -44,6 +42,7 @@ public final class SimCluster {
 
   /**
    * Creates the machines without starting them.
+   *
    * @param random the seed's generator
    * @param traceReader gets each line of the trace; null for speed
    */
@@ -87,9 +86,7 @@ public final class SimCluster {
     return loop;
   }
 
-  /**
-   * The shared state of the simulation.
-   */
+  /** The shared state of the simulation. */
   public SimWorld world() {
     return world;
   }
@@ -99,15 +96,14 @@ public final class SimCluster {
     return brokers;
   }
 
-  /**
-   * Ids of the machines with a deployed broker, running or not; ascending.
-   */
+  /** Ids of the machines with a deployed broker, running or not; ascending. */
   public List<Integer> deployed() {
     return brokers.stream().filter(SimBroker::isDeployed).map(SimBroker::id).toList();
   }
 
   /**
-   * Deploys a broker, configured to join all other deployed brokers, without starting it. An existing broker only gets the new peer list.
+   * Deploys a broker, configured to join all other deployed brokers, without starting it. An
+   * existing broker only gets the new peer list.
    */
   public void deploy(int id) {
     List<Endpoint> others = new ArrayList<>();
@@ -119,18 +115,14 @@ public final class SimCluster {
     broker(id).deploy(Deployment.joining(others));
   }
 
-  /**
-   * Whether other brokers exist, but none of this broker's configured peers.
-   */
+  /** Whether other brokers exist, but none of this broker's configured peers. */
   public boolean isLeftAlone(int id) {
     List<Integer> there = deployed();
     return there.size() > 1
         && broker(id).toldOf().stream().noneMatch(other -> other != id && there.contains(other));
   }
 
-  /**
-   * The machine with this id.
-   */
+  /** The machine with this id. */
   public SimBroker broker(int id) {
     return brokers.get(id - 1);
   }
@@ -163,9 +155,7 @@ public final class SimCluster {
     return new SimChannel(world.network(), client, brokerId, Hosts.PUBLIC);
   }
 
-  /**
-   * Advances virtual time, stopping early at a violation.
-   */
+  /** Advances virtual time, stopping early at a violation. */
   public void runFor(long millis) {
     long end = loop.nowNanos() + millis * NANOS_PER_MILLI;
     boolean more = true;
@@ -199,9 +189,7 @@ public final class SimCluster {
     return newest;
   }
 
-  /**
-   * Asks the metadata leader to pause leader balancing. Returns whether it is paused.
-   */
+  /** Asks the metadata leader to pause leader balancing. Returns whether it is paused. */
   public boolean pauseBalancing() {
     if (!image().leaderBalancing()) {
       return true;

@@ -29,9 +29,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The platform of a simulated broker, for the lifetime of one process.
- */
+/** The platform of a simulated broker, for the lifetime of one process. */
 final class SimPlatform implements Platform {
   private static final long NANOS_PER_MICRO = 1_000;
   private static final long TIMER_LATENCY_NANOS = 200 * NANOS_PER_MICRO;

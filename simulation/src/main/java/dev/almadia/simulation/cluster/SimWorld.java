@@ -12,6 +12,7 @@ import java.util.SortedMap;
 
 /**
  * State shared by all parts of one simulation.
+ *
  * @param options the cluster's configuration
  * @param random the root generator, to split from
  * @param peers the running brokers, as their peers see them

@@ -10,9 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * Raft links that also pass every sent batch to an observer.
- */
+/** Raft links that also pass every sent batch to an observer. */
 final class WatchedLinks implements PeerNetwork {
   private final SimLinks links;
   private final Consumer<PeerBatch> watcher;

@@ -6,7 +6,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A caller violated the store's contract, for example by leaving a gap in a log. This is always a bug above the store, never the result of a fault. It is an error so that no code handles it as a disk failure; {@link SimDisk#contractBroken} reports it too.
+ * A caller violated the store's contract, for example by leaving a gap in a log. This is always a
+ * bug above the store, never the result of a fault. It is an error so that no code handles it as a
+ * disk failure; {@link SimDisk#contractBroken} reports it too.
  */
 public final class ContractBroken extends Error {
   private static final long serialVersionUID = 1L;

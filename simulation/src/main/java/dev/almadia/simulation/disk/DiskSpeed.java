@@ -3,9 +3,7 @@ package dev.almadia.simulation.disk;
 
 import dev.almadia.simulation.kernel.SimRandom;
 
-/**
- * The latency model for writes: transfer time, sync time and occasional stalls.
- */
+/** The latency model for writes: transfer time, sync time and occasional stalls. */
 final class DiskSpeed {
   private static final long MICROS = 1_000;
   private static final long MILLIS = 1_000_000;

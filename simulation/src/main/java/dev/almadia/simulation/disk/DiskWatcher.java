@@ -4,7 +4,8 @@ package dev.almadia.simulation.disk;
 import java.util.List;
 
 /**
- * Observes every change of a disk, synchronously and in order. Applying the changes to a copy reproduces the disk's content.
+ * Observes every change of a disk, synchronously and in order. Applying the changes to a copy
+ * reproduces the disk's content.
  */
 public interface DiskWatcher {
   /**

@@ -8,7 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of one write round to one Raft group, with the previous state for checks and undo. A round truncates first, then appends, then trims.
+ * The changes of one write round to one Raft group, with the previous state for checks and undo. A
+ * round truncates first, then appends, then trims.
+ *
  * @param groupId the Raft group
  * @param replicaId its replica on this disk
  * @param created the round created the replica, possibly after destroying an earlier one

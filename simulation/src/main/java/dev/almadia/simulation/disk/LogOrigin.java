@@ -7,6 +7,7 @@ import dev.almadia.raft.core.log.LogStart;
 
 /**
  * The start of a stored log and the configuration at that point.
+ *
  * @param start the last trimmed entry
  * @param config newest configuration at or below it
  * @param configIndex index of its entry, 0 if the group was created with it, or it is not known

@@ -22,16 +22,19 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk of a simulated machine. It outlives processes and fails as real disks do. It keeps the contract of {@link dev.almadia.raft.store.LogStore} and guarantees no more than the real store.
- * <p>The disk holds the readable state of each Raft group and an undo record for each unsynced round. A power loss undoes some of these rounds, newest first.
- * <p>Writes take effect immediately. {@link #writeNanos} gives the time that the caller must wait before it writes, or before it reports the write. One thread.
+ * The disk of a simulated machine. It outlives processes and fails as real disks do. It keeps the
+ * contract of {@link dev.almadia.raft.store.LogStore} and guarantees no more than the real store.
+ *
+ * <p>The disk holds the readable state of each Raft group and an undo record for each unsynced
+ * round. A power loss undoes some of these rounds, newest first.
+ *
+ * <p>Writes take effect immediately. {@link #writeNanos} gives the time that the caller must wait
+ * before it writes, or before it reports the write. One thread.
  */
 public final class SimDisk {
   private static final long ROW_COST_BYTES = 128;
 
-  /**
-   * Corruption affects all rows in a table block of this size.
-   */
+  /** Corruption affects all rows in a table block of this size. */
   private static final long BLOCK_BYTES = 16 << 10;
 
   private final SimRandom random;
@@ -58,13 +61,12 @@ public final class SimDisk {
   private boolean isPutBack;
 
   /**
-   * Whether a failed sync left data only in the page cache, marked clean, so that later syncs skip it.
+   * Whether a failed sync left data only in the page cache, marked clean, so that later syncs skip
+   * it.
    */
   private boolean onlyShown;
 
-  /**
-   * Whether such cache-only rounds precede synced ones.
-   */
+  /** Whether such cache-only rounds precede synced ones. */
   private boolean hole;
 
   /** The round whose write failed, until it is decided what became of it. */
@@ -100,8 +102,11 @@ public final class SimDisk {
   }
 
   /**
-   * Opens the store. All content is durable afterwards, because the real store rewrites and syncs everything not known to be synced.
-   * @throws StoreException LOCKED if a process has it open; CORRUPT if the write-ahead log is damaged; IO if the disk is full or failing
+   * Opens the store. All content is durable afterwards, because the real store rewrites and syncs
+   * everything not known to be synced.
+   *
+   * @throws StoreException LOCKED if a process has it open; CORRUPT if the write-ahead log is
+   *     damaged; IO if the disk is full or failing
    */
   public SimLogStore open() {
     if (opened != null) {
@@ -133,7 +138,8 @@ public final class SimDisk {
   }
 
   /**
-   * Cuts the power and ends the process. A prefix of the unsynced rounds survives. A torn round counts as lost, because the next start truncates it.
+   * Cuts the power and ends the process. A prefix of the unsynced rounds survives. A torn round
+   * counts as lost, because the next start truncates it.
    */
   public void powerLoss() {
     processEnds();
@@ -149,9 +155,7 @@ public final class SimDisk {
     syncAll();
   }
 
-  /**
-   * Replaces the disk with an empty one and ends the process that had it open.
-   */
+  /** Replaces the disk with an empty one and ends the process that had it open. */
   public void wipe() {
     if (opened != null) {
       opened.die();
@@ -173,9 +177,7 @@ public final class SimDisk {
     watchers.forEach(DiskWatcher::onWiped);
   }
 
-  /**
-   * Copies the current content. The store may be open.
-   */
+  /** Copies the current content. The store may be open. */
   public Backup backup() {
     return new Backup(
         incarnation,
@@ -193,9 +195,7 @@ public final class SimDisk {
     return copy;
   }
 
-  /**
-   * Restores a backup. The store must be closed.
-   */
+  /** Restores a backup. The store must be closed. */
   public void putBack(Backup backup) {
     if (opened != null || !backup.incarnation().equals(incarnation)) {
       throw new IllegalStateException("in use, or a backup of another disk");
@@ -215,9 +215,7 @@ public final class SimDisk {
     syncAll();
   }
 
-  /**
-   * Whether a restore discarded data that the broker may have acknowledged.
-   */
+  /** Whether a restore discarded data that the broker may have acknowledged. */
   public boolean isPutBack() {
     return isPutBack;
   }
@@ -357,16 +355,12 @@ public final class SimDisk {
     unsynced.clear();
   }
 
-  /**
-   * Rewrites all content, including pages that are marked clean.
-   */
+  /** Rewrites all content, including pages that are marked clean. */
   private void writeAnew() {
     onlyShown = false;
   }
 
-  /**
-   * Makes all content durable, except pages skipped after a failed sync.
-   */
+  /** Makes all content durable, except pages skipped after a failed sync. */
   private void syncAll() {
     hole |= onlyShown;
     unsynced.clear();
@@ -444,16 +438,12 @@ public final class SimDisk {
     formedWith = new TreeMap<>(incarnations);
   }
 
-  /**
-   * Reads a small named value of the broker; null if absent.
-   */
+  /** Reads a small named value of the broker; null if absent. */
   public byte @Nullable [] note(String name) {
     return notes.get(name);
   }
 
-  /**
-   * Durably stores a small named value.
-   */
+  /** Durably stores a small named value. */
   public void keepNote(String name, byte[] content) {
     notes.put(name, content);
   }
@@ -469,43 +459,34 @@ public final class SimDisk {
   }
 
   /**
-   * Makes the next sync fail. If the round is lost, earlier unsynced rounds may be lost too. If it survives, it is only in the page cache and must be rewritten before a sync covers it.
+   * Makes the next sync fail. If the round is lost, earlier unsynced rounds may be lost too. If it
+   * survives, it is only in the page cache and must be rewritten before a sync covers it.
    */
   public void failNextSync() {
     failNextSync = true;
   }
 
-  /**
-   * Fills the disk, so that every write fails.
-   */
+  /** Fills the disk, so that every write fails. */
   public void fill() {
     fill(0);
   }
 
-  /**
-   * Fills the disk, leaving this many bytes free.
-   */
+  /** Fills the disk, leaving this many bytes free. */
   public void fill(long remainingBytes) {
     ballastBytes = Math.max(0, capacityBytes - usedBytes - remainingBytes);
   }
 
-  /**
-   * Frees the filled space.
-   */
+  /** Frees the filled space. */
   public void free() {
     ballastBytes = 0;
   }
 
-  /**
-   * Multiplies the write latency.
-   */
+  /** Multiplies the write latency. */
   public void slow(int factor) {
     speed.slow(factor);
   }
 
-  /**
-   * Restores the normal write latency.
-   */
+  /** Restores the normal write latency. */
   public void normal() {
     speed.slow(1);
   }
@@ -515,9 +496,7 @@ public final class SimDisk {
     logDamaged = true;
   }
 
-  /**
-   * Reverts pending failures, filled space and slowness. Corruption stays.
-   */
+  /** Reverts pending failures, filled space and slowness. Corruption stays. */
   public void heal() {
     failNextWrite = false;
     failNextSync = false;
@@ -574,9 +553,7 @@ public final class SimDisk {
     }
   }
 
-  /**
-   * Draws the duration of a round. Call it once per round, since it advances the generator.
-   */
+  /** Draws the duration of a round. Call it once per round, since it advances the generator. */
   public long writeNanos(WriteRound round) {
     return speed.nanos(bytes(round), round.sync());
   }
@@ -586,9 +563,7 @@ public final class SimDisk {
     return Math.max(0, capacityBytes - usedBytes - ballastBytes);
   }
 
-  /**
-   * Registers an observer of all later changes.
-   */
+  /** Registers an observer of all later changes. */
   public void watch(DiskWatcher watcher) {
     watchers.add(watcher);
   }

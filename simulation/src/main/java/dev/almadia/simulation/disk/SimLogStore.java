@@ -21,7 +21,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process's log store on a {@link SimDisk}. It reads the same rows in the same order as the real store, so the same calls detect corruption. One thread.
+ * One process's log store on a {@link SimDisk}. It reads the same rows in the same order as the
+ * real store, so the same calls detect corruption. One thread.
  */
 public final class SimLogStore implements LogStore {
   private final SimDisk disk;

@@ -21,7 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The readable state of one Raft group on a {@link SimDisk}, and how much of it is durable. Meant for checks: corruption never makes these methods fail.
+ * The readable state of one Raft group on a {@link SimDisk}, and how much of it is durable. Meant
+ * for checks: corruption never makes these methods fail.
  */
 public final class StoredGroup {
   private final long groupId;

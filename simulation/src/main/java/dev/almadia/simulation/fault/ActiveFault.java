@@ -14,7 +14,9 @@ import java.util.TreeSet;
 
 /**
  * The effects of one active fault, which are reverted when it ends. Simulation thread only.
- * <p>Faults may overlap. A broker runs only when no fault keeps it down or paused, the longest delay wins, and a link has the impairments of all faults. Calls after the end have no effect.
+ *
+ * <p>Faults may overlap. A broker runs only when no fault keeps it down or paused, the longest
+ * delay wins, and a link has the impairments of all faults. Calls after the end have no effect.
  */
 public final class ActiveFault {
   /** Chooses directions between brokers. */
@@ -32,9 +34,7 @@ public final class ActiveFault {
     STOPPING
   }
 
-  /**
-   * The disk operation that fails.
-   */
+  /** The disk operation that fails. */
   enum Refusal {
     /** The next write. */
     WRITE,
@@ -63,23 +63,17 @@ public final class ActiveFault {
     this.endNanos = endNanos;
   }
 
-  /**
-   * The generator for choices made while the fault is active.
-   */
+  /** The generator for choices made while the fault is active. */
   public SimRandom random() {
     return random;
   }
 
-  /**
-   * The possible targets.
-   */
+  /** The possible targets. */
   public FaultShape shape() {
     return injector.shape();
   }
 
-  /**
-   * The cluster, for inspection only.
-   */
+  /** The cluster, for inspection only. */
   public SimCluster cluster() {
     return injector.cluster();
   }
@@ -89,12 +83,11 @@ public final class ActiveFault {
     return Math.max(0, endNanos - injector.loop().nowNanos()) / NANOS_PER_MILLI;
   }
 
-  /**
-   * Runs a step after a delay, unless the fault has ended by then.
-   */
+  /** Runs a step after a delay, unless the fault has ended by then. */
   public void later(long millis, Runnable step) {
     var unused =
-        injector.loop()
+        injector
+            .loop()
             .after(
                 millis * NANOS_PER_MILLI,
                 () -> {
@@ -104,17 +97,13 @@ public final class ActiveFault {
                 });
   }
 
-  /**
-   * A broker that claims to lead a Raft group; any broker if none does.
-   */
+  /** A broker that claims to lead a Raft group; any broker if none does. */
   public int someLeader() {
     List<Integer> leaders = Leaders.of(cluster());
     return leaders.isEmpty() ? shape().one(random) : random.pick(leaders);
   }
 
-  /**
-   * Kills the broker and keeps it down until {@link #letStart} or the end.
-   */
+  /** Kills the broker and keeps it down until {@link #letStart} or the end. */
   public void kill(int broker) {
     if (!ended) {
       down.put(broker, Down.DEAD);
@@ -146,9 +135,7 @@ public final class ActiveFault {
     }
   }
 
-  /**
-   * Allows the broker to start, unless another fault keeps it down.
-   */
+  /** Allows the broker to start, unless another fault keeps it down. */
   public void letStart(int broker) {
     if (!ended) {
       down.remove(broker);
@@ -156,27 +143,21 @@ public final class ActiveFault {
     }
   }
 
-  /**
-   * Pauses the broker, like SIGSTOP, until {@link #resume} or the end.
-   */
+  /** Pauses the broker, like SIGSTOP, until {@link #resume} or the end. */
   public void pause(int broker) {
     if (!ended && paused.add(broker)) {
       injector.settle(broker);
     }
   }
 
-  /**
-   * Resumes the broker, unless another fault pauses it.
-   */
+  /** Resumes the broker, unless another fault pauses it. */
   public void resume(int broker) {
     if (!ended && paused.remove(broker)) {
       injector.settle(broker);
     }
   }
 
-  /**
-   * Adds a delay to each disk read and write.
-   */
+  /** Adds a delay to each disk read and write. */
   public void slowDisk(int broker, long pauseMillis) {
     if (!ended) {
       diskPauseMillis.put(broker, pauseMillis);
@@ -184,9 +165,7 @@ public final class ActiveFault {
     }
   }
 
-  /**
-   * Adds a delay to each turn of a shard.
-   */
+  /** Adds a delay to each turn of a shard. */
   public void slowTurns(int broker, long pauseMillis) {
     if (!ended) {
       turnPauseMillis.put(broker, pauseMillis);
@@ -194,9 +173,7 @@ public final class ActiveFault {
     }
   }
 
-  /**
-   * Fills the disk, leaving this many bytes free.
-   */
+  /** Fills the disk, leaving this many bytes free. */
   public void fillDisk(int broker, long roomBytes) {
     if (!ended) {
       diskRoomBytes.put(broker, roomBytes);
@@ -214,9 +191,7 @@ public final class ActiveFault {
     refuse(broker, Refusal.SYNC);
   }
 
-  /**
-   * Withdraws this fault's disk failure and allows the broker to start.
-   */
+  /** Withdraws this fault's disk failure and allows the broker to start. */
   public void acceptSyncs(int broker) {
     if (!ended && refusals.remove(broker) != null) {
       injector.settleDisk(broker);
@@ -232,7 +207,9 @@ public final class ActiveFault {
   }
 
   /**
-   * Flips a bit in a stored entry that a majority of other replicas has intact and synced. The broker counts as unhealthy for the rest of the run.
+   * Flips a bit in a stored entry that a majority of other replicas has intact and synced. The
+   * broker counts as unhealthy for the rest of the run.
+   *
    * @param broker a victim of the shape
    * @return whether there was such an entry
    */
@@ -241,7 +218,9 @@ public final class ActiveFault {
   }
 
   /**
-   * Restarts the broker on an empty disk. Its peers reject it, because a broker that lost its votes must not rejoin under the same identity.
+   * Restarts the broker on an empty disk. Its peers reject it, because a broker that lost its votes
+   * must not rejoin under the same identity.
+   *
    * @param broker a victim of the shape
    */
   public void loseDisk(int broker) {
@@ -250,9 +229,7 @@ public final class ActiveFault {
     }
   }
 
-  /**
-   * Deploys a broker on a free machine, if any. The broker joins and stays after the fault.
-   */
+  /** Deploys a broker on a free machine, if any. The broker joins and stays after the fault. */
   public void join() {
     int id = ended ? 0 : injector.operator().deploy(random);
     if (id != 0) {
@@ -261,7 +238,8 @@ public final class ActiveFault {
   }
 
   /**
-   * Kills the broker and wipes its disk, unless a Raft group would lose its majority. It returns with the same id after {@link #letStart} or the end.
+   * Kills the broker and wipes its disk, unless a Raft group would lose its majority. It returns
+   * with the same id after {@link #letStart} or the end.
    */
   public void replaceDisk(int broker) {
     if (!ended && injector.operator().canLoseDisk(broker)) {
@@ -273,7 +251,8 @@ public final class ActiveFault {
   }
 
   /**
-   * Kills the broker and restores its disk from a backup, unless a Raft group would lose its majority. It is down until {@link #letStart} or the end.
+   * Kills the broker and restores its disk from a backup, unless a Raft group would lose its
+   * majority. It is down until {@link #letStart} or the end.
    */
   public void putBackDisk(int broker, SimDisk.Backup backup) {
     if (!ended && injector.operator().canLoseDisk(broker)) {
@@ -284,9 +263,7 @@ public final class ActiveFault {
     }
   }
 
-  /**
-   * Decommissions the broker and undeploys it once the cluster has removed it.
-   */
+  /** Decommissions the broker and undeploys it once the cluster has removed it. */
   public void decommission(int broker) {
     if (!ended) {
       injector.operator().decommission(broker);
@@ -308,9 +285,7 @@ public final class ActiveFault {
     }
   }
 
-  /**
-   * Stalls a direction once, until the end of the fault.
-   */
+  /** Stalls a direction once, until the end of the fault. */
   public void clog(int from, int to) {
     if (!ended) {
       long nanos = Math.max(0, endNanos - injector.loop().nowNanos());
@@ -318,9 +293,7 @@ public final class ActiveFault {
     }
   }
 
-  /**
-   * Impairs a direction until the end, replacing this fault's previous impairment of it.
-   */
+  /** Impairs a direction until the end, replacing this fault's previous impairment of it. */
   public void trouble(int from, int to, LinkImpairment trouble) {
     if (!ended) {
       ways.put(new Direction(from, to), trouble);

@@ -5,6 +5,7 @@ import dev.almadia.simulation.kernel.SimRandom;
 
 /**
  * A range of durations, sampled log-uniformly: each doubling is equally likely.
+ *
  * @param minMillis at least 1
  * @param maxMillis not below the minimum
  */

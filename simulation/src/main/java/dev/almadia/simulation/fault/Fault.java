@@ -3,23 +3,19 @@ package dev.almadia.simulation.fault;
 
 import java.util.function.Consumer;
 
-/**
- * One fault, with its parameters drawn in advance. It begins at most once.
- */
+/** One fault, with its parameters drawn in advance. It begins at most once. */
 public interface Fault {
-  /**
-   * A one-line description, such as {@code isolate b2}.
-   */
+  /** A one-line description, such as {@code isolate b2}. */
   String text();
 
   /**
-   * Injects the fault. Effects made through the argument are reverted at the end; {@link ActiveFault#later} schedules further steps. Brokers may already be down or affected by other faults.
+   * Injects the fault. Effects made through the argument are reverted at the end; {@link
+   * ActiveFault#later} schedules further steps. Brokers may already be down or affected by other
+   * faults.
    */
   void begin(ActiveFault active);
 
-  /**
-   * Reverts effects that are not reverted automatically.
-   */
+  /** Reverts effects that are not reverted automatically. */
   default void end(ActiveFault active) {}
 
   /** A fault that needs no end of its own. */

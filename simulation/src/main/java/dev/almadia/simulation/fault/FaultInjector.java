@@ -20,7 +20,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies active faults to the cluster. The cluster's state depends on the set of active faults, never on the order in which they began or ended: each change recomputes the affected state. Also restarts brokers that exited by themselves.
+ * Applies active faults to the cluster. The cluster's state depends on the set of active faults,
+ * never on the order in which they began or ended: each change recomputes the affected state. Also
+ * restarts brokers that exited by themselves.
  */
 final class FaultInjector {
   private final SimCluster cluster;
@@ -30,17 +32,13 @@ final class FaultInjector {
   private final Set<Integer> writtenOff = new TreeSet<>();
   private final Map<Direction, LinkImpairment> applied = new TreeMap<>();
 
-  /**
-   * Brokers that get an empty disk at their next start, each with its generator.
-   */
+  /** Brokers that get an empty disk at their next start, each with its generator. */
   private final Map<Integer, SimRandom> replaced = new TreeMap<>();
 
   /** Brokers that find an old state of their disk at their next start. */
   private final Map<Integer, SimDisk.Backup> putBack = new TreeMap<>();
 
-  /**
-   * The broker processes that were asked to stop.
-   */
+  /** The broker processes that were asked to stop. */
   private final Map<Integer, RunningBroker> stopping = new TreeMap<>();
 
   FaultInjector(SimCluster cluster, FaultShape shape) {
@@ -65,9 +63,7 @@ final class FaultInjector {
     return cluster.broker(id);
   }
 
-  /**
-   * Brokers with damaged data, which are not expected to recover.
-   */
+  /** Brokers with damaged data, which are not expected to recover. */
   Set<Integer> writtenOff() {
     return writtenOff;
   }
@@ -78,9 +74,7 @@ final class FaultInjector {
     return active;
   }
 
-  /**
-   * Reverts the effects of a fault that ended.
-   */
+  /** Reverts the effects of a fault that ended. */
   void release(ActiveFault active) {
     active.end();
     activeFaults.remove(active);
@@ -93,9 +87,7 @@ final class FaultInjector {
     }
   }
 
-  /**
-   * Applies all active faults to a broker's process.
-   */
+  /** Applies all active faults to a broker's process. */
   void settle(int id) {
     SimBroker broker = broker(id);
     broker.speed().diskPauseMillis(worst(active -> active.diskPauseMillis.get(id)));
@@ -118,7 +110,8 @@ final class FaultInjector {
     }
     broker.resume();
     RunningBroker life = broker.running();
-    boolean isToStop = activeFaults.stream().anyMatch(active -> active.down.get(id) == Down.STOPPING);
+    boolean isToStop =
+        activeFaults.stream().anyMatch(active -> active.down.get(id) == Down.STOPPING);
     if (isToStop && life != null && stopping.get(id) != life) {
       stopping.put(id, life);
       broker.stop();
@@ -140,7 +133,8 @@ final class FaultInjector {
   }
 
   /**
-   * Wipes the disk at the broker's next start. The delay spares a disk that a new topic needs: peers that have not noticed the crash may still make the broker a voter.
+   * Wipes the disk at the broker's next start. The delay spares a disk that a new topic needs:
+   * peers that have not noticed the crash may still make the broker a voter.
    */
   void replaceAtStart(int id, SimRandom random) {
     replaced.put(id, random);
@@ -152,7 +146,8 @@ final class FaultInjector {
   }
 
   /**
-   * Whether all other brokers run and are connected. One of them may be the only one that can detect a restored disk; without it, two of three replicas would be faulty.
+   * Whether all other brokers run and are connected. One of them may be the only one that can
+   * detect a restored disk; without it, two of three replicas would be faulty.
    */
   private boolean isAllElseWell(int id) {
     return applied.values().stream().noneMatch(LinkImpairment::cut)
@@ -160,9 +155,7 @@ final class FaultInjector {
             .allMatch(other -> other == id || cluster.broker(other).isRunning());
   }
 
-  /**
-   * Applies all active faults to a broker's disk.
-   */
+  /** Applies all active faults to a broker's disk. */
   void settleDisk(int id) {
     SimDisk disk = broker(id).disk();
     disk.heal();
@@ -182,9 +175,7 @@ final class FaultInjector {
         .ifPresent(disk::fill);
   }
 
-  /**
-   * Applies all active faults to the network.
-   */
+  /** Applies all active faults to the network. */
   void settleWays() {
     Map<Direction, LinkImpairment> wanted = new TreeMap<>();
     for (ActiveFault active : activeFaults) {
@@ -207,9 +198,7 @@ final class FaultInjector {
     return operator;
   }
 
-  /**
-   * Restarts brokers that exited and undeploys those no longer wanted.
-   */
+  /** Restarts brokers that exited and undeploys those no longer wanted. */
   void supervise() {
     operator.takeAway();
     for (int id : shape.all()) {

@@ -5,7 +5,12 @@ import dev.almadia.simulation.kernel.SimRandom;
 
 /**
  * A kind of fault. Immutable; any thread.
- * <p>To add one, add a row (name, description, duration) to a table in {@code kinds} and a method that draws it. The method draws target and severity from the given generator only. {@link Fault#begin} acts through the {@link ActiveFault}, which reverts the effects when the fault ends. A target that is only known then, such as a leader, is chosen with {@link ActiveFault#random}. {@code EveryKindTest} runs every kind on a cluster.
+ *
+ * <p>To add one, add a row (name, description, duration) to a table in {@code kinds} and a method
+ * that draws it. The method draws target and severity from the given generator only. {@link
+ * Fault#begin} acts through the {@link ActiveFault}, which reverts the effects when the fault ends.
+ * A target that is only known then, such as a leader, is chosen with {@link ActiveFault#random}.
+ * {@code EveryKindTest} runs every kind on a cluster.
  */
 public interface FaultKind {
   /** Name for the command line: small letters and hyphens. */
@@ -14,14 +19,10 @@ public interface FaultKind {
   /** What it is, one line. */
   String text();
 
-  /**
-   * The range of durations.
-   */
+  /** The range of durations. */
   DurationRange lasts();
 
-  /**
-   * Whether the cluster supports this kind.
-   */
+  /** Whether the cluster supports this kind. */
   default boolean fits(FaultShape shape) {
     return true;
   }
@@ -31,16 +32,12 @@ public interface FaultKind {
     return false;
   }
 
-  /**
-   * Whether it may discard unsynced writes.
-   */
+  /** Whether it may discard unsynced writes. */
   default boolean losesUnsynced() {
     return false;
   }
 
-  /**
-   * Whether it adds or removes brokers.
-   */
+  /** Whether it adds or removes brokers. */
   default boolean changesMembers() {
     return false;
   }
@@ -52,6 +49,7 @@ public interface FaultKind {
 
   /**
    * Draws one fault.
+   *
    * @param random a generator for this fault alone
    * @param shape a cluster that {@link #fits}
    */

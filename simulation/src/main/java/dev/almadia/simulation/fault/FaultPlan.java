@@ -10,7 +10,11 @@ import java.util.Set;
 
 /**
  * All faults of a run, ordered by start time. Immutable.
- * <p>As in swarm testing, each seed first draws a few kinds and a rate, because a run with all kinds hides bugs that a subset exposes. Each fault has its own generator, so dropping one changes no other.
+ *
+ * <p>As in swarm testing, each seed first draws a few kinds and a rate, because a run with all
+ * kinds hides bugs that a subset exposes. Each fault has its own generator, so dropping one changes
+ * no other.
+ *
  * @param faults all of them; a fault's number is its index
  * @param lengthNanos when the last one is over at the latest
  * @param atElections see {@link Intensity}
@@ -18,9 +22,7 @@ import java.util.Set;
 public record FaultPlan(List<PlannedFault> faults, long lengthNanos, boolean atElections) {
   private static final long NANOS_PER_MINUTE = 60_000_000_000L;
 
-  /**
-   * Limits the mean number of active faults, so that the cluster is sometimes available.
-   */
+  /** Limits the mean number of active faults, so that the cluster is sometimes available. */
   private static final double ACTIVE_MEAN_MAX = 1.0;
 
   private static final long LAST_NANOS_MIN = 1_000_000;
@@ -30,9 +32,7 @@ public record FaultPlan(List<PlannedFault> faults, long lengthNanos, boolean atE
     faults = List.copyOf(faults);
   }
 
-  /**
-   * A plan without faults.
-   */
+  /** A plan without faults. */
   public static FaultPlan none(long lengthNanos) {
     return new FaultPlan(List.of(), lengthNanos, false);
   }

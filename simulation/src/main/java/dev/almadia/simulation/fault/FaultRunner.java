@@ -15,7 +15,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Executes a fault plan in virtual time, then heals the cluster or all but a minority of it. Faults may overlap freely, see {@link ActiveFault}. The runner also acts as supervisor: it restarts a broker that exited unless a fault keeps it down. Simulation thread only.
+ * Executes a fault plan in virtual time, then heals the cluster or all but a minority of it. Faults
+ * may overlap freely, see {@link ActiveFault}. The runner also acts as supervisor: it restarts a
+ * broker that exited unless a fault keeps it down. Simulation thread only.
  */
 public final class FaultRunner {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -134,16 +136,12 @@ public final class FaultRunner {
     }
   }
 
-  /**
-   * Ends all faults and injects no more. Brokers with damaged data stay down.
-   */
+  /** Ends all faults and injects no more. Brokers with damaged data stay down. */
   public void healAll() {
     heal(List.of());
   }
 
-  /**
-   * Like {@link #healAll}, but gives each victim a permanent failure.
-   */
+  /** Like {@link #healAll}, but gives each victim a permanent failure. */
   public void healAllButVictims() {
     heal(injector.shape().victims());
   }

@@ -7,9 +7,11 @@ import java.util.List;
 
 /**
  * The brokers and clients that faults can target.
+ *
  * @param brokers how many; their ids start at 1
  * @param clients how many clients run while there are faults; their ids go down from -1
- * @param victims brokers that may be damaged permanently, ascending; every Raft group keeps a majority without them; may be empty
+ * @param victims brokers that may be damaged permanently, ascending; every Raft group keeps a
+ *     majority without them; may be empty
  */
 public record FaultShape(int brokers, int clients, List<Integer> victims) {
   /** Copies. */

@@ -11,7 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Allows corrupting an entry only if a majority of its replicas, not counting this broker, has an intact synced copy. Metadata entries are exempt because a broker cannot start without them.
+ * Allows corrupting an entry only if a majority of its replicas, not counting this broker, has an
+ * intact synced copy. Metadata entries are exempt because a broker cannot start without them.
  */
 final class IntactMajorityFilter implements EntryFilter {
   private final SimCluster cluster;

@@ -3,6 +3,7 @@ package dev.almadia.simulation.fault;
 
 /**
  * Bounds for the number of faults. Each seed draws its values within them.
+ *
  * @param kindsMax maximum number of fault kinds per seed
  * @param perMinuteMin faults per minute at least; 0 with no maximum: none
  * @param perMinuteMax faults per minute at most

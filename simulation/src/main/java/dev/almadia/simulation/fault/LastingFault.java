@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.fault;
 
-/**
- * A permanent failure of one broker, which the others must tolerate.
- */
+/** A permanent failure of one broker, which the others must tolerate. */
 enum LastingFault {
   DOWN("is down"),
   PAUSED("stands still"),

@@ -9,9 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Finds the broker that claims to lead each Raft group. The higher term wins.
- */
+/** Finds the broker that claims to lead each Raft group. The higher term wins. */
 final class Leaders {
   private record Lead(long term, int broker) {}
 

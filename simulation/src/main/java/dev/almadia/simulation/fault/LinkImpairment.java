@@ -5,6 +5,7 @@ import dev.almadia.simulation.net.SimNetwork;
 
 /**
  * The impairments of one direction between two hosts. Immutable.
+ *
  * @param cut nothing arrives
  * @param minNanos minimum delay; 0 without jitter keeps the default
  * @param jitterNanos mean additional delay

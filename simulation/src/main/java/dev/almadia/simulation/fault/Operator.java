@@ -17,9 +17,7 @@ import dev.almadia.v1.BrokerState;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Deploys and removes brokers as an operator would.
- */
+/** Deploys and removes brokers as an operator would. */
 final class Operator {
   private final SimCluster cluster;
   private final QuorumGuard guard;

@@ -19,7 +19,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Decides whether a disk may be lost. Every Raft group must keep an undamaged majority in the newest committed configuration and in every later one that any replica has. Such majorities intersect, so no committed entry is lost.
+ * Decides whether a disk may be lost. Every Raft group must keep an undamaged majority in the
+ * newest committed configuration and in every later one that any replica has. Such majorities
+ * intersect, so no committed entry is lost.
  */
 final class QuorumGuard {
   private final SimCluster cluster;

@@ -5,12 +5,11 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Virtual time and its event queue, ordered by (time, sequence number). Simulation thread only. No event may read a real clock.
+ * Virtual time and its event queue, ordered by (time, sequence number). Simulation thread only. No
+ * event may read a real clock.
  */
 public final class EventLoop {
-  /**
-   * A scheduled event that can be cancelled.
-   */
+  /** A scheduled event that can be cancelled. */
   public static final class Event implements Comparable<Event> {
     private final long atNanos;
     private final long number;
@@ -22,9 +21,7 @@ public final class EventLoop {
       this.action = action;
     }
 
-    /**
-     * Prevents the event from running.
-     */
+    /** Prevents the event from running. */
     public void cancel() {
       action = null;
     }
@@ -77,25 +74,19 @@ public final class EventLoop {
     return next == null ? Long.MAX_VALUE : next.atNanos;
   }
 
-  /**
-   * Schedules an action at this time, or now if the time has passed.
-   */
+  /** Schedules an action at this time, or now if the time has passed. */
   public Event at(long nanos, Runnable action) {
     Event event = new Event(Math.max(nanos, nowNanos), made++, action);
     events.add(event);
     return event;
   }
 
-  /**
-   * Schedules an action after a delay.
-   */
+  /** Schedules an action after a delay. */
   public Event after(long delayNanos, Runnable action) {
     return at(nowNanos + Math.max(0, delayNanos), action);
   }
 
-  /**
-   * Runs the next event due by this time. If there is none, advances the clock to that time.
-   */
+  /** Runs the next event due by this time. If there is none, advances the clock to that time. */
   public boolean runNext(long untilNanos) {
     Event next = events.peek();
     if (next == null || next.atNanos > untilNanos) {

@@ -5,7 +5,9 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 
 /**
- * A simulated broker or client process with its own clocks. While it is paused, due events wait; they run in order when it resumes, as after SIGSTOP. When it ends, its events are dropped. A restart creates a new process.
+ * A simulated broker or client process with its own clocks. While it is paused, due events wait;
+ * they run in order when it resumes, as after SIGSTOP. When it ends, its events are dropped. A
+ * restart creates a new process.
  */
 public final class SimProcess {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -46,9 +48,7 @@ public final class SimProcess {
     return loop;
   }
 
-  /**
-   * This process's generator.
-   */
+  /** This process's generator. */
   public SimRandom random() {
     return random;
   }
@@ -58,9 +58,7 @@ public final class SimProcess {
     return alive;
   }
 
-  /**
-   * Whether the process is paused.
-   */
+  /** Whether the process is paused. */
   public boolean isPaused() {
     return paused;
   }
@@ -75,9 +73,7 @@ public final class SimProcess {
     return clock.wallMillis(loop.nowNanos());
   }
 
-  /**
-   * Runs a task now. A paused process defers it, and a dead one drops it.
-   */
+  /** Runs a task now. A paused process defers it, and a dead one drops it. */
   public void run(Runnable task) {
     if (!alive) {
       return;
@@ -93,9 +89,7 @@ public final class SimProcess {
     }
   }
 
-  /**
-   * Runs a task after a delay on this process's clock.
-   */
+  /** Runs a task after a delay on this process's clock. */
   public EventLoop.Event after(long delayNanos, Runnable task) {
     long worldNanos = delayNanos - delayNanos / PARTS_PER_MILLION * clock.driftPpm();
     return loop.after(worldNanos, () -> run(task));
@@ -106,16 +100,12 @@ public final class SimProcess {
     return after(delayMillis * NANOS_PER_MILLI, task);
   }
 
-  /**
-   * Pauses the process.
-   */
+  /** Pauses the process. */
   public void pause() {
     paused = true;
   }
 
-  /**
-   * Resumes the process and runs all deferred tasks.
-   */
+  /** Resumes the process and runs all deferred tasks. */
   public void resume() {
     paused = false;
     while (!held.isEmpty() && alive && !paused) {
@@ -123,9 +113,7 @@ public final class SimProcess {
     }
   }
 
-  /**
-   * Ends the process.
-   */
+  /** Ends the process. */
   public void end() {
     alive = false;
     held.clear();

@@ -4,7 +4,9 @@ package dev.almadia.simulation.kernel;
 import java.util.List;
 
 /**
- * A seeded generator: SplitMix64 (Steele, Lea, Flood, OOPSLA 2014), implemented here so that a seed gives the same run on every JDK. Each component splits off its own generator, so an extra draw in the network does not affect the disks.
+ * A seeded generator: SplitMix64 (Steele, Lea, Flood, OOPSLA 2014), implemented here so that a seed
+ * gives the same run on every JDK. Each component splits off its own generator, so an extra draw in
+ * the network does not affect the disks.
  */
 public final class SimRandom {
   private static final long GAMMA = 0x9E3779B97F4A7C15L;
@@ -12,17 +14,13 @@ public final class SimRandom {
   private final long origin;
   private long state;
 
-  /**
-   * Creates the generator of a seed.
-   */
+  /** Creates the generator of a seed. */
   public SimRandom(long seed) {
     origin = mix(seed + GAMMA);
     state = origin;
   }
 
-  /**
-   * Derives a generator from the seed and a purpose, independently of earlier draws.
-   */
+  /** Derives a generator from the seed and a purpose, independently of earlier draws. */
   public SimRandom split(String purpose) {
     long hash = origin;
     for (int i = 0; i < purpose.length(); i++) {
@@ -31,9 +29,7 @@ public final class SimRandom {
     return new SimRandom(hash);
   }
 
-  /**
-   * Derives one of several numbered generators for a purpose.
-   */
+  /** Derives one of several numbered generators for a purpose. */
   public SimRandom split(String purpose, long number) {
     return new SimRandom(mix(split(purpose).origin + number * GAMMA));
   }
@@ -78,9 +74,7 @@ public final class SimRandom {
     return (nextLong() >>> 11) * 0x1.0p-53 < probability;
   }
 
-  /**
-   * Picks a random element.
-   */
+  /** Picks a random element. */
   public <T> T pick(List<T> some) {
     return some.get(below(some.size()));
   }

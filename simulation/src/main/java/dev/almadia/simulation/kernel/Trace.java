@@ -8,8 +8,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event trace of a run, one line per event. All events are hashed, since two runs of a seed must agree. The last ones are kept, and formatted only on demand.
- * <p>A template has a <code>{}</code> for each of up to four numbers. An optional text before them is passed separately: {@code add(1, "group {} appends {}", groupId, index)}.
+ * The event trace of a run, one line per event. All events are hashed, since two runs of a seed
+ * must agree. The last ones are kept, and formatted only on demand.
+ *
+ * <p>A template has a <code>{}</code> for each of up to four numbers. An optional text before them
+ * is passed separately: {@code add(1, "group {} appends {}", groupId, index)}.
  */
 public final class Trace {
   private static final long PRIME = 0x100000001B3L;

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * The simulator's foundation: virtual time, random numbers and processes.
- */
+/** The simulator's foundation: virtual time, random numbers and processes. */
 @NullMarked
 package dev.almadia.simulation.kernel;
 

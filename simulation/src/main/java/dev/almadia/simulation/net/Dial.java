@@ -6,7 +6,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection attempt. Until its timeout it retries while the path is cut and hangs while the peer is paused. It is refused if no process listens.
+ * One connection attempt. Until its timeout it retries while the path is cut and hangs while the
+ * peer is paused. It is refused if no process listens.
  */
 final class Dial {
   private static final long ASK_AGAIN_NANOS = 1_000_000_000;

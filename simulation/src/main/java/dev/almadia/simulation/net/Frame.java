@@ -14,9 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A batch in transit. Batches are immutable, so both ends may share one.
- */
+/** A batch in transit. Batches are immutable, so both ends may share one. */
 record Frame(Lane lane, PeerBatch batch, long bytes) {
   private static final int FRAME_BYTES = 40;
   private static final int MESSAGE_BYTES = 24;

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.net;
 
-/**
- * A connection that a peer opened to this broker, from its hello on.
- */
+/** A connection that a peer opened to this broker, from its hello on. */
 final class InboundLink {
   private static final int NOBODY = 0;
 

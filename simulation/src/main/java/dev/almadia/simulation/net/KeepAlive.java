@@ -3,6 +3,7 @@ package dev.almadia.simulation.net;
 
 /**
  * Keepalive settings of one end of a connection.
+ *
  * @param pingNanos idle time before a ping
  * @param timeoutNanos further silence before the connection is closed
  */

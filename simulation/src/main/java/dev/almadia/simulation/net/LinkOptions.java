@@ -3,6 +3,7 @@ package dev.almadia.simulation.net;
 
 /**
  * Settings of the simulated Raft links.
+ *
  * @param mode ordered, as the real ones, or harsher
  * @param laneBytesMax limit of in-flight bytes per lane and peer
  * @param codecShare share of frames that are encoded and decoded as the real ones, 0 to 1

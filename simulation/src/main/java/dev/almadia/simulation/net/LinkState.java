@@ -4,7 +4,8 @@ package dev.almadia.simulation.net;
 import dev.almadia.raft.link.PeerInbox;
 
 /**
- * Reports a peer to Raft as connected when both directions are up, and as disconnected when either fails.
+ * Reports a peer to Raft as connected when both directions are up, and as disconnected when either
+ * fails.
  */
 final class LinkState {
   private final int brokerId;

@@ -3,6 +3,7 @@ package dev.almadia.simulation.net;
 
 /**
  * Settings of the network without faults.
+ *
  * @param way each direction between two hosts
  * @param connectTimeoutNanos timeout of a connection attempt
  * @param keepAlive of both ends of a connection that carries gRPC calls

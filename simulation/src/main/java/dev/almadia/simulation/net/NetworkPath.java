@@ -8,7 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One direction between two hosts. It has its own generator, so a fault here does not affect other paths.
+ * One direction between two hosts. It has its own generator, so a fault here does not affect other
+ * paths.
  */
 final class NetworkPath {
   private static final long RESEND_NANOS = 200_000_000;

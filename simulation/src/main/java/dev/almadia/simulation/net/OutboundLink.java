@@ -8,7 +8,8 @@ import dev.almadia.simulation.kernel.SimProcess;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This broker's connection to one peer, with two lanes. It reconnects with a backoff from 50 ms to 1 s.
+ * This broker's connection to one peer, with two lanes. It reconnects with a backoff from 50 ms to
+ * 1 s.
  */
 final class OutboundLink {
   private static final long BACKOFF_MIN_MILLIS = 50;

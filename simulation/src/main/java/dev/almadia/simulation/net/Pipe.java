@@ -6,7 +6,8 @@ import dev.almadia.simulation.kernel.SimProcess;
 import java.util.ArrayDeque;
 
 /**
- * One direction of a connection, delivering in order in the receiver's process. A cut path holds data back, as retransmission would. Timeouts belong to the connection.
+ * One direction of a connection, delivering in order in the receiver's process. A cut path holds
+ * data back, as retransmission would. Timeouts belong to the connection.
  */
 final class Pipe {
   private final EventLoop loop;

@@ -8,7 +8,8 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receive buffer of one side of a call. It delivers messages on request and the end of the stream last. It periodically reports consumption, which reopens the sender's flow-control window.
+ * The receive buffer of one side of a call. It delivers messages on request and the end of the
+ * stream last. It periodically reports consumption, which reopens the sender's flow-control window.
  */
 final class ReceiveBuffer {
   private final SimProcess process;

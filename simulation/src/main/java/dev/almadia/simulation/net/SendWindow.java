@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.net;
 
-/**
- * Counts the bytes that one side of a call has sent and the other has not consumed.
- */
+/** Counts the bytes that one side of a call has sent and the other has not consumed. */
 final class SendWindow {
   private final int windowBytes;
   private long outstandingBytes;

@@ -16,7 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gRPC channel from a simulated process to a host's port, usable with the generated stubs. It connects on demand and has at most one connection for new calls. After a failed connect, calls fail immediately until the backoff ends. Owning process only.
+ * A gRPC channel from a simulated process to a host's port, usable with the generated stubs. It
+ * connects on demand and has at most one connection for new calls. After a failed connect, calls
+ * fail immediately until the backoff ends. Owning process only.
  */
 public final class SimChannel extends ManagedChannel {
   private static final long BACKOFF_MIN_NANOS = 1_000_000_000;

@@ -21,7 +21,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's side of a call. Its states are created, started, attached to a connection (optional), ending (the status is decided and nothing more is delivered) and closed. The listener always runs in a separate event, never inside a method of the call.
+ * The client's side of a call. Its states are created, started, attached to a connection
+ * (optional), ending (the status is decided and nothing more is delivered) and closed. The listener
+ * always runs in a separate event, never inside a method of the call.
  */
 final class SimClientCall<Q, R> extends ClientCall<Q, R> {
   private final SimChannel channel;

@@ -15,7 +15,9 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raft links over the simulated network, behaving like the real ones. Each broker opens a connection to every peer, with independent control and data lanes; both must be up. A process exit is detected immediately, silence by the keepalive. Owning process only.
+ * Raft links over the simulated network, behaving like the real ones. Each broker opens a
+ * connection to every peer, with independent control and data lanes; both must be up. A process
+ * exit is detected immediately, silence by the keepalive. Owning process only.
  */
 public final class SimLinks implements PeerNetwork {
   static final String PORT = "links";

@@ -12,7 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hosts and the directed paths between them, each with its own reversible faults. Brokers have positive ids, clients negative ones. Deliveries run in the receiver's process, so a paused process gets them later and a dead one never.
+ * Hosts and the directed paths between them, each with its own reversible faults. Brokers have
+ * positive ids, clients negative ones. Deliveries run in the receiver's process, so a paused
+ * process gets them later and a dead one never.
  */
 public final class SimNetwork {
   private final EventLoop loop;
@@ -42,16 +44,12 @@ public final class SimNetwork {
     return host;
   }
 
-  /**
-   * Ends a process. Its machine stays up and notifies connected peers.
-   */
+  /** Ends a process. Its machine stays up and notifies connected peers. */
   public void end(SimProcess process) {
     end(process, false);
   }
 
-  /**
-   * Cuts a machine's power. Peers are not notified until it is up again.
-   */
+  /** Cuts a machine's power. Peers are not notified until it is up again. */
   public void vanish(SimProcess process) {
     end(process, true);
   }
@@ -114,9 +112,7 @@ public final class SimNetwork {
     }
   }
 
-  /**
-   * Reverts a cut.
-   */
+  /** Reverts a cut. */
   public void open(int from, int to) {
     if (way(from, to).open()) {
       trace.add(0, "net opens {} > {}", from, to);
@@ -128,23 +124,17 @@ public final class SimNetwork {
     return way(from, to).isOpen();
   }
 
-  /**
-   * Sets a direction's minimum delay and mean additional delay.
-   */
+  /** Sets a direction's minimum delay and mean additional delay. */
   public void delay(int from, int to, long minNanos, long jitterNanos) {
     set(from, to, way(from, to).state().withDelay(minNanos, jitterNanos));
   }
 
-  /**
-   * Sets the share of messages that hit a stall, and the maximum stall.
-   */
+  /** Sets the share of messages that hit a stall, and the maximum stall. */
   public void clogs(int from, int to, double share, long nanosMax) {
     set(from, to, way(from, to).state().withClogs(share, nanosMax));
   }
 
-  /**
-   * Stalls a direction once.
-   */
+  /** Stalls a direction once. */
   public void clog(int from, int to, long nanos) {
     trace.add(0, "net clogs {} > {} for {} us", from, to, nanos / 1000);
     way(from, to).clog(nanos);
@@ -170,9 +160,7 @@ public final class SimNetwork {
     set(from, to, way(from, to).state().withFlips(share));
   }
 
-  /**
-   * Removes all impairments of a direction except a cut.
-   */
+  /** Removes all impairments of a direction except a cut. */
   public void calm(int from, int to) {
     way(from, to).unclog();
     set(from, to, options.way());
@@ -201,9 +189,7 @@ public final class SimNetwork {
     }
   }
 
-  /**
-   * Removes all cuts and impairments.
-   */
+  /** Removes all cuts and impairments. */
   public void heal() {
     trace.add(0, "net heals");
     for (NetworkPath way : ways.values()) {

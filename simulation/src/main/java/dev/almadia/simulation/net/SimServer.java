@@ -14,7 +14,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gRPC server in a simulated process. It calls the real services and interceptors as the transport would. Owning process only.
+ * A gRPC server in a simulated process. It calls the real services and interceptors as the
+ * transport would. Owning process only.
  */
 public final class SimServer extends Server {
   private final SimHost host;

@@ -12,7 +12,8 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server's side of a call. It ends once: completed if the server closed it, or cancelled by the client, a broken connection or the deadline.
+ * The server's side of a call. It ends once: completed if the server closed it, or cancelled by the
+ * client, a broken connection or the deadline.
  */
 final class SimServerCall<Q, R> extends ServerCall<Q, R> {
   private final ServerConnection connection;

@@ -7,8 +7,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end of an ordered, reliable connection between two processes. A message is a task that runs in the peer's process and gets its state from that end's {@link #app()}.
- * <p>A socket ends once: its owner closes it, or it breaks and {@code onBroken} runs. It breaks when the peer closes it, resets it, exits or is silent for too long.
+ * One end of an ordered, reliable connection between two processes. A message is a task that runs
+ * in the peer's process and gets its state from that end's {@link #app()}.
+ *
+ * <p>A socket ends once: its owner closes it, or it breaks and {@code onBroken} runs. It breaks
+ * when the peer closes it, resets it, exits or is silent for too long.
  */
 final class SimSocket {
   private final SimHost host;

@@ -5,7 +5,8 @@ import dev.almadia.simulation.kernel.SimProcess;
 import io.grpc.Deadline;
 
 /**
- * A process's clock for gRPC deadlines. Deadlines of different tickers are not comparable, so each process has exactly one: {@link SimHost#ticker()}.
+ * A process's clock for gRPC deadlines. Deadlines of different tickers are not comparable, so each
+ * process has exactly one: {@link SimHost#ticker()}.
  */
 public final class SimTicker extends Deadline.Ticker {
   private final SimProcess process;

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.function.BiPredicate;
 
 /**
- * Network partitions that have broken other Raft implementations. Each method replaces the cuts among the given brokers and keeps all others, in particular those of clients.
+ * Network partitions that have broken other Raft implementations. Each method replaces the cuts
+ * among the given brokers and keeps all others, in particular those of clients.
  */
 public final class Topology {
   private final SimNetwork network;

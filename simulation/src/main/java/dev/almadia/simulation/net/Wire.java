@@ -11,9 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/**
- * Serializes or copies the content of calls, so that processes share no objects.
- */
+/** Serializes or copies the content of calls, so that processes share no objects. */
 final class Wire {
   private Wire() {}
 

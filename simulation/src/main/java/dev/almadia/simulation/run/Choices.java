@@ -5,9 +5,7 @@ import dev.almadia.simulation.fault.kinds.FaultKinds;
 import dev.almadia.simulation.scenario.Scenarios;
 import java.util.List;
 
-/**
- * The scenarios and faults that users can select by name.
- */
+/** The scenarios and faults that users can select by name. */
 public final class Choices {
   private Choices() {}
 

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A failed seed. Immutable.
+ *
  * @param kind what went wrong
  * @param spec what was run
  * @param result of the first run; null if there is none

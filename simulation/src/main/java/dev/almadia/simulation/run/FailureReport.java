@@ -5,9 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/**
- * Formats a failed seed for users: what failed, the cause, and the replay command.
- */
+/** Formats a failed seed for users: what failed, the cause, and the replay command. */
 public final class FailureReport {
   private FailureReport() {}
 
@@ -32,8 +30,7 @@ public final class FailureReport {
       lines.add("");
     }
     if (result.violation() == null || !result.violation().isSameAs(shrunk.searched())) {
-      lines.add(
-          "A rerun did not reproduce this failure: the seed is not deterministic.");
+      lines.add("A rerun did not reproduce this failure: the seed is not deterministic.");
     }
     lines.addAll(replay(shrunk.spec()));
     return lines;

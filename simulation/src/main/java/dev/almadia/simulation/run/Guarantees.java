@@ -5,9 +5,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * One-line descriptions of the guarantees, by number.
- */
+/** One-line descriptions of the guarantees, by number. */
 public final class Guarantees {
   private static final Map<String, Named> ALL = all();
 
@@ -18,8 +16,11 @@ public final class Guarantees {
     all.put("G1", new Named("durability", "acknowledged records are on the disks of a majority"));
     all.put("G2", new Named("order", "a partition has one order, the same on all replicas"));
     all.put("G3", new Named("offsets", "offsets are dense and equal on all replicas"));
-    all.put("G4", new Named("visibility", "readers see only committed records, which never change"));
-    all.put("G5", new Named("linearizability", "the latest offset covers all earlier acknowledgements"));
+    all.put(
+        "G4", new Named("visibility", "readers see only committed records, which never change"));
+    all.put(
+        "G5",
+        new Named("linearizability", "the latest offset covers all earlier acknowledgements"));
     all.put("G6", new Named("idempotence", "a producer's resend is stored once, in its order"));
     all.put("G7", new Named("outcome", "a write that failed as NOT_APPLIED never appears"));
     all.put("G8", new Named("groups", "a partition of a group has one owner; commits are kept"));

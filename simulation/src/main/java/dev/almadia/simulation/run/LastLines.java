@@ -7,9 +7,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * Keeps the last lines of a trace. One thread.
- */
+/** Keeps the last lines of a trace. One thread. */
 final class LastLines implements Consumer<String> {
   private final int linesMax;
   private final Deque<String> lines = new ArrayDeque<>();

@@ -6,9 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
 
-/**
- * Runs one spec and prints its full trace, then its result.
- */
+/** Runs one spec and prints its full trace, then its result. */
 public final class Replay {
   private Replay() {}
 

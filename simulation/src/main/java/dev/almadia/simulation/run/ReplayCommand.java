@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.run;
 
-/**
- * Builds the command line that replays a run.
- */
+/** Builds the command line that replays a run. */
 public final class ReplayCommand {
   private ReplayCommand() {}
 

@@ -10,15 +10,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The result of a run. Immutable.
+ *
  * @param seed its seed
- * @param options one line: everything that was derived from the seed, such as brokers, partitions, limits, modes
+ * @param options one line: everything that was derived from the seed, such as brokers, partitions,
+ *     limits, modes
  * @param violation the first violation, which ended the run; null if there was none
  * @param traceHash hash of all events
  * @param traceEvents how many
  * @param virtualNanos virtual time that went by
- * @param faults how many were injected, by the names of {@link dev.almadia.simulation.fault.kinds.FaultKinds}
- * @param operations how many, by kind and outcome, such as {@code produce applied}; the ones that end {@code applied} or {@code ok} count as succeeded
- * @param plan the fault schedule including dropped faults, one line each with its virtual time; a fault's number is its index
+ * @param faults how many were injected, by the names of {@link
+ *     dev.almadia.simulation.fault.kinds.FaultKinds}
+ * @param operations how many, by kind and outcome, such as {@code produce applied}; the ones that
+ *     end {@code applied} or {@code ok} count as succeeded
+ * @param plan the fault schedule including dropped faults, one line each with its virtual time; a
+ *     fault's number is its index
  * @param lastLines the last events, oldest first; empty unless asked for
  */
 public record RunResult(

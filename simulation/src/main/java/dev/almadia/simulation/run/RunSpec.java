@@ -8,10 +8,12 @@ import java.util.TreeSet;
 
 /**
  * The inputs that fully determine a run. {@code keepsTrace} must not affect the run. Immutable.
+ *
  * @param seed the source of all randomness
  * @param scenario its name
  * @param faultKinds the allowed kinds, sorted by name; empty for all kinds of the scenario
- * @param droppedFaults numbers of the plan's faults that are left out; the others stay as they are and keep their numbers. Ascending
+ * @param droppedFaults numbers of the plan's faults that are left out; the others stay as they are
+ *     and keep their numbers. Ascending
  * @param keepsTrace whether {@link RunResult#lastLines} is wanted
  */
 public record RunSpec(

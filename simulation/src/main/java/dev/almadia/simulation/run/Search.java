@@ -13,8 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs seeds in parallel until all are done, enough have failed, or time is up.
- * <p>Seeds start in ascending order, and a started seed finishes even if a higher one fails. The reported failures are therefore the lowest, regardless of the number of threads.
- * <p>One seed in {@link SearchSpec#REPEAT_EACH}, and every seed with a violation, runs twice. If the runs differ, the search reports non-determinism, since no other result can be trusted.
+ *
+ * <p>Seeds start in ascending order, and a started seed finishes even if a higher one fails. The
+ * reported failures are therefore the lowest, regardless of the number of threads.
+ *
+ * <p>One seed in {@link SearchSpec#REPEAT_EACH}, and every seed with a violation, runs twice. If
+ * the runs differ, the search reports non-determinism, since no other result can be trusted.
+ *
  * <p>Call {@link #run} once, from one thread.
  */
 public final class Search {

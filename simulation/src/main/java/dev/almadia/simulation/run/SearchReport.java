@@ -7,9 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 
-/**
- * Formats the result of a search for users.
- */
+/** Formats the result of a search for users. */
 public final class SearchReport {
   private SearchReport() {}
 

@@ -7,9 +7,11 @@ import java.util.List;
 
 /**
  * The result of a search. Immutable.
+ *
  * @param spec what was asked for
  * @param totals of all runs
- * @param failures ascending by seed; the lowest failing seeds regardless of threads, unless time ran out
+ * @param failures ascending by seed; the lowest failing seeds regardless of threads, unless time
+ *     ran out
  * @param isTimeUp whether seeds are left because of the time box
  */
 public record SearchResult(

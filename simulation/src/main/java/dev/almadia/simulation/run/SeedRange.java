@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 
 /**
  * A range of consecutive seeds. Immutable.
+ *
  * @param first the first, not negative
  * @param last the last, included; not below the first
  */

@@ -5,7 +5,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one simulation per call, on the calling thread. Thread-safe: calls share no state that affects a result.
+ * Runs one simulation per call, on the calling thread. Thread-safe: calls share no state that
+ * affects a result.
  */
 public interface SeedRunner {
   /**

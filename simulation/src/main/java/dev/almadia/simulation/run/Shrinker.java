@@ -7,8 +7,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Minimizes the fault schedule of a failing seed by delta debugging (Zeller, Hildebrandt, IEEE TSE 2002). It drops all faults, then halves, quarters and so on, as long as the same violation occurs. No single fault can be removed from the result, but a different, shorter schedule may exist.
- * <p>Single faults are retried until a full pass drops none, because dropping one can make another unnecessary. Late faults are tried first, since most of them follow the violation.
+ * Minimizes the fault schedule of a failing seed by delta debugging (Zeller, Hildebrandt, IEEE TSE
+ * 2002). It drops all faults, then halves, quarters and so on, as long as the same violation
+ * occurs. No single fault can be removed from the result, but a different, shorter schedule may
+ * exist.
+ *
+ * <p>Single faults are retried until a full pass drops none, because dropping one can make another
+ * unnecessary. Late faults are tried first, since most of them follow the violation.
  */
 public final class Shrinker {
   private final SeedRunner runner;

@@ -7,12 +7,14 @@ import java.util.List;
 
 /**
  * A violation with its minimized fault schedule. Immutable.
+ *
  * @param spec runs exactly this
  * @param searched the violation as it was first seen
  * @param result of the run of {@code spec}
  * @param lastLines the last events of that run, oldest first
  * @param runs how many were made to find it
- * @param isShortest whether every remaining fault is needed; false if the run or time limit was reached first
+ * @param isShortest whether every remaining fault is needed; false if the run or time limit was
+ *     reached first
  */
 public record Shrunk(
     RunSpec spec,

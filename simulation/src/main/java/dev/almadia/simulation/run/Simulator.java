@@ -6,9 +6,9 @@ import dev.almadia.history.check.Anomaly;
 import dev.almadia.history.check.Checks;
 import dev.almadia.simulation.cluster.ClusterOptions;
 import dev.almadia.simulation.cluster.Convergence;
+import dev.almadia.simulation.cluster.LeaderStability;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
-import dev.almadia.simulation.cluster.LeaderStability;
 import dev.almadia.simulation.fault.FaultPlan;
 import dev.almadia.simulation.fault.FaultRunner;
 import dev.almadia.simulation.fault.FaultShape;
@@ -23,15 +23,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one seed. A cluster forms and clients use it under faults. Then the cluster, or a majority of it, is healed and must converge and serve. Finally the history is checked.
+ * Runs one seed. A cluster forms and clients use it under faults. Then the cluster, or a majority
+ * of it, is healed and must converge and serve. Finally the history is checked.
  */
 public final class Simulator implements SeedRunner {
   private static final long FORM_MILLIS_MAX = 30_000;
   private static final long REST_MILLIS_MAX = 30_000;
 
-  /**
-   * Time for new replicas to catch up. With tiny limits each entry takes a round trip.
-   */
+  /** Time for new replicas to catch up. With tiny limits each entry takes a round trip. */
   private static final long MOVE_MILLIS_MAX = 120_000;
 
   private static final long SETTLE_MILLIS = 8_000;
@@ -40,9 +39,7 @@ public final class Simulator implements SeedRunner {
   private static final long FRESH_MILLIS_MAX = 60_000;
   private static final int ASKED_MAX = 3;
 
-  /**
-   * The smallest replication factor that tolerates one failure.
-   */
+  /** The smallest replication factor that tolerates one failure. */
   private static final int REPLICAS = 3;
 
   private static final int LINES_MAX = 400;
@@ -103,9 +100,7 @@ public final class Simulator implements SeedRunner {
           made + " " + load + (minorityStaysBroken ? " minority-stays-broken" : " all-healed");
     }
 
-    /**
-     * Starts a minority with wrong clocks, like machines without a clock battery.
-     */
+    /** Starts a minority with wrong clocks, like machines without a clock battery. */
     private void setWrong(List<Integer> brokers, SimRandom clocks) {
       for (int broker : brokers) {
         long hours = clocks.pick(List.of(0L, -2L, -200L, -2_000L, 200L));
@@ -190,9 +185,7 @@ public final class Simulator implements SeedRunner {
       return false;
     }
 
-    /**
-     * Checks that every admin operation has finished or waits for an operator.
-     */
+    /** Checks that every admin operation has finished or waits for an operator. */
     private void settles() {
       boolean isAllDone =
           cluster.runUntil(REST_MILLIS_MAX, () -> cluster.image().runningOperations().isEmpty());
@@ -221,16 +214,12 @@ public final class Simulator implements SeedRunner {
       cluster.runUntil(FRESH_MILLIS_MAX, asked);
     }
 
-    /**
-     * Selects the healthy brokers to probe; probing all would take too long.
-     */
+    /** Selects the healthy brokers to probe; probing all would take too long. */
     private static List<Integer> some(List<Integer> healthy) {
       return healthy.subList(0, Math.min(ASKED_MAX, healthy.size()));
     }
 
-    /**
-     * Checks that idle brokers have released all write memory.
-     */
+    /** Checks that idle brokers have released all write memory. */
     private void givesBack(List<Integer> healthy) {
       // A client's last write may still be under way.
       boolean unused =

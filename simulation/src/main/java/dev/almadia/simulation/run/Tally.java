@@ -8,9 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * Accumulates the totals of runs. Any thread.
- */
+/** Accumulates the totals of runs. Any thread. */
 final class Tally {
   private static final int VACUOUS_SEEDS_MAX = 10;
 

@@ -6,6 +6,7 @@ import java.util.SortedMap;
 
 /**
  * The totals of many runs. Immutable.
+ *
  * @param done seeds that were run to their end or their violation
  * @param repeated seeds among them that were run twice, to see whether both are the same
  * @param vacuous seeds whose run had too little traffic to mean anything

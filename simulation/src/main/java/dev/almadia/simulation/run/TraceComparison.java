@@ -12,7 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the first difference between two runs of a spec. The first trace goes to a temporary file because it may exceed memory. The second is compared as it is produced.
+ * Finds the first difference between two runs of a spec. The first trace goes to a temporary file
+ * because it may exceed memory. The second is compared as it is produced.
  */
 final class TraceComparison {
   private final BufferedReader first;

@@ -4,9 +4,7 @@ package dev.almadia.simulation.run;
 import java.util.Map;
 import java.util.SortedMap;
 
-/**
- * Counts operations by outcome.
- */
+/** Counts operations by outcome. */
 final class Traffic {
   private Traffic() {}
 

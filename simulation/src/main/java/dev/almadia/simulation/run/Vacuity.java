@@ -10,7 +10,10 @@ import java.util.Locale;
 
 /**
  * Decides whether a search without violations tested enough.
- * <p>A run is vacuous if it had fewer than {@link SearchSpec#OPERATIONS_MIN} operations or less than half succeeded. A search is vacuous if nothing ran, if more than a tenth of its runs are vacuous, or if an expected fault never occurred in {@link #RUNS_EXPECTED} or more runs.
+ *
+ * <p>A run is vacuous if it had fewer than {@link SearchSpec#OPERATIONS_MIN} operations or less
+ * than half succeeded. A search is vacuous if nothing ran, if more than a tenth of its runs are
+ * vacuous, or if an expected fault never occurred in {@link #RUNS_EXPECTED} or more runs.
  */
 public final class Vacuity {
   /** After so many runs each kind of fault must have been there. */

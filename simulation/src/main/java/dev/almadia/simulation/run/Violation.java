@@ -3,8 +3,10 @@ package dev.almadia.simulation.run;
 
 /**
  * A violated guarantee.
+ *
  * @param guarantee its number, such as {@code G1}
- * @param rule what was checked, in a few words that are the same for every such violation, such as {@code one leader per term}
+ * @param rule what was checked, in a few words that are the same for every such violation, such as
+ *     {@code one leader per term}
  * @param text what was seen; one line
  * @param atNanos when, in virtual time
  */

@@ -8,6 +8,7 @@ import java.util.List;
 
 /**
  * A scenario's requirements on its cluster. The seed draws the rest.
+ *
  * @param sizes numbers of brokers to choose from; empty: as drawn
  * @param tiny always tiny limits
  * @param driftPpmMin clocks may run fast or slow by at least this

@@ -3,9 +3,7 @@ package dev.almadia.simulation.scenario;
 
 import dev.almadia.simulation.kernel.SimRandom;
 
-/**
- * Selects which brokers are healed before the cluster must converge.
- */
+/** Selects which brokers are healed before the cluster must converge. */
 public enum Ending {
   /** Everything. */
   HEAL_ALL,

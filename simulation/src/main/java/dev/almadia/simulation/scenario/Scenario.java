@@ -15,6 +15,7 @@ import java.util.Set;
 
 /**
  * The faults, cluster and clients of a simulation. Immutable. Add new ones to {@link Scenarios}.
+ *
  * @param name for the command line: small letters and hyphens
  * @param text what it is, one line
  * @param kinds of fault that may be in it
@@ -176,7 +177,9 @@ public record Scenario(
 
   /**
    * Draws the fault plan for a seed.
-   * @param named kinds that must all occur, even if the scenario lacks them; empty to draw from the scenario's
+   *
+   * @param named kinds that must all occur, even if the scenario lacks them; empty to draw from the
+   *     scenario's
    * @throws IllegalArgumentException if there is no such kind
    */
   public FaultPlan plan(SimRandom random, FaultShape shape, Set<String> named) {

@@ -8,9 +8,7 @@ import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
 import java.util.List;
 
-/**
- * The table of all scenarios.
- */
+/** The table of all scenarios. */
 public final class Scenarios {
   /** Tests of what happens at a moment need many such moments. */
   private static final Intensity OFTEN = new Intensity(4, 10, 60, false);
@@ -165,10 +163,7 @@ public final class Scenarios {
                   MIX)
               .withCuts()
               .withResenders(new Resenders(4, 0)),
-          Scenario.of(
-                  "record-ids",
-                  "the mix with trimmed logs and deduplication by record id",
-                  MIX)
+          Scenario.of("record-ids", "the mix with trimmed logs and deduplication by record id", MIX)
               .withCuts()
               .withResenders(new Resenders(0, 4)),
           Scenario.of(

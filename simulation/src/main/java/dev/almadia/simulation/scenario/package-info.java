@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Scenarios: the kinds and rate of faults, and the cluster to run them on.
- */
+/** Scenarios: the kinds and rate of faults, and the cluster to run them on. */
 @NullMarked
 package dev.almadia.simulation.scenario;
 

@@ -28,7 +28,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, describes, updates, deletes and recreates topics. Each topic name belongs to one administrator.
+ * Creates, describes, updates, deletes and recreates topics. Each topic name belongs to one
+ * administrator.
  */
 final class AdminClient implements WorkloadClient {
   private static final long DEADLINE_MILLIS = 6_000;

@@ -18,7 +18,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The error of a call or of one of its parts, decoded from the status and ErrorInfo according to errors.proto. Immutable.
+ * The error of a call or of one of its parts, decoded from the status and ErrorInfo according to
+ * errors.proto. Immutable.
+ *
  * @param code gRPC status code
  * @param reason stable reason such as NO_LEADER; empty if the status carried none of ours
  * @param metadata the values in the message, by name

@@ -28,7 +28,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one client's calls. It keeps a channel per broker, sets deadlines on the client's clock and checks responses.
+ * Makes one client's calls. It keeps a channel per broker, sets deadlines on the client's clock and
+ * checks responses.
  */
 final class Caller {
   private static final double STAYS = 0.9;

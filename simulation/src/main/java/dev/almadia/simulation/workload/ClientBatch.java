@@ -7,9 +7,7 @@ import dev.almadia.v1.RecordBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A client's batch, from the first attempt to its final outcome.
- */
+/** A client's batch, from the first attempt to its final outcome. */
 interface ClientBatch {
   /** Where it goes. */
   KnownTopic topic();

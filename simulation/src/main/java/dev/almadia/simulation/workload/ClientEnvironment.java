@@ -11,29 +11,25 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * The environment of workload clients: brokers to call, a clock, and a sink for violations. It is either a simulated cluster or real broker processes in real time.
+ * The environment of workload clients: brokers to call, a clock, and a sink for violations. It is
+ * either a simulated cluster or real broker processes in real time.
+ *
  * <p>Event loop thread only. Responses arrive on that thread too.
  */
 public interface ClientEnvironment {
   /** A process for one more client. Its id is the client's number in the history, negative. */
   SimProcess newClient();
 
-  /**
-   * Opens a channel from a client to a broker's public port.
-   */
+  /** Opens a channel from a client to a broker's public port. */
   ManagedChannel channel(SimProcess client, int broker);
 
-  /**
-   * The clock for a client's deadlines.
-   */
+  /** The clock for a client's deadlines. */
   Deadline.Ticker ticker(SimProcess client);
 
   /** The clock of the history. */
   long nowNanos();
 
-  /**
-   * Ids of the current brokers, running or not; ascending.
-   */
+  /** Ids of the current brokers, running or not; ascending. */
   List<Integer> brokers();
 
   /** Whether there is, or was, such a broker. */
@@ -42,9 +38,7 @@ public interface ClientEnvironment {
   /** How many brokers may be given new replicas. */
   int activeBrokers();
 
-  /**
-   * How long a call may outlive its deadline, to allow for a slow machine.
-   */
+  /** How long a call may outlive its deadline, to allow for a slow machine. */
   long lateMillisMax();
 
   /** The names of all topics and groups begin with it. */
@@ -55,21 +49,15 @@ public interface ClientEnvironment {
    */
   OptionalLong topicId(String topic);
 
-  /**
-   * Whether every broker resolves the name to this incarnation. Polled until true.
-   */
+  /** Whether every broker resolves the name to this incarnation. Polled until true. */
   boolean isKnownEverywhere(Topic made);
 
   /** A client was told that records are in a partition. */
   void acknowledged(PartitionId partition, long firstOffset, int records);
 
-  /**
-   * Reports a {@link dev.almadia.simulation.run.Violation}.
-   */
+  /** Reports a {@link dev.almadia.simulation.run.Violation}. */
   void broken(String guarantee, String rule, String text);
 
-  /**
-   * Runs until the condition holds. Returns false on timeout.
-   */
+  /** Runs until the condition holds. Returns false on timeout. */
   boolean runUntil(long millisMax, BooleanSupplier holds);
 }

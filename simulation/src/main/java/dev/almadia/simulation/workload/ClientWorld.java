@@ -6,9 +6,7 @@ import dev.almadia.history.Recorder;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * State shared by the clients of one run.
- */
+/** State shared by the clients of one run. */
 final class ClientWorld {
   private final ClientEnvironment environment;
   private final Recorder recorder;

@@ -34,7 +34,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An administrator that requests broker and replica operations based on a slightly stale view. A refusal with a reason is acceptable.
+ * An administrator that requests broker and replica operations based on a slightly stale view. A
+ * refusal with a reason is acceptable.
  */
 final class ClusterAdminClient implements WorkloadClient {
   private static final long DEADLINE_MILLIS = 8_000;
@@ -277,7 +278,9 @@ final class ClusterAdminClient implements WorkloadClient {
         response -> {
           unexplained =
               response.getOperationsList().stream()
-                  .filter(one -> one.getBlockersList().stream().noneMatch(ClusterAdminClient::isForPeople))
+                  .filter(
+                      one ->
+                          one.getBlockersList().stream().noneMatch(ClusterAdminClient::isForPeople))
                   .map(ClusterAdminClient::text)
                   .findFirst()
                   .orElse(null);

@@ -158,7 +158,8 @@ final class ConsumeCall implements ClientResponseObserver<ConsumeRequest, Consum
     opened = true;
     switch (message.getMessageCase()) {
       case GOING_AWAY -> goingAway(message.getGoingAway().getGraceMs());
-      case MESSAGE_NOT_SET -> caller.world().responseChecks().wrong("a message says something", where());
+      case MESSAGE_NOT_SET ->
+          caller.world().responseChecks().wrong("a message says something", where());
       default -> listener.received(message, where());
     }
     if (dawdles()) {

@@ -31,7 +31,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends a record whose value length takes six bytes. Java parses it and other languages do not, so the broker must reject it: it would block their readers permanently.
+ * Sends a record whose value length takes six bytes. Java parses it and other languages do not, so
+ * the broker must reject it: it would block their readers permanently.
  */
 final class EncodingProbe {
   private static final String TOPIC = "fresh-encoding";

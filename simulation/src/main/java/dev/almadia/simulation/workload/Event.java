@@ -6,6 +6,7 @@ import dev.almadia.v1.Record;
 
 /**
  * An event with a record id, which may be sent repeatedly. Immutable.
+ *
  * @param partition its partition, chosen by key, by id or explicitly
  */
 record Event(Value value, Record record, int partition) {}

@@ -18,7 +18,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to send events; a resend is a new batch. The history has one operation per event, because some of them may already be anywhere in the log.
+ * One attempt to send events; a resend is a new batch. The history has one operation per event,
+ * because some of them may already be anywhere in the log.
  */
 final class EventBatch implements ClientBatch {
   private static final double TWIN_SHARE = 0.1;
@@ -130,7 +131,10 @@ final class EventBatch implements ClientBatch {
       }
     }
     if (open.stream().anyMatch(begun -> begun != null)) {
-      caller.world().responseChecks().wrong("each record has a result", where + ": not all of " + this);
+      caller
+          .world()
+          .responseChecks()
+          .wrong("each record has a result", where + ": not all of " + this);
     }
     return problem;
   }

@@ -13,7 +13,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Generates one client's events, without sequence numbers. It resends events while the first attempt is in flight, long afterwards, and mixed with new ones. This models a gateway whose caller retries, or two sources that saw the same event.
+ * Generates one client's events, without sequence numbers. It resends events while the first
+ * attempt is in flight, long afterwards, and mixed with new ones. This models a gateway whose
+ * caller retries, or two sources that saw the same event.
  */
 final class Events implements BatchSource {
   /** Their bytes must be the same on every JDK, and gzip is a matter of the JDK. */

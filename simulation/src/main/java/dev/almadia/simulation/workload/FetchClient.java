@@ -17,7 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads with sequential Fetch calls. It mostly continues from its position and sometimes seeks to the start, the end, a timestamp or an earlier offset.
+ * Reads with sequential Fetch calls. It mostly continues from its position and sometimes seeks to
+ * the start, the end, a timestamp or an earlier offset.
  */
 final class FetchClient implements WorkloadClient {
   private static final List<Integer> WAITS_MILLIS = List.of(0, 0, 50, 300, 2_000);

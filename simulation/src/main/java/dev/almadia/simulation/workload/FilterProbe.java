@@ -27,7 +27,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks commits behind a filter. A member commits the offset after its last record, as clients do. The commit must also cover the filtered records that follow, because some clients release a partition only when all of it is committed.
+ * Checks commits behind a filter. A member commits the offset after its last record, as clients do.
+ * The commit must also cover the filtered records that follow, because some clients release a
+ * partition only when all of it is committed.
  */
 final class FilterProbe implements ConsumeCall.Listener {
   private static final String TOPIC = "fresh-filter";

@@ -21,7 +21,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * After healing, reads each partition in turn up to its linearizable end. Failed calls are retried until they succeed.
+ * After healing, reads each partition in turn up to its linearizable end. Failed calls are retried
+ * until they succeed.
  */
 final class FinalReads {
   private static final long DEADLINE_MILLIS = 5_000;

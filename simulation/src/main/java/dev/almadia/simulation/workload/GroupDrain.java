@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload;
 
+import dev.almadia.history.AssignmentId;
 import dev.almadia.history.Commit;
 import dev.almadia.history.PartitionId;
 import dev.almadia.history.Recorder;
-import dev.almadia.history.AssignmentId;
 import dev.almadia.v1.CommittedOffset;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
 import dev.almadia.v1.GetCommittedOffsetsResponse;
@@ -16,7 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * After healing, runs a well-behaved member until its group reaches the end of its topics. Every acknowledged record must be delivered and committed.
+ * After healing, runs a well-behaved member until its group reaches the end of its topics. Every
+ * acknowledged record must be delivered and committed.
  */
 final class GroupDrain {
   private static final long DEADLINE_MILLIS = 5_000;
@@ -124,7 +125,11 @@ final class GroupDrain {
             session,
             call ->
                 Commit.begun(
-                    call, partition, AssignmentId.nobody(terms.group()), Commit.Kind.READ, Commit.NONE));
+                    call,
+                    partition,
+                    AssignmentId.nobody(terms.group()),
+                    Commit.Kind.READ,
+                    Commit.NONE));
   }
 
   private void answered(

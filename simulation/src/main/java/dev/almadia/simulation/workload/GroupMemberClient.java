@@ -8,7 +8,9 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer group member that receives records, commits them and releases partitions. It leaves or crashes, and returns in time or too late, with the same or a new id. It may also rejoin while its old stream continues as a zombie.
+ * A consumer group member that receives records, commits them and releases partitions. It leaves or
+ * crashes, and returns in time or too late, with the same or a new id. It may also rejoin while its
+ * old stream continues as a zombie.
  */
 final class GroupMemberClient implements WorkloadClient, MemberStream.Owner {
   private static final long REOPEN_MILLIS_MAX = 500;

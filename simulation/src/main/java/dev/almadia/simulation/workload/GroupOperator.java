@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload;
 
+import dev.almadia.history.AssignmentId;
 import dev.almadia.history.Commit;
 import dev.almadia.history.Outcome;
 import dev.almadia.history.PartitionId;
 import dev.almadia.history.Recorder;
-import dev.almadia.history.AssignmentId;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.CommitOffsetsResponse;
@@ -38,7 +38,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Administers running consumer groups: reads committed offsets, pauses groups, removes members and, where the group allows it, resets offsets.
+ * Administers running consumer groups: reads committed offsets, pauses groups, removes members and,
+ * where the group allows it, resets offsets.
  */
 final class GroupOperator implements WorkloadClient {
   private static final long PAUSE_MILLIS = 700;
@@ -134,7 +135,8 @@ final class GroupOperator implements WorkloadClient {
         .begin(
             caller.client(),
             session,
-            call -> Commit.begun(call, partition, AssignmentId.nobody(terms.group()), kind, offset));
+            call ->
+                Commit.begun(call, partition, AssignmentId.nobody(terms.group()), kind, offset));
   }
 
   private static TopicPartition source(PartitionId partition) {

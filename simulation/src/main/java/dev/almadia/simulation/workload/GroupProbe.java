@@ -14,7 +14,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks consumer groups on a healed cluster: one member gets all partitions, two share them, a handover loses nothing, and a leaving member hands over immediately. A failed step ends the probe.
+ * Checks consumer groups on a healed cluster: one member gets all partitions, two share them, a
+ * handover loses nothing, and a leaving member hands over immediately. A failed step ends the
+ * probe.
  */
 final class GroupProbe {
   private static final String TOPIC = "fresh-groups";

@@ -13,6 +13,7 @@ import java.util.List;
 
 /**
  * The settings shared by all members of a group.
+ *
  * @param group its name
  * @param topics the subscribed topics; empty for all that match the pattern, including future ones
  * @param pattern matches the workload's topics but not those of the probes

@@ -12,7 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An idempotent producer over ProduceStream. After a failure it opens a new stream, learns its sequences, and resends or abandons the rest. Sometimes the old stream stays open and writes as a zombie; none of those writes may be applied.
+ * An idempotent producer over ProduceStream. After a failure it opens a new stream, learns its
+ * sequences, and resends or abandons the rest. Sometimes the old stream stays open and writes as a
+ * zombie; none of those writes may be applied.
  */
 final class IdempotentStreamClient implements WorkloadClient {
   private static final long REOPEN_MILLIS_MAX = 300;
@@ -143,7 +145,8 @@ final class IdempotentStreamClient implements WorkloadClient {
     if (topic != null) {
       open(
           numberings.computeIfAbsent(
-              topic.topicId(), id -> new SequenceTracker(caller, topic, producerId, style.choice())));
+              topic.topicId(),
+              id -> new SequenceTracker(caller, topic, producerId, style.choice())));
     }
   }
 

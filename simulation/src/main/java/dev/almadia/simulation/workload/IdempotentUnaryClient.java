@@ -11,7 +11,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An idempotent producer with unary calls and one batch in flight. It resends to any broker until the batch is acknowledged, sometimes twice concurrently, sometimes once more afterwards. Each record must be stored once, in sequence order.
+ * An idempotent producer with unary calls and one batch in flight. It resends to any broker until
+ * the batch is acknowledged, sometimes twice concurrently, sometimes once more afterwards. Each
+ * record must be stored once, in sequence order.
  */
 final class IdempotentUnaryClient implements WorkloadClient {
   private static final List<Long> DEADLINES_MILLIS = List.of(50L, 300L, 2_000L, 10_000L);
@@ -26,7 +28,8 @@ final class IdempotentUnaryClient implements WorkloadClient {
    * @param onceMoreShare how often it sends again what is acknowledged
    * @param pauseMillis between two batches, on average
    */
-  record Style(InFlightBatch.Choice choice, double twiceShare, double onceMoreShare, long pauseMillis) {
+  record Style(
+      InFlightBatch.Choice choice, double twiceShare, double onceMoreShare, long pauseMillis) {
     static Style draw(SimRandom random, long pauseMillis) {
       return new Style(
           random.pick(List.of(InFlightBatch.Choice.values())),

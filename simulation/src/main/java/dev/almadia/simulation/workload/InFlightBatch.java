@@ -23,7 +23,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch in flight, from the first attempt to its final outcome. The history has one operation per partition, because each partition's part is atomic and the batch is not.
+ * A batch in flight, from the first attempt to its final outcome. The history has one operation per
+ * partition, because each partition's part is atomic and the batch is not.
  */
 final class InFlightBatch implements ClientBatch {
   /** Who chooses the partition. */

@@ -7,7 +7,9 @@ import dev.almadia.v1.Topic;
 
 /**
  * One incarnation of a topic, as returned by its creation.
- * <p>Calls carry the name, not the incarnation. To keep them unambiguous, a name is reused only when no write to the previous incarnation can be in flight: see {@link TopicSlot#mayCreate}.
+ *
+ * <p>Calls carry the name, not the incarnation. To keep them unambiguous, a name is reused only
+ * when no write to the previous incarnation can be in flight: see {@link TopicSlot#mayCreate}.
  */
 final class KnownTopic {
   private final String name;

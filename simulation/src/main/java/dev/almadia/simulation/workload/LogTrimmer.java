@@ -10,9 +10,7 @@ import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.disk.StoredGroup;
 
-/**
- * Makes leaders trim their logs, as retention does. Any applied entry may be removed.
- */
+/** Makes leaders trim their logs, as retention does. Any applied entry may be removed. */
 final class LogTrimmer implements WorkloadClient {
   private final Caller caller;
   private final SimCluster cluster;

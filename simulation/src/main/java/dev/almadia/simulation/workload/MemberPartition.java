@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload;
 
+import dev.almadia.history.AssignmentId;
 import dev.almadia.history.Ownership;
 import dev.almadia.history.PartitionId;
 import dev.almadia.history.Read;
 import dev.almadia.history.Recorder;
 import dev.almadia.history.Seen;
-import dev.almadia.history.AssignmentId;
 import dev.almadia.v1.ConsumeAssigned;
 import dev.almadia.v1.ConsumeDataLoss;
 import dev.almadia.v1.ConsumeProgress;
@@ -16,7 +16,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition assigned to a member's stream. It tracks the position and records each response as an operation. Each assignment is one session of the history; the next owner or stream starts a new one.
+ * A partition assigned to a member's stream. It tracks the position and records each response as an
+ * operation. Each assignment is one session of the history; the next owner or stream starts a new
+ * one.
  */
 final class MemberPartition {
   /**
@@ -161,7 +163,10 @@ final class MemberPartition {
   }
 
   private void wrong(String rule, String text) {
-    caller.world().responseChecks().broken("G4", rule, text + ", " + partition + " at " + nextOffset);
+    caller
+        .world()
+        .responseChecks()
+        .broken("G4", rule, text + ", " + partition + " at " + nextOffset);
   }
 
   /** The member has it no more. */

@@ -18,9 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The assignments, records and commits of one membership, for the lifetime of its stream.
- */
+/** The assignments, records and commits of one membership, for the lifetime of its stream. */
 final class MemberStream implements ConsumeCall.Listener {
   private static final long PAUSE_MILLIS_MAX = 3_000;
 

@@ -12,7 +12,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * An idempotent producer with unary calls that opens itself explicitly: at the start or on demand, and sometimes while a batch's outcome is unknown. It sends one batch at a time to any broker until it is acknowledged, and sometimes once more.
+ * An idempotent producer with unary calls that opens itself explicitly: at the start or on demand,
+ * and sometimes while a batch's outcome is unknown. It sends one batch at a time to any broker
+ * until it is acknowledged, and sometimes once more.
  */
 final class OpenedProducerClient implements WorkloadClient {
   private static final List<Long> DEADLINES_MILLIS = List.of(50L, 300L, 2_000L, 10_000L);
@@ -148,7 +150,8 @@ final class OpenedProducerClient implements WorkloadClient {
     }
   }
 
-  private void failed(SequenceTracker numbering, InFlightBatch batch, CallError problem, String where) {
+  private void failed(
+      SequenceTracker numbering, InFlightBatch batch, CallError problem, String where) {
     numbering.check(problem, false, where);
     boolean fenced = problem.is("PRODUCER_FENCED");
     if (caller.world().isStopping() || (!problem.mayPass() && !fenced)) {

@@ -5,9 +5,7 @@ import dev.almadia.history.Outcome;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * Counts operations by kind and outcome, such as {@code produce applied}.
- */
+/** Counts operations by kind and outcome, such as {@code produce applied}. */
 final class OperationCounts {
   private final SortedMap<String, Long> counts = new TreeMap<>();
 

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload;
 
-/**
- * Repeats a client's action at random intervals until the workload stops.
- */
+/** Repeats a client's action at random intervals until the workload stops. */
 final class Pace {
   private final Caller caller;
   private final long pauseMillis;

@@ -22,7 +22,8 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes some batches as two occurrences of the field, which protobuf parsers merge. Generated stubs never do this, but custom encoders may.
+ * Encodes some batches as two occurrences of the field, which protobuf parsers merge. Generated
+ * stubs never do this, but custom encoders may.
  */
 final class PiecesWriter implements ClientInterceptor {
   private static final double SHARE = 0.1;

@@ -188,7 +188,8 @@ final class ProduceStreamCall<B extends ClientBatch>
       case WINDOW -> window = message.getWindow();
       case ACK -> acknowledged(message.getAck());
       case GOING_AWAY -> caller.failed(broker);
-      case MESSAGE_NOT_SET -> caller.world().responseChecks().wrong("a message says something", where());
+      case MESSAGE_NOT_SET ->
+          caller.world().responseChecks().wrong("a message says something", where());
     }
     if (window == null) {
       caller.world().responseChecks().wrong("a stream is opened first", where() + ": " + message);

@@ -3,7 +3,11 @@ package dev.almadia.simulation.workload;
 
 /**
  * Tracks the end offset that one reader was told, and checks later out-of-range errors against it.
- * <p>An offset above the end is refused only after a majority confirmed the end, so that end covers everything reported earlier. An offset below the log start needs no confirmation, and the error carries the leader's local end, as any Fetch does. A deposed leader may report a stale end, but none below what it reported before.
+ *
+ * <p>An offset above the end is refused only after a majority confirmed the end, so that end covers
+ * everything reported earlier. An offset below the log start needs no confirmation, and the error
+ * carries the leader's local end, as any Fetch does. A deposed leader may report a stale end, but
+ * none below what it reported before.
  */
 final class ReadableEnd {
   private long offset;

@@ -18,7 +18,9 @@ import dev.almadia.v1.WriteOutcome;
 import java.util.List;
 
 /**
- * Checks on a healed cluster that a record id is deduplicated during its window and free afterwards. The check applies only while the same healthy broker leads, since other clocks may stay wrong. A failed step ends the probe.
+ * Checks on a healed cluster that a record id is deduplicated during its window and free
+ * afterwards. The check applies only while the same healthy broker leads, since other clocks may
+ * stay wrong. A failed step ends the probe.
  */
 final class RecordIdProbe {
   private static final String TOPIC = "fresh-ids";
@@ -119,7 +121,10 @@ final class RecordIdProbe {
     if (leader == later.getHint().getLeaderBrokerId() && brokers.contains(leader)) {
       String text = later.getOutcome() + " at " + later.getFirstOffset();
       String before = ", first " + first.getOutcome() + " at " + first.getFirstOffset();
-      caller.world().responseChecks().broken("G6", rule, "broker " + leader + " said " + text + before);
+      caller
+          .world()
+          .responseChecks()
+          .broken("G6", rule, "broker " + leader + " said " + text + before);
     }
   }
 }

@@ -22,9 +22,7 @@ import dev.almadia.v1.RecordSet;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Reads the committed part of each replica directly from the disks, bypassing broker code.
- */
+/** Reads the committed part of each replica directly from the disks, bypassing broker code. */
 final class ReplicaLogs {
   private static final int NOBODY = 0;
 

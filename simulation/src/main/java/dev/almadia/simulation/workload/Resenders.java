@@ -5,8 +5,10 @@ import dev.almadia.simulation.kernel.SimRandom;
 
 /**
  * Numbers of clients that resend and rely on deduplication.
+ *
  * @param numbered idempotent producers
- * @param identified clients with record ids; if there are any, most topics have a deduplication window
+ * @param identified clients with record ids; if there are any, most topics have a deduplication
+ *     window
  */
 public record Resenders(int numbered, int identified) {
   /** None. */

@@ -15,7 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Resolves offsets: mostly the linearizable end, sometimes the start or a timestamp. It occasionally asks every broker directly, including deposed leaders.
+ * Resolves offsets: mostly the linearizable end, sometimes the start or a timestamp. It
+ * occasionally asks every broker directly, including deposed leaders.
  */
 final class ResolveClient implements WorkloadClient {
   private static final List<Long> DEADLINES_MILLIS = List.of(200L, 2_000L, 10_000L);
@@ -153,7 +154,10 @@ final class ResolveClient implements WorkloadClient {
         caller.world().responseChecks().check(where, CallError.ofPart(offset.getFailure()), false);
       } else if (offset.getOffset() < offset.getLogStartOffset()
           || offset.getOffset() > offset.getHighWatermark()) {
-        caller.world().responseChecks().wrong("a resolved offset is in range", where + ": " + offset);
+        caller
+            .world()
+            .responseChecks()
+            .wrong("a resolved offset is in range", where + ": " + offset);
       }
       // Of a name that was used again nobody knows which incarnation answered.
       boolean counts = !failed && topic.isOnlyOne();

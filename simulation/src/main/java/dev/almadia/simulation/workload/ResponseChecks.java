@@ -7,14 +7,13 @@ import dev.almadia.v1.WriteOutcome;
 import io.grpc.Status;
 import java.util.List;
 
-/**
- * Detects responses that a broker must never send, under any fault.
- */
+/** Detects responses that a broker must never send, under any fault. */
 final class ResponseChecks {
   private static final List<String> PLACES = List.of("broker_ids", "to_broker_id", "moves");
 
   /**
-   * Errors that must never occur: clients send only valid requests, and corruption between brokers is not their fault.
+   * Errors that must never occur: clients send only valid requests, and corruption between brokers
+   * is not their fault.
    */
   private static final List<String> NOT_UNDERSTOOD =
       List.of(
@@ -24,9 +23,7 @@ final class ResponseChecks {
           "SIZE_MISMATCH",
           "MALFORMED_RECORDS");
 
-  /**
-   * Receives violations.
-   */
+  /** Receives violations. */
   @FunctionalInterface
   interface Judge {
     /** See {@link ClientEnvironment#broken}. */
@@ -39,9 +36,7 @@ final class ResponseChecks {
     this.judge = judge;
   }
 
-  /**
-   * Reports a violated guarantee.
-   */
+  /** Reports a violated guarantee. */
   void broken(String guarantee, String rule, String text) {
     judge.add(guarantee, rule, text);
   }
@@ -75,9 +70,7 @@ final class ResponseChecks {
     }
   }
 
-  /**
-   * Without a reason, only gRPC's own statuses for lost connections and deadlines are allowed.
-   */
+  /** Without a reason, only gRPC's own statuses for lost connections and deadlines are allowed. */
   private void checkBare(String where, CallError problem, boolean mayBeCancelled) {
     boolean expected =
         problem.code() == Status.Code.UNAVAILABLE
@@ -88,9 +81,7 @@ final class ResponseChecks {
     }
   }
 
-  /**
-   * Returns the error of a failed part, after checking it and its consistency with the result.
-   */
+  /** Returns the error of a failed part, after checking it and its consistency with the result. */
   CallError failureOf(PartitionResult result, String where) {
     CallError failure = CallError.ofPart(result.getFailure());
     check(where, failure, false);

@@ -10,7 +10,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * An idempotent producer's sequence numbers and unacknowledged batches in one topic. It also checks the response to opening the producer, which settles the outcome of all earlier batches.
+ * An idempotent producer's sequence numbers and unacknowledged batches in one topic. It also checks
+ * the response to opening the producer, which settles the outcome of all earlier batches.
  */
 final class SequenceTracker {
   private final Caller caller;
@@ -79,7 +80,12 @@ final class SequenceTracker {
             maker,
             topic,
             new InFlightBatch.Plan(
-                kind, choice, partition, session, true, new InFlightBatch.Numbers(producerId, first)));
+                kind,
+                choice,
+                partition,
+                session,
+                true,
+                new InFlightBatch.Numbers(producerId, first)));
     next.put(named ? partition : 0, batch.lastSequence() + 1);
     return batch;
   }

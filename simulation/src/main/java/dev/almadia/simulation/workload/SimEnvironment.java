@@ -16,7 +16,8 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * The client environment of a simulated cluster. It reads what clients cannot know directly from the brokers, which takes no virtual time and has no side effects.
+ * The client environment of a simulated cluster. It reads what clients cannot know directly from
+ * the brokers, which takes no virtual time and has no side effects.
  */
 final class SimEnvironment implements ClientEnvironment {
   private static final long LATE_MILLIS_MAX = 1_000;

@@ -9,7 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Produces over ProduceStream, pipelining batches within a window; acknowledgements arrive in order. After a failure it connects to another broker and resends or abandons unacknowledged batches.
+ * Produces over ProduceStream, pipelining batches within a window; acknowledgements arrive in
+ * order. After a failure it connects to another broker and resends or abandons unacknowledged
+ * batches.
  */
 final class StreamProducerClient implements WorkloadClient {
   private static final long REOPEN_MILLIS_MAX = 300;

@@ -102,8 +102,12 @@ final class SubscribeCall implements ClientResponseObserver<SubscribeRequest, Su
       case PROGRESS -> listener.progress(message.getProgress(), where());
       case GOING_AWAY -> goingAway(message.getGoingAway().getGraceMs());
       case DATA_LOSS ->
-          caller.world().responseChecks().wrong("a loss is skipped only for who asks for it", where());
-      case MESSAGE_NOT_SET -> caller.world().responseChecks().wrong("a message says something", where());
+          caller
+              .world()
+              .responseChecks()
+              .wrong("a loss is skipped only for who asks for it", where());
+      case MESSAGE_NOT_SET ->
+          caller.world().responseChecks().wrong("a message says something", where());
     }
     // What a broken connection has left behind comes even so; who has cancelled takes it at once.
     if (caller.random().chance(reader.slowness()) && !cancelled) {

@@ -18,7 +18,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Subscribes to one partition or a whole topic. When a stream ends, a single partition resumes at another broker, and a whole topic starts over. Each response is one operation.
+ * Subscribes to one partition or a whole topic. When a stream ends, a single partition resumes at
+ * another broker, and a whole topic starts over. Each response is one operation.
  */
 final class SubscribeClient implements WorkloadClient, SubscribeCall.Listener {
   private static final long REOPEN_MILLIS_MAX = 1_000;

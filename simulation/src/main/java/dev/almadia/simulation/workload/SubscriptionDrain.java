@@ -18,7 +18,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * After healing, subscribes to each topic in turn and reads all partitions up to their current end. Every acknowledged record must arrive. A failed stream restarts as a new session.
+ * After healing, subscribes to each topic in turn and reads all partitions up to their current end.
+ * Every acknowledged record must arrive. A failed stream restarts as a new session.
  */
 final class SubscriptionDrain implements SubscribeCall.Listener {
   private static final long STREAM_MILLIS_MAX = 10_000;

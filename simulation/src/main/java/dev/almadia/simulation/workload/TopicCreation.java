@@ -13,7 +13,8 @@ import dev.almadia.v1.TopicServiceGrpc;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Retries a topic's creation until the topic exists. An attempt without a response is resolved by a lookup, which is safe because only one administrator uses the name.
+ * Retries a topic's creation until the topic exists. An attempt without a response is resolved by a
+ * lookup, which is safe because only one administrator uses the name.
  */
 final class TopicCreation {
   private static final long DEADLINE_MILLIS = 5_000;

@@ -9,7 +9,8 @@ import dev.almadia.v1.DeleteTopicResponse;
 import dev.almadia.v1.TopicServiceGrpc;
 
 /**
- * Deletes a topic. After a refusal the topic stays. Without a response the call is retried until the topic is gone.
+ * Deletes a topic. After a refusal the topic stays. Without a response the call is retried until
+ * the topic is gone.
  */
 final class TopicDeletion {
   private static final long DEADLINE_MILLIS = 5_000;

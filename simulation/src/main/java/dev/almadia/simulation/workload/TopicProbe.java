@@ -31,7 +31,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks topics on several healthy brokers concurrently. A topic is visible on the broker that created it. An etag allows one update. A new record wakes an idle subscription, and a long poll even after another one was cancelled.
+ * Checks topics on several healthy brokers concurrently. A topic is visible on the broker that
+ * created it. An etag allows one update. A new record wakes an idle subscription, and a long poll
+ * even after another one was cancelled.
+ *
  * <p>A transient error ends the probe of that broker; other checks cover availability.
  */
 final class TopicProbe {

@@ -3,9 +3,7 @@ package dev.almadia.simulation.workload;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * A topic name across its incarnations. Only the owning administrator changes the topic.
- */
+/** A topic name across its incarnations. Only the owning administrator changes the topic. */
 final class TopicSlot {
   private final String name;
   private @Nullable KnownTopic topic;

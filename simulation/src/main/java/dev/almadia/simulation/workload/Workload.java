@@ -12,8 +12,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of one run. {@link #start} starts them. {@link #finish} stops them, waits for calls in flight, reads all data and returns the history.
- * <p>Each client is a process on a machine that never fails, and the seed determines its actions. Clients immediately report violations that they can detect alone.
+ * The clients of one run. {@link #start} starts them. {@link #finish} stops them, waits for calls
+ * in flight, reads all data and returns the history.
+ *
+ * <p>Each client is a process on a machine that never fails, and the seed determines its actions.
+ * Clients immediately report violations that they can detect alone.
  */
 public final class Workload {
   /**
@@ -70,9 +73,7 @@ public final class Workload {
     addGroups(names);
   }
 
-  /**
-   * Adds the clients that inspect simulated brokers directly.
-   */
+  /** Adds the clients that inspect simulated brokers directly. */
   private void addInsiders(SimCluster known) {
     if (options.orderPauseMillis() > 0) {
       orders = new ClusterAdminClient(newCaller(), known, options.orderPauseMillis());
@@ -161,15 +162,15 @@ public final class Workload {
     return new Caller(world, environment.newClient());
   }
 
-  /**
-   * Starts all clients.
-   */
+  /** Starts all clients. */
   public void start() {
     clients.forEach(WorkloadClient::start);
   }
 
   /**
-   * Creates the topics before starting the other clients, for environments where only the creation response identifies a topic.
+   * Creates the topics before starting the other clients, for environments where only the creation
+   * response identifies a topic.
+   *
    * @return false on timeout; no other client has started then
    */
   public boolean startWithTopics(long millisMax) {
@@ -184,6 +185,7 @@ public final class Workload {
 
   /**
    * Starts the probes on a healed, converged cluster, while the clients continue.
+   *
    * @param healthy brokers to probe
    * @return tells whether all probes have finished
    */
@@ -207,9 +209,7 @@ public final class Workload {
     return () -> questions.isDone() && encoding.isDone() && ids.isDone();
   }
 
-  /**
-   * Stops requesting broker and replica operations.
-   */
+  /** Stops requesting broker and replica operations. */
   public void stopOrders() {
     ClusterAdminClient client = orders;
     if (client != null) {
@@ -219,6 +219,7 @@ public final class Workload {
 
   /**
    * Polls the running admin operations of a healed, converged cluster.
+   *
    * @return tells whether all remaining ones wait for an operator
    */
   public BooleanSupplier askOperations() {
@@ -232,9 +233,7 @@ public final class Workload {
     return client == null ? null : client.unexplained();
   }
 
-  /**
-   * Stops new calls. Calls in flight end by their deadlines.
-   */
+  /** Stops new calls. Calls in flight end by their deadlines. */
   public void stop() {
     world.stop();
     clients.forEach(WorkloadClient::stop);
@@ -250,15 +249,15 @@ public final class Workload {
     return Collections.unmodifiableSortedMap(world.counts().asMap());
   }
 
-  /**
-   * A snapshot of the history, including pending operations.
-   */
+  /** A snapshot of the history, including pending operations. */
   public History history() {
     return world.recorder().history();
   }
 
   /**
-   * Stops the clients, waits for them and reads all data. The cluster must be healed; a failed read is a violation.
+   * Stops the clients, waits for them and reads all data. The cluster must be healed; a failed read
+   * is a violation.
+   *
    * @param healthy brokers to read from
    * @param readMillisMax time that each of the two kinds of final reads may take
    */

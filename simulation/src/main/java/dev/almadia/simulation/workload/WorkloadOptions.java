@@ -6,6 +6,7 @@ import java.util.List;
 
 /**
  * The size and mix of a workload.
+ *
  * @param topics topic names, at least 1
  * @param partitionsMax of a topic, at least 1
  * @param replicasWanted replicas of a topic at least, where there are so many brokers
@@ -17,7 +18,8 @@ import java.util.List;
  * @param orderPauseMillis interval between broker and replica operations; 0 for none
  * @param cutPauseMillis interval between log trims; 0 for none
  * @param resenders clients that rely on deduplication
- * @param consumers consumer groups; with them topic names are not reused, because groups resolve names themselves
+ * @param consumers consumer groups; with them topic names are not reused, because groups resolve
+ *     names themselves
  * @param retentionMillis retention of topics, far longer than a run; 0 for the default
  */
 public record WorkloadOptions(

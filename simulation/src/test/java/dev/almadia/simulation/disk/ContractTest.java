@@ -26,9 +26,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that violations of the store's contract are rejected.
- */
+/** Tests that violations of the store's contract are rejected. */
 class ContractTest {
   private final SimDisk disk = new SimDisk(new SimRandom(1), 1 << 20);
   private final SimLogStore store = disk.open();

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a real store, killed anywhere in a round, leaves a state that the simulated disk can leave too. Module storage tests crashes outside rounds.
+ * Tests that a real store, killed anywhere in a round, leaves a state that the simulated disk can
+ * leave too. Module storage tests crashes outside rounds.
  */
 class SameCrashTest {
   private static final int TRIES = 20;

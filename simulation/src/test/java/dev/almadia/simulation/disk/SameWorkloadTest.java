@@ -24,9 +24,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that the simulated and the real store give the same results for the same input.
- */
+/** Tests that the simulated and the real store give the same results for the same input. */
 class SameWorkloadTest {
   @TempDir Path temp;
 

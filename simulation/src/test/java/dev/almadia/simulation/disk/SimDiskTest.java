@@ -23,9 +23,7 @@ import java.util.TreeSet;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests which data survives crashes, power losses, I/O errors and corruption.
- */
+/** Tests which data survives crashes, power losses, I/O errors and corruption. */
 class SimDiskTest {
   private static final long CAPACITY_BYTES = 1 << 20;
 

@@ -16,9 +16,7 @@ import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/**
- * Creates converged clusters with one topic.
- */
+/** Creates converged clusters with one topic. */
 final class Clusters {
   private static final long REST_MILLIS_MAX = 60_000;
 

@@ -11,16 +11,15 @@ import dev.almadia.simulation.net.SimNetwork;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the state that remains when one of several overlapping faults ends.
- */
+/** Tests the state that remains when one of several overlapping faults ends. */
 class OverlapTest {
   private static final long LATER = Long.MAX_VALUE / 2;
 
   private final SimCluster cluster = Clusters.resting(new SimRandom(1), 3);
   private final SimBroker broker = cluster.broker(1);
   private final SimNetwork network = cluster.world().network();
-  private final FaultInjector injector = new FaultInjector(cluster, new FaultShape(3, 1, List.of(3)));
+  private final FaultInjector injector =
+      new FaultInjector(cluster, new FaultShape(3, 1, List.of(3)));
 
   private ActiveFault active() {
     return injector.open(new SimRandom(2), LATER);
@@ -117,7 +116,8 @@ class OverlapTest {
 
   @Test
   void ofTroubleOnOneWayTheWorstCounts() {
-    LinkImpairment both = LinkImpairment.loss(0.1).and(LinkImpairment.loss(0.3)).and(LinkImpairment.CUT);
+    LinkImpairment both =
+        LinkImpairment.loss(0.1).and(LinkImpairment.loss(0.3)).and(LinkImpairment.CUT);
     assertThat(both.loss()).isEqualTo(0.3);
     assertThat(both.cut()).isTrue();
     assertThat(LinkImpairment.NONE.and(both)).isEqualTo(both);

@@ -51,9 +51,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Minimal regression tests for bugs that the simulator found.
- */
+/** Minimal regression tests for bugs that the simulator found. */
 class FoundBugsTest {
   private static final String NAME = "orders";
 

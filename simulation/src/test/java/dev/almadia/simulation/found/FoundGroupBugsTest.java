@@ -45,9 +45,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Minimal regression tests for consumer group bugs that the simulator found.
- */
+/** Minimal regression tests for consumer group bugs that the simulator found. */
 class FoundGroupBugsTest {
   private static final String TOPIC = "orders";
   private static final String GROUP = "readers";

@@ -41,7 +41,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests client calls while one of three brokers is isolated or paused. Calls must not wait on silent connections and then exhaust the broker's retry budget. On TCP a one-way cut has the same effect, because missing acknowledgements stop the other direction; simulated connections need none.
+ * Tests client calls while one of three brokers is isolated or paused. Calls must not wait on
+ * silent connections and then exhaust the broker's retry budget. On TCP a one-way cut has the same
+ * effect, because missing acknowledgements stop the other direction; simulated connections need
+ * none.
  */
 class SilentBrokerTest {
   private static final String NAME = "orders";

@@ -7,7 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulator inside one class loader. Only JDK types cross the boundary, because project classes differ on each side. Any thread.
+ * The simulator inside one class loader. Only JDK types cross the boundary, because project classes
+ * differ on each side. Any thread.
  */
 final class LoadedSimulator {
   /**

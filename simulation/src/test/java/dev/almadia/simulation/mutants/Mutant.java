@@ -7,6 +7,7 @@ import java.util.List;
 
 /**
  * A bug that can be planted. Immutable.
+ *
  * @param name of its file, without the ending
  * @param breaks what is wrong then, in one line
  * @param classes its bug classes as listed in docs/planted-bugs.md, or "new"

@@ -7,7 +7,8 @@ import java.io.UncheckedIOException;
 import java.util.Map;
 
 /**
- * Reloads the project's classes, some of them mutated, and shares libraries and generated API classes. A mutated and a correct broker can thus run in one process.
+ * Reloads the project's classes, some of them mutated, and shares libraries and generated API
+ * classes. A mutated and a correct broker can thus run in one process.
  */
 final class MutantLoader extends ClassLoader {
   private static final String OURS = "dev.almadia.";

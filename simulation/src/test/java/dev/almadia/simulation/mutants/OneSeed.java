@@ -6,9 +6,7 @@ import dev.almadia.simulation.run.Simulator;
 import dev.almadia.simulation.run.Violation;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The simulator's entry point for callers in another class loader.
- */
+/** The simulator's entry point for callers in another class loader. */
 public final class OneSeed {
   private OneSeed() {}
 

@@ -7,6 +7,7 @@ import java.util.List;
 
 /**
  * Replaces lines of a source file. The lines are located by content and must occur exactly once.
+ *
  * @param file path from the root of the repository
  * @param before lines as they are, those around the change included
  * @param after lines as they become

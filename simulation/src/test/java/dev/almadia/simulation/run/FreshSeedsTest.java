@@ -13,7 +13,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs new random seeds in every build, within a time limit.
- * <p>{@code -Dalmadia.fresh.count=300 -Dalmadia.fresh.minutes=0.5 -Dalmadia.fresh.base=SEED} set the seeds per scenario, the time limit, and the first seed for repeating a run.
+ *
+ * <p>{@code -Dalmadia.fresh.count=300 -Dalmadia.fresh.minutes=0.5 -Dalmadia.fresh.base=SEED} set
+ * the seeds per scenario, the time limit, and the first seed for repeating a run.
  */
 @Isolated("it takes all processors, and its time is limited")
 class FreshSeedsTest {

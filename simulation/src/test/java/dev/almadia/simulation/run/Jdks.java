@@ -15,9 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Finds the JDKs on this machine.
- */
+/** Finds the JDKs on this machine. */
 final class Jdks {
   /** Names one more, from which this is started in preference to others of its version. */
   static final String PROPERTY = "almadia.newer.jdk";

@@ -11,9 +11,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/**
- * Compares reports with expected files.
- */
+/** Compares reports with expected files. */
 class ReportTest {
   private static void assertLines(List<String> lines, String file) throws IOException {
     try (InputStream in = ReportTest.class.getResourceAsStream("/run/" + file)) {

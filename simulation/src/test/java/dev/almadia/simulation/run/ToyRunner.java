@@ -12,7 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fake simulator. Each seed draws a fault schedule, and every tenth seed fails once three of its faults have occurred.
+ * A fake simulator. Each seed draws a fault schedule, and every tenth seed fails once three of its
+ * faults have occurred.
  */
 final class ToyRunner implements SeedRunner {
   private static final long STEP_NANOS = 500_000_000;

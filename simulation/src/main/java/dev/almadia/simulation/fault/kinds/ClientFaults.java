@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.fault.kinds;
 
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.LinkImpairment;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/**
- * Faults between clients and brokers.
- */
+/** Faults between clients and brokers. */
 final class ClientFaults {
   private static final int EVERY_MILLIS_MAX = 2_000;
 
@@ -25,10 +23,7 @@ final class ClientFaults {
                 ClientFaults::clientCut)
             .lasting(200, 15_000)
             .withClients(),
-        Kind.of(
-                "client-lost",
-                "a client is cut off from all brokers",
-                ClientFaults::clientLost)
+        Kind.of("client-lost", "a client is cut off from all brokers", ClientFaults::clientLost)
             .lasting(200, 8_000)
             .withClients(),
         Kind.of(
@@ -64,7 +59,8 @@ final class ClientFaults {
     int client = random.pick(shape.allClients());
     return Fault.of(
         FaultShape.text(client) + " is cut off from all",
-        active -> shape.all().forEach(broker -> active.troubleBoth(client, broker, LinkImpairment.CUT)));
+        active ->
+            shape.all().forEach(broker -> active.troubleBoth(client, broker, LinkImpairment.CUT)));
   }
 
   /** Clients do not learn what became of their calls. */

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.fault.kinds;
 
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.LinkImpairment;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/**
- * Network partitions between brokers.
- */
+/** Network partitions between brokers. */
 final class CutFaults {
   private static final List<Integer> TURNS_MILLIS_MAX = List.of(20, 200, 2_000);
 
@@ -22,10 +20,7 @@ final class CutFaults {
         Kind.of("isolate", "a broker is isolated from the others", CutFaults::isolate)
             .lasting(200, 20_000)
             .withBrokers(2),
-        Kind.of(
-                "halves",
-                "the network splits into two halves",
-                CutFaults::halves)
+        Kind.of("halves", "the network splits into two halves", CutFaults::halves)
             .lasting(200, 10_000)
             .withBrokers(2),
         Kind.of(
@@ -72,7 +67,10 @@ final class CutFaults {
   private static void isolateNow(ActiveFault active, int broker, boolean withClients) {
     active.shapeNetwork((from, to) -> from != broker && to != broker);
     if (withClients) {
-      active.shape().allClients().forEach(client -> active.troubleBoth(client, broker, LinkImpairment.CUT));
+      active
+          .shape()
+          .allClients()
+          .forEach(client -> active.troubleBoth(client, broker, LinkImpairment.CUT));
     }
   }
 
@@ -130,7 +128,8 @@ final class CutFaults {
   /** One broker hears nobody. */
   private static Fault deaf(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
-    return Fault.of(target.text() + " hears no other", active -> deafen(active, target.choose(active)));
+    return Fault.of(
+        target.text() + " hears no other", active -> deafen(active, target.choose(active)));
   }
 
   private static void deafen(ActiveFault active, int broker) {
@@ -140,7 +139,8 @@ final class CutFaults {
   /** One broker is heard by nobody. */
   private static Fault mute(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
-    return Fault.of(target.text() + " is not heard", active -> muteNow(active, target.choose(active)));
+    return Fault.of(
+        target.text() + " is not heard", active -> muteNow(active, target.choose(active)));
   }
 
   private static void muteNow(ActiveFault active, int broker) {

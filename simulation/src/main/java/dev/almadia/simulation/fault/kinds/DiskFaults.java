@@ -5,17 +5,15 @@ import static dev.almadia.simulation.fault.kinds.Kind.Trait.LOSES_UNSYNCED;
 import static dev.almadia.simulation.fault.kinds.Kind.Trait.NEEDS_LASTING_PROCESSES;
 import static dev.almadia.simulation.fault.kinds.Kind.Trait.RESTARTS_BROKERS;
 
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.LinkImpairment;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/**
- * Slow, failing, full and corrupt disks.
- */
+/** Slow, failing, full and corrupt disks. */
 final class DiskFaults {
   private static final List<Long> PAUSES_MILLIS = List.of(5L, 30L, 200L, 1_000L);
   private static final int STEPS_MILLIS = 100;
@@ -85,7 +83,8 @@ final class DiskFaults {
   /** One disk stands still. */
   private static Fault diskStall(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
-    return Fault.of("disk of " + FaultShape.text(broker) + " stalls", active -> stall(active, broker));
+    return Fault.of(
+        "disk of " + FaultShape.text(broker) + " stalls", active -> stall(active, broker));
   }
 
   /** What begins in a stall is done when the stall is over, so the pause gets shorter. */

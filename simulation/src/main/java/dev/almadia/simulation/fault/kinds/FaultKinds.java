@@ -6,9 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * All kinds of fault.
- */
+/** All kinds of fault. */
 public final class FaultKinds {
   private static final List<FaultKind> ALL =
       Stream.of(

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.fault.kinds;
 
+import dev.almadia.simulation.fault.DurationRange;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.DurationRange;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -12,6 +12,7 @@ import java.util.function.Predicate;
 
 /**
  * One row of a fault table.
+ *
  * @param condition selects the clusters that support it
  * @param drawing draws one fault of this kind
  */
@@ -37,7 +38,8 @@ record Kind(
   }
 
   Kind lasting(long minMillis, long maxMillis) {
-    return new Kind(name, text, new DurationRange(minMillis, maxMillis), condition, traits, drawing);
+    return new Kind(
+        name, text, new DurationRange(minMillis, maxMillis), condition, traits, drawing);
   }
 
   Kind withBrokers(int min) {

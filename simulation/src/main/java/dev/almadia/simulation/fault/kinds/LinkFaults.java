@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.fault.kinds;
 
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.LinkImpairment;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/**
- * Delay, loss, duplication and corruption on links between brokers.
- */
+/** Delay, loss, duplication and corruption on links between brokers. */
 final class LinkFaults {
   private static final List<Long> DELAYS_MILLIS = List.of(60L, 200L, 700L, 2_000L);
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -52,10 +50,7 @@ final class LinkFaults {
                 LinkFaults::reorder)
             .lasting(1_000, 20_000)
             .withBrokers(2),
-        Kind.of(
-                "wire-flips",
-                "bits flip in some messages between brokers",
-                LinkFaults::wireFlips)
+        Kind.of("wire-flips", "bits flip in some messages between brokers", LinkFaults::wireFlips)
             .lasting(1_000, 20_000)
             .withBrokers(2),
         Kind.of(
@@ -96,19 +91,22 @@ final class LinkFaults {
   /** A network that repeats. */
   private static Fault duplicates(SimRandom random, FaultShape shape) {
     double share = random.pick(DUPLICATES_SHARES);
-    return Fault.of("share twice " + share, active -> active.troubleAll(LinkImpairment.duplicates(share)));
+    return Fault.of(
+        "share twice " + share, active -> active.troubleAll(LinkImpairment.duplicates(share)));
   }
 
   /** A network that shuffles. */
   private static Fault reorder(SimRandom random, FaultShape shape) {
     double share = random.pick(REORDER_SHARES);
-    return Fault.of("share overtaken " + share, active -> active.troubleAll(LinkImpairment.reorder(share)));
+    return Fault.of(
+        "share overtaken " + share, active -> active.troubleAll(LinkImpairment.reorder(share)));
   }
 
   /** A network that changes bytes. */
   private static Fault wireFlips(SimRandom random, FaultShape shape) {
     double share = random.pick(WIRE_FLIPS_SHARES);
-    return Fault.of("share changed " + share, active -> active.troubleAll(LinkImpairment.flips(share)));
+    return Fault.of(
+        "share changed " + share, active -> active.troubleAll(LinkImpairment.flips(share)));
   }
 
   /** Connections do not last. */

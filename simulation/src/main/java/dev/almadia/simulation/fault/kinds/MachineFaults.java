@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.fault.kinds;
 
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/**
- * Wrong clocks and slow CPUs.
- */
+/** Wrong clocks and slow CPUs. */
 final class MachineFaults {
   private static final List<Long> JUMPS_MILLIS = List.of(50L, 2_000L, 60_000L, 3_600_000L);
   private static final List<Long> CLOCK_STROBE_JUMPS_MILLIS = List.of(5L, 200L, 10_000L);
@@ -39,10 +37,7 @@ final class MachineFaults {
                 MachineFaults::wrongClock)
             .lasting(500, 60_000)
             .withVictims(),
-        Kind.of(
-                "slow-shards",
-                "a broker's shards run much slower",
-                MachineFaults::slowShards)
+        Kind.of("slow-shards", "a broker's shards run much slower", MachineFaults::slowShards)
             .lasting(1_000, 20_000));
   }
 
@@ -89,7 +84,8 @@ final class MachineFaults {
 
   private static void swing(ActiveFault active, int broker, long millis) {
     active.jumpClock(broker, millis);
-    active.later(active.random().between(1, EVERY_MILLIS_MAX), () -> swing(active, broker, -millis));
+    active.later(
+        active.random().between(1, EVERY_MILLIS_MAX), () -> swing(active, broker, -millis));
   }
 
   /**

@@ -6,16 +6,14 @@ import static dev.almadia.simulation.fault.kinds.Kind.Trait.LOSES_UNSYNCED;
 import static dev.almadia.simulation.fault.kinds.Kind.Trait.RESTARTS_BROKERS;
 
 import dev.almadia.simulation.disk.SimDisk;
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/**
- * Brokers that join, leave, or return with a different disk.
- */
+/** Brokers that join, leave, or return with a different disk. */
 final class MemberFaults {
   private MemberFaults() {}
 
@@ -56,7 +54,8 @@ final class MemberFaults {
   private static Fault diskLostAndBack(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
     return Fault.of(
-        "disk of " + target.text() + " is lost", active -> active.replaceDisk(target.choose(active)));
+        "disk of " + target.text() + " is lost",
+        active -> active.replaceDisk(target.choose(active)));
   }
 
   /**
@@ -66,7 +65,8 @@ final class MemberFaults {
   private static Fault diskPutBack(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
     return Fault.of(
-        "disk of " + target.text() + " is put back", active -> backUp(active, target.choose(active)));
+        "disk of " + target.text() + " is put back",
+        active -> backUp(active, target.choose(active)));
   }
 
   /**

@@ -4,16 +4,14 @@ package dev.almadia.simulation.fault.kinds;
 import static dev.almadia.simulation.fault.kinds.Kind.Trait.LOSES_UNSYNCED;
 import static dev.almadia.simulation.fault.kinds.Kind.Trait.RESTARTS_BROKERS;
 
+import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
-import dev.almadia.simulation.fault.ActiveFault;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
-/**
- * Broker crashes, restarts and pauses.
- */
+/** Broker crashes, restarts and pauses. */
 final class ProcessFaults {
   private static final List<Integer> LIVES_MILLIS_MAX = List.of(1, 10, 200, 2_000);
   private static final int DOWN_MILLIS_MAX = 300;
@@ -134,7 +132,8 @@ final class ProcessFaults {
   /** Several machines lose power. */
   private static Fault powerSome(SimRandom random, FaultShape shape) {
     List<Integer> some = shape.some(random, random.between(2, shape.brokers()));
-    return Fault.of("power loss " + FaultShape.text(some), active -> some.forEach(active::losePower));
+    return Fault.of(
+        "power loss " + FaultShape.text(some), active -> some.forEach(active::losePower));
   }
 
   /** All machines lose power. */

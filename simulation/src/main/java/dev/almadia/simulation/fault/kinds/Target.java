@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.fault.kinds;
 
-import dev.almadia.simulation.fault.FaultShape;
 import dev.almadia.simulation.fault.ActiveFault;
+import dev.almadia.simulation.fault.FaultShape;
 import dev.almadia.simulation.kernel.SimRandom;
 
 /**
  * The target of a fault: a given broker, or a broker that leads a Raft group when the fault begins.
+ *
  * @param broker its id; 0 for a leader
  */
 record Target(int broker) {
