@@ -120,7 +120,7 @@ class BadInputTest {
     assertOneLine(
         runPlain(List.of("server", "--config", yaml.toString())),
         ExitCode.USAGE,
-        "is no valid YAML",
+        "is not valid YAML",
         "line 2");
     assertOneLine(
         runPlain(List.of("server", "--config", folder.resolve("none").toString())),

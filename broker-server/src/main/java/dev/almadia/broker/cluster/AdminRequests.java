@@ -10,6 +10,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.OperationRecord;
@@ -26,30 +27,30 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders that change who holds what: checked and planned on the leader of the metadata group, by
- * what it knows of the cluster. Any thread.
+ * Runs admin requests that move replicas or leaders. The metadata leader validates and plans them
+ * with its view of the cluster. Any thread.
  */
 final class AdminRequests {
-  private final ControlParts parts;
+  private final BrokerContext context;
   private final MetadataChanges changes;
-  private final ClusterFactsCollector source;
+  private final ClusterFactsCollector collector;
 
-  AdminRequests(ControlParts parts, ClusterFactsCollector source) {
-    this.parts = parts;
+  AdminRequests(ControlParts parts, ClusterFactsCollector collector) {
+    this.context = parts.context();
     this.changes = new MetadataChanges(parts);
-    this.source = source;
+    this.collector = collector;
   }
 
   /**
-   * An order as it was asked for.
+   * An admin request.
    *
    * @param method the call's method
    * @param request the call's request
-   * @param validateOnly checks and plans only
+   * @param validateOnly validate and plan only
    * @param throttle bytes per second; 0 for the broker's setting
-   * @param make the order
+   * @param make creates the plan
    */
-  record Asked<Q>(
+  record Request<Q>(
       MethodDescriptor<Q, OperationResponse> method,
       Q request,
       boolean validateOnly,
@@ -57,7 +58,7 @@ final class AdminRequests {
       Function<AdminPlanner, Decision<AdminPlan>> make) {}
 
   /** Begins an operation, or says what it would do. */
-  <Q> CompletableFuture<OperationResponse> begin(Asked<Q> asked) {
+  <Q> CompletableFuture<OperationResponse> begin(Request<Q> asked) {
     AtomicReference<@Nullable AdminPlan> made = new AtomicReference<>();
     String requestedBy = CallContext.current().requestedBy();
     return changes
@@ -75,23 +76,23 @@ final class AdminRequests {
         .thenCompose(answer -> withBytes(answer, made.get()));
   }
 
-  /** With how much each move copies, if the order was checked here. */
+  /** Adds the bytes that each move copies, if this broker made the plan. */
   private CompletableFuture<OperationResponse> withBytes(
-      OperationResponse answer, @Nullable AdminPlan order) {
-    if (order == null || order.plan().isEmpty()) {
+      OperationResponse answer, @Nullable AdminPlan plan) {
+    if (plan == null || plan.moves().isEmpty()) {
       return CompletableFuture.completedFuture(answer);
     }
-    return source
-        .gather(order.plan().stream().map(OperationImage.Move::groupId).toList())
-        .thenApply(facts -> withBytes(answer, order, facts));
+    return collector
+        .gather(plan.moves().stream().map(OperationImage.Move::groupId).toList())
+        .thenApply(facts -> withBytes(answer, plan, facts));
   }
 
   private OperationResponse withBytes(
-      OperationResponse answer, AdminPlan order, ClusterFacts facts) {
+      OperationResponse answer, AdminPlan plan, ClusterFacts facts) {
     OperationResponse.Builder filled = answer.toBuilder().clearPlan();
     long totalBytes = 0;
-    for (OperationImage.Move move : order.plan()) {
-      ReplicaMove shown = show(parts.context().image(), facts, move);
+    for (OperationImage.Move move : plan.moves()) {
+      ReplicaMove shown = show(context.image(), facts, move);
       totalBytes += shown.getBytes();
       filled.addPlan(shown);
     }
@@ -103,31 +104,32 @@ final class AdminRequests {
 
   private <Q> Decision<MetadataCommand> check(
       MetadataImage image,
-      Asked<Q> asked,
+      Request<Q> asked,
       AdminPlanner.Caller caller,
       AtomicReference<@Nullable AdminPlan> made) {
-    AdminPlanner orders = new AdminPlanner(image, source.now(), caller);
-    Decision<AdminPlan> decision = asked.make().apply(orders);
-    if (decision instanceof Decision.Accepted<AdminPlan> accepted) {
-      made.set(accepted.value());
-      return Decision.accept(accepted.value().command());
-    }
-    return Decision.refuse(((Decision.Refused<AdminPlan>) decision).error());
+    AdminPlanner planner = new AdminPlanner(image, collector.now(), caller);
+    return asked
+        .make()
+        .apply(planner)
+        .map(
+            plan -> {
+              made.set(plan);
+              return plan.command();
+            });
   }
 
   private static boolean shows(MetadataImage image, String name) {
-    return name.isEmpty()
-        || Operations.find(image, name) instanceof Decision.Accepted<OperationImage>;
+    return name.isEmpty() || !Operations.find(image, name).isRefused();
   }
 
   /** The operation has the index of its command, which is the image's revision. */
   private OperationResponse answer(
-      MetadataImage image, @Nullable AdminPlan order, boolean validateOnly) {
-    ClusterFacts facts = source.now();
+      MetadataImage image, @Nullable AdminPlan plan, boolean validateOnly) {
+    ClusterFacts facts = collector.now();
     OperationResponse.Builder answer = OperationResponse.newBuilder();
-    OperationImage begun = validateOnly ? null : begunBy(image, order);
-    if (order != null) {
-      for (OperationImage.Move move : order.plan()) {
+    OperationImage begun = validateOnly ? null : begunBy(image, plan);
+    if (plan != null) {
+      for (OperationImage.Move move : plan.moves()) {
         answer.addPlan(show(image, facts, move));
       }
     }
@@ -135,11 +137,11 @@ final class AdminRequests {
       return answer.setOperation(Operations.describe(image, facts, begun)).build();
     }
     Operation.Builder planned =
-        order == null ? Operation.newBuilder() : Operations.planned(order).toBuilder();
+        plan == null ? Operation.newBuilder() : Operations.planned(plan).toBuilder();
     return answer
         .setOperation(
             validateOnly
-                ? planned.setMessage("nothing was begun")
+                ? planned.setMessage("nothing was started")
                 : planned
                     .setState(OperationState.OPERATION_STATE_DONE)
                     .setTotal(0)
@@ -147,13 +149,13 @@ final class AdminRequests {
         .build();
   }
 
-  /** What the order began, or what runs already if it was asked for before. */
-  private static @Nullable OperationImage begunBy(MetadataImage image, @Nullable AdminPlan order) {
+  /** The operation that the request started, or the running one if the request is a repeat. */
+  private static @Nullable OperationImage begunBy(MetadataImage image, @Nullable AdminPlan plan) {
     OperationImage begun = image.operations().get(image.revision());
-    if (begun != null || order == null || !order.command().hasSetBrokerState()) {
+    if (begun != null || plan == null || !plan.command().hasSetBrokerState()) {
       return begun;
     }
-    OperationRecord asked = order.command().getSetBrokerState().getOperation();
+    OperationRecord asked = plan.command().getSetBrokerState().getOperation();
     return image.runningOperations().stream()
         .filter(
             one ->
@@ -176,7 +178,7 @@ final class AdminRequests {
     return shown.setBytes(report == null ? 0 : report.logBytes() * added.size()).build();
   }
 
-  /** A change whose answer is made of the image, given when this broker's image shows it. */
+  /** Changes the metadata, and responds once the local image shows the change. */
   <Q, R> CompletableFuture<R> change(
       MethodDescriptor<Q, R> method,
       Q request,
@@ -194,18 +196,15 @@ final class AdminRequests {
             (image, response) -> shown.test(image)));
   }
 
-  /** Checks an order that begins no operation. */
+  /** Validates a request that starts no operation. */
   Decision<MetadataCommand> plain(
       MetadataImage image, Function<AdminPlanner, Decision<AdminPlan>> make) {
-    Decision<AdminPlan> decision =
-        make.apply(new AdminPlanner(image, source.now(), new AdminPlanner.Caller("", 0)));
-    return decision instanceof Decision.Accepted<AdminPlan> accepted
-        ? Decision.accept(accepted.value().command())
-        : Decision.refuse(((Decision.Refused<AdminPlan>) decision).error());
+    return make.apply(new AdminPlanner(image, collector.now(), new AdminPlanner.Caller("", 0)))
+        .map(AdminPlan::command);
   }
 
-  /** Now, for commands. */
+  /** The current time, for commands. */
   long nowMs() {
-    return parts.context().wallMillis();
+    return context.wallMillis();
   }
 }

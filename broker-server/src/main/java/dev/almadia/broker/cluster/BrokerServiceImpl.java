@@ -9,7 +9,9 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.BrokerIdentity;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Answers;
+import dev.almadia.broker.transport.peer.PeerAddresses;
 import dev.almadia.internal.v1.AskClusterRequest;
 import dev.almadia.internal.v1.AskClusterResponse;
 import dev.almadia.internal.v1.BrokerRegistration;
@@ -46,9 +48,13 @@ import dev.almadia.v1.ErrorReason;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/** What brokers ask each other. On the internal port only. */
+/** Serves the calls that brokers make to each other. Internal port only. */
 final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
+  private final DiskGuard disk;
+  private final PeerAddresses peerAddresses;
+  private final ControlParts.ServerFacts server;
   private final MetadataChanges changes;
   private final ReplicaReports reports;
   private final ReplicaDigests digests;
@@ -58,20 +64,24 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   private final RecoveryRecords records;
   private final CoordinatorTopic coordinators;
   private final RetentionImpacts impacts;
-  private final DiskRedundancyCheck spares;
+  private final DiskRedundancyCheck redundancy;
 
   BrokerServiceImpl(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.router = parts.router();
+    this.disk = parts.disk();
+    this.peerAddresses = parts.addresses();
+    this.server = parts.facts();
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
     this.digests = new ReplicaDigests(parts);
     this.statuses = new BrokerStatuses(parts);
-    this.forced = new ForcedRaftGroups(parts.context());
+    this.forced = new ForcedRaftGroups(context);
     this.damaged = new DamagedReplicas(parts);
     this.records = new RecoveryRecords(parts);
     this.coordinators = new CoordinatorTopic(parts);
     this.impacts = new RetentionImpacts(parts);
-    this.spares = new DiskRedundancyCheck(parts);
+    this.redundancy = new DiskRedundancyCheck(parts);
   }
 
   @Override
@@ -100,8 +110,8 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   }
 
   /**
-   * A broker that comes with another disk takes the place of the one before, whose data are given
-   * up: so that one must be gone.
+   * A broker with a new disk replaces the previous one, whose data is given up. The previous one
+   * must therefore be down.
    */
   private Decision<MetadataCommand> register(MetadataImage image, BrokerRegistration broker) {
     int brokerId = broker.getBrokerId();
@@ -115,7 +125,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     BrokerImage known = image.brokers().get(brokerId);
     if (known != null
         && !known.incarnation().equals(broker.getIncarnation())
-        && parts.context().isReachable(brokerId)) {
+        && context.isReachable(brokerId)) {
       return Decision.refuse(
           BrokerError.of(
               ErrorReason.ERROR_REASON_BROKER_ID_IN_USE,
@@ -131,7 +141,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     }
     return Decision.accept(
         MetadataCommand.newBuilder()
-            .setTimeMs(parts.context().wallMillis())
+            .setTimeMs(context.wallMillis())
             .setRegisterBroker(broker)
             .build());
   }
@@ -148,7 +158,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
                 image ->
                     Decision.accept(
                         MetadataCommand.newBuilder()
-                            .setTimeMs(parts.context().wallMillis())
+                            .setTimeMs(context.wallMillis())
                             .setSettleGroups(
                                 SettleGroups.newBuilder().addAllGroups(request.getGroupsList()))
                             .build()),
@@ -179,7 +189,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     Answers.sendWhenDone(out, request.getOnlyAsk() ? coordinators.ask() : coordinators.create());
   }
 
-  /** Those that this broker leads; the others are somebody else's by now. */
+  /** Hands over the Raft groups that this broker still leads, and ignores the others. */
   @Override
   public void handOverGroups(
       HandOverGroupsRequest request, StreamObserver<HandOverGroupsResponse> out) {
@@ -187,14 +197,16 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     Answers.send(out, HandOverGroupsResponse.getDefaultInstance());
   }
 
-  /** Not from a broker with room to one without, which would give the group back at once. */
+  /**
+   * Never hands over from a broker with free space to a full one, which would hand back at once.
+   */
   private void handOver(GroupHandOver one) {
-    RaftGroups groups = parts.context().groups();
+    RaftGroups groups = context.groups();
     int to = one.getToBrokerId();
     groups.peers(
         one.getGroupId(),
         peers -> {
-          if (parts.disk().isLow()
+          if (disk.isLow()
               || peers.stream().noneMatch(peer -> peer.brokerId() == to && peer.full())) {
             groups.transferLeadership(one.getGroupId(), to);
           }
@@ -202,22 +214,20 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   }
 
   /**
-   * Answered at any time: by a broker that is itself not in a cluster yet, and by one that has just
-   * been started and has not read its metadata. What its disk knows of the cluster it must say
-   * then, too: otherwise one that has lost its disk takes both of them for new and votes again.
+   * Responds at any time, even before this broker has joined a cluster or replayed its metadata. It
+   * must report what its disk knows then, too. Otherwise a broker that lost its disk would take
+   * both for new, and vote again.
    */
   @Override
   public void askCluster(AskClusterRequest request, StreamObserver<AskClusterResponse> out) {
-    BrokerContext context = parts.context();
     BrokerIdentity identity = context.identity();
     AskClusterResponse.Builder answer =
         AskClusterResponse.newBuilder()
             .setBrokerId(context.brokerId())
             .setIncarnation(identity.incarnation())
             .setClusterId(identity.clusterId())
-            .setMetadataLeaderBrokerId(
-                parts.router().leaderOf(MetadataImage.METADATA_GROUP).brokerId())
-            .addAllInitialBrokerIds(parts.facts().initialBrokers())
+            .setMetadataLeaderBrokerId(router.leaderOf(MetadataImage.METADATA_GROUP).brokerId())
+            .addAllInitialBrokerIds(server.initialBrokers())
             .setDecommissioned(
                 context.image().wasGivenUp(request.getBrokerId(), request.getIncarnation()));
     if (identity.hasEntered()) {
@@ -228,28 +238,28 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
         context.forgottenRound(
             request.getBrokerId(), request.getIncarnation(), request.getDiskRuns());
     if (forgotten > 0 || request.getPutBack()) {
-      answer.setForgottenRound(forgotten).setNeededFor(spares.neededFor(request.getBrokerId()));
+      answer.setForgottenRound(forgotten).setNeededFor(redundancy.neededFor(request.getBrokerId()));
     }
     context.image().brokers().values().forEach(broker -> answer.addBrokers(registrationOf(broker)));
     Answers.send(out, answer.build());
   }
 
-  /** So that this broker finds the asking one before anybody can change the metadata. */
+  /** Remembers the caller's address, so that links come up before the metadata can be changed. */
   private void noteAddressOf(AskClusterRequest request) {
-    BrokerImage known = parts.context().image().brokers().get(request.getBrokerId());
+    BrokerImage known = context.image().brokers().get(request.getBrokerId());
     if (known == null || !known.incarnation().equals(request.getIncarnation())) {
       return;
     }
     try {
       Endpoint address = Endpoint.parse(request.getInternalEndpoint());
-      parts.addresses().reached(request.getBrokerId(), address);
+      peerAddresses.reached(request.getBrokerId(), address);
     } catch (IllegalArgumentException e) {
       // An older broker tells none.
     }
   }
 
   private BrokerRegistration registrationOf(BrokerImage broker) {
-    List<Endpoint> addresses = parts.addresses().of(broker.brokerId());
+    List<Endpoint> addresses = peerAddresses.of(broker.brokerId());
     return BrokerRegistration.newBuilder()
         .setBrokerId(broker.brokerId())
         .setIncarnation(broker.incarnation())
@@ -266,8 +276,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   public void rememberDisk(RememberDiskRequest request, StreamObserver<RememberDiskResponse> out) {
     Answers.sendWhenDone(
         out,
-        parts
-            .context()
+        context
             .rememberDisk(request.getPosition())
             .thenApply(done -> RememberDiskResponse.getDefaultInstance()));
   }

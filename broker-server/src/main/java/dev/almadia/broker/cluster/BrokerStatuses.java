@@ -12,33 +12,36 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** What each broker says of its disk. Any thread; nothing blocks. */
+/** Collects the disk status of all brokers. Any thread; nothing blocks. */
 public final class BrokerStatuses {
   /** A list of brokers must not hang because one of them does. */
   private static final long CALL_MS = 500;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Forwarder forwarder;
+  private final DiskGuard disk;
 
-  /** Asks nobody yet. */
+  /** Creates the collector. */
   public BrokerStatuses(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.forwarder = parts.forwarder();
+    this.disk = parts.disk();
   }
 
-  /** What this broker says of itself. */
+  /** This broker's own status. */
   GetBrokerStatusResponse here() {
-    StoreSpace space = parts.disk().space();
+    StoreSpace space = disk.space();
     return GetBrokerStatusResponse.newBuilder()
         .setFreeBytes(space.freeBytes())
         .setDiskBytes(space.deviceBytes())
         .setLogBytes(space.logBytes())
-        .setReserveBytes(parts.disk().reserveBytes())
-        .setClockMs(parts.context().machineMillis())
+        .setReserveBytes(disk.reserveBytes())
+        .setClockMs(context.machineMillis())
         .build();
   }
 
   /** By broker; one that did not answer is not in it. Never fails. */
   public CompletableFuture<NavigableMap<Integer, GetBrokerStatusResponse>> ask() {
-    BrokerContext context = parts.context();
     NavigableMap<Integer, GetBrokerStatusResponse> answers = new TreeMap<>();
     answers.put(context.brokerId(), here());
     CompletableFuture<?>[] calls =
@@ -46,8 +49,7 @@ public final class BrokerStatuses {
             .filter(broker -> broker != context.brokerId() && context.isReachable(broker))
             .map(
                 broker ->
-                    parts
-                        .forwarder()
+                    forwarder
                         .unary(
                             Forwarder.Destination.of(broker),
                             BrokerServiceGrpc.getGetBrokerStatusMethod(),

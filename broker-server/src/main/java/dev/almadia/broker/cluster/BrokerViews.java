@@ -5,6 +5,8 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.ForcedNote;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.v1.Balancing;
@@ -18,15 +20,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Brokers as the API shows them: from metadata, links, and what they say of themselves. */
+/** Describes brokers for the API, from metadata, link state and their own reports. */
 final class BrokerViews {
-  private final ControlParts parts;
-  private final ClusterFactsCollector source;
+  private final BrokerContext context;
+  private final Router router;
+  private final ClusterFactsCollector collector;
   private final BrokerStatuses statuses;
 
-  BrokerViews(ControlParts parts, ClusterFactsCollector source) {
-    this.parts = parts;
-    this.source = source;
+  BrokerViews(ControlParts parts, ClusterFactsCollector collector) {
+    this.context = parts.context();
+    this.router = parts.router();
+    this.collector = collector;
     this.statuses = new BrokerStatuses(parts);
   }
 
@@ -43,7 +47,7 @@ final class BrokerViews {
         .orElse(Broker.getDefaultInstance());
   }
 
-  /** The record of what was forced. */
+  /** The audit trail of unsafe recoveries. */
   List<ForcedLine> forced(MetadataImage image) {
     List<ForcedLine> lines = new ArrayList<>();
     for (ForcedNote note : image.forced()) {
@@ -63,7 +67,7 @@ final class BrokerViews {
     Balancing.Builder shown = Balancing.newBuilder().setLeaderBalancing(image.leaderBalancing());
     int misplaced = 0;
     for (PartitionOfTopic one : image.partitionsByGroup().values()) {
-      int leader = parts.router().leaderOf(one.partition().groupId()).brokerId();
+      int leader = router.leaderOf(one.partition().groupId()).brokerId();
       misplaced += leader == one.partition().preferredLeader() ? 0 : 1;
     }
     for (Broker broker : brokers(image, Collections.emptyMap())) {
@@ -88,7 +92,7 @@ final class BrokerViews {
       one.partition()
           .leaving()
           .forEach(replica -> leaving.merge(ReplicaId.broker(replica), 1, Integer::sum));
-      int leader = parts.router().leaderOf(one.partition().groupId()).brokerId();
+      int leader = router.leaderOf(one.partition().groupId()).brokerId();
       leaders.merge(leader, 1, Integer::sum);
     }
     List<Broker> brokers = new ArrayList<>();
@@ -103,7 +107,7 @@ final class BrokerViews {
               .setInternalEndpoint(broker.internalEndpoint())
               .setHttpEndpoint(broker.httpEndpoint())
               .setVersion(broker.version())
-              .setReachable(parts.context().isReachable(id))
+              .setReachable(context.isReachable(id))
               .setReplicas(replicas.getOrDefault(id, 0))
               .setLeaders(leaders.getOrDefault(id, 0))
               .setMetadataVoter(image.metadataGroup().votes(id))
@@ -114,7 +118,7 @@ final class BrokerViews {
               .setLogBytes(status.getLogBytes())
               .setFreeBytes(status.getFreeBytes())
               .setDiskBytes(status.getDiskBytes())
-              .setLastHeardMs(source.lastHeardMillis(id))
+              .setLastHeardMs(collector.lastHeardMillis(id))
               .setFeatureLevel(broker.featureLevel())
               .build());
     }

@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.raft.core.config.GroupConfigCodec;
 import java.util.ArrayList;
@@ -24,14 +25,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers what this broker knows of the cluster besides the metadata: who is connected, who leads
- * what, and what leaders of groups that change say about them. Any thread.
+ * Collects {@link ClusterFacts}: connected brokers, leaders, and the leaders' reports on Raft
+ * groups whose members change. Any thread.
  */
 final class ClusterFactsCollector {
-  /** Groups that are asked about at a time; the others count as not known. */
+  /** Maximum number of Raft groups in one query; the rest count as unknown. */
   private static final int REPORTS_MAX = 2000;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
   private final ReplicaReports reports;
   private final Map<Integer, ClusterFacts.Link> links = new TreeMap<>();
 
@@ -42,25 +44,25 @@ final class ClusterFactsCollector {
   private volatile NavigableMap<Long, RaftGroupReport> newest = new TreeMap<>();
 
   ClusterFactsCollector(ControlParts parts, ReplicaReports reports) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.router = parts.router();
     this.reports = reports;
   }
 
-  /** What is known at once; of the groups what the last {@link #gather} brought. */
+  /** The current facts, with the reports of the last {@link #gather}. */
   ClusterFacts now() {
-    return facts(parts.context().image(), newest);
+    return facts(context.image(), newest);
   }
 
   /** Notes who is connected; to be called a few times a second. */
-  void look() {
-    var unused =
-        linksAt(parts.context().image(), TimeUnit.NANOSECONDS.toMillis(parts.context().nanoTime()));
+  void recordLinks() {
+    var unused = linksAt(context.image(), TimeUnit.NANOSECONDS.toMillis(context.nanoTime()));
   }
 
   /** When the broker was connected last, milliseconds since 1970; 0 if not since the start. */
   long lastHeardMillis(int brokerId) {
-    if (parts.context().isReachable(brokerId)) {
-      return parts.context().wallMillis();
+    if (context.isReachable(brokerId)) {
+      return context.wallMillis();
     }
     synchronized (links) {
       return heardMillis.getOrDefault(brokerId, 0L);
@@ -68,11 +70,11 @@ final class ClusterFactsCollector {
   }
 
   /**
-   * The same with new reports of the groups that are not settled or that operations are about;
-   * never fails.
+   * The facts with fresh reports on Raft groups that are unsettled or part of an operation. Never
+   * fails.
    */
   CompletableFuture<ClusterFacts> gather() {
-    MetadataImage image = parts.context().image();
+    MetadataImage image = context.image();
     return ask(byLeader(concerned(image)))
         .thenApply(
             found -> {
@@ -81,10 +83,10 @@ final class ClusterFactsCollector {
             });
   }
 
-  /** What is known at once, with new reports of these groups, as many as are asked about. */
+  /** The facts with fresh reports on these Raft groups, at most {@link #REPORTS_MAX}. */
   CompletableFuture<ClusterFacts> gather(Collection<Long> groups) {
     List<Long> few = groups.stream().limit(REPORTS_MAX).toList();
-    MetadataImage image = parts.context().image();
+    MetadataImage image = context.image();
     return ask(byLeader(few)).thenApply(found -> facts(image, found));
   }
 
@@ -149,7 +151,7 @@ final class ClusterFactsCollector {
   private Map<Integer, List<Long>> byLeader(Collection<Long> groups) {
     Map<Integer, List<Long>> asked = new TreeMap<>();
     for (long groupId : groups) {
-      int leader = parts.router().leaderOf(groupId).brokerId();
+      int leader = router.leaderOf(groupId).brokerId();
       if (leader != 0) {
         asked.computeIfAbsent(leader, unused -> new ArrayList<>()).add(groupId);
       }
@@ -191,16 +193,15 @@ final class ClusterFactsCollector {
   }
 
   private ClusterFacts facts(MetadataImage image, NavigableMap<Long, RaftGroupReport> found) {
-    BrokerContext context = parts.context();
     long nowMillis = TimeUnit.NANOSECONDS.toMillis(context.nanoTime());
     NavigableMap<Long, Integer> leaders = new TreeMap<>();
     for (long groupId : image.partitionsByGroup().keySet()) {
-      int leader = parts.router().leaderOf(groupId).brokerId();
+      int leader = router.leaderOf(groupId).brokerId();
       if (leader != 0) {
         leaders.put(groupId, leader);
       }
     }
-    int leader = parts.router().leaderOf(MetadataImage.METADATA_GROUP).brokerId();
+    int leader = router.leaderOf(MetadataImage.METADATA_GROUP).brokerId();
     if (leader != 0) {
       leaders.put(MetadataImage.METADATA_GROUP, leader);
     }
@@ -213,9 +214,9 @@ final class ClusterFactsCollector {
       links.keySet().retainAll(image.brokers().keySet());
       heardMillis.keySet().retainAll(image.brokers().keySet());
       for (int broker : image.brokers().keySet()) {
-        boolean isConnected = parts.context().isReachable(broker);
+        boolean isConnected = context.isReachable(broker);
         if (isConnected) {
-          heardMillis.put(broker, parts.context().wallMillis());
+          heardMillis.put(broker, context.wallMillis());
         }
         ClusterFacts.@Nullable Link before = links.get(broker);
         if (before == null || before.isConnected() != isConnected) {

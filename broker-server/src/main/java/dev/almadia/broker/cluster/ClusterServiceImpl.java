@@ -8,10 +8,11 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.LeaderTable;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.PageBytes;
-import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.SetClusterConfig;
 import dev.almadia.v1.Balancing;
@@ -58,7 +59,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The cluster as this broker sees it. */
+/**
+ * Implements ClusterService: brokers, operations, upgrades and health, as this broker sees them.
+ */
 final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase {
   /** Names of what this server can do at any feature level. */
   private static final List<String> FEATURES =
@@ -74,42 +77,50 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
           "replica-reads",
           "subscribe-offsets");
 
-  /** Of each operation, where the list would be too long with all. */
+  /** Blockers shown per operation when the full list would be too large. */
   private static final int BLOCKERS_IN_LONG_LIST = 5;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
+  private final DiskGuard disk;
+  private final ControlParts.ServerFacts server;
   private final ReplicaReports reports;
-  private final ClusterFactsCollector source;
-  private final AdminRequests orders;
+  private final ClusterFactsCollector collector;
+  private final MetadataChanges changes;
+  private final AdminRequests admin;
   private final LeaderTransfer transfers;
   private final OperationWaits operations;
   private final BrokerViews brokers;
   private final ClusterWatches watches;
   private final UnsafeRecovery recovery;
 
-  ClusterServiceImpl(ControlParts parts, ReplicaReports reports, ClusterFactsCollector source) {
-    this.parts = parts;
+  ClusterServiceImpl(ControlParts parts, ReplicaReports reports, ClusterFactsCollector collector) {
+    this.context = parts.context();
+    this.router = parts.router();
+    this.disk = parts.disk();
+    this.server = parts.facts();
     this.reports = reports;
-    this.source = source;
-    this.orders = new AdminRequests(parts, source);
+    this.collector = collector;
+    this.changes = new MetadataChanges(parts);
+    this.admin = new AdminRequests(parts, collector);
     this.transfers = new LeaderTransfer(parts);
-    this.operations = new OperationWaits(parts, source);
-    this.brokers = new BrokerViews(parts, source);
+    this.operations = new OperationWaits(parts, collector);
+    this.brokers = new BrokerViews(parts, collector);
     this.watches = new ClusterWatches(parts);
-    this.recovery = new UnsafeRecovery(parts, reports, source);
+    this.recovery = new UnsafeRecovery(parts, reports, collector);
   }
 
   @Override
   public void drainBroker(DrainBrokerRequest request, StreamObserver<OperationResponse> out) {
     Answers.sendWhenDone(
         out,
-        orders.begin(
-            new AdminRequests.Asked<>(
+        admin.begin(
+            new AdminRequests.Request<>(
                 ClusterServiceGrpc.getDrainBrokerMethod(),
                 request,
                 request.getValidateOnly(),
                 0,
-                given -> given.drain(request.getBrokerId()))));
+                planner -> planner.drain(request.getBrokerId()))));
   }
 
   @Override
@@ -117,26 +128,26 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
       DecommissionBrokerRequest request, StreamObserver<OperationResponse> out) {
     Answers.sendWhenDone(
         out,
-        orders.begin(
-            new AdminRequests.Asked<>(
+        admin.begin(
+            new AdminRequests.Request<>(
                 ClusterServiceGrpc.getDecommissionBrokerMethod(),
                 request,
                 request.getValidateOnly(),
                 request.getThrottleBytesPerSecond(),
-                given -> given.decommission(request.getBrokerId()))));
+                planner -> planner.decommission(request.getBrokerId()))));
   }
 
   @Override
   public void moveReplicas(MoveReplicasRequest request, StreamObserver<OperationResponse> out) {
     Answers.sendWhenDone(
         out,
-        orders.begin(
-            new AdminRequests.Asked<>(
+        admin.begin(
+            new AdminRequests.Request<>(
                 ClusterServiceGrpc.getMoveReplicasMethod(),
                 request,
                 request.getValidateOnly(),
                 request.getThrottleBytesPerSecond(),
-                given -> given.move(request.getMovesList()))));
+                planner -> planner.move(request.getMovesList()))));
   }
 
   @Override
@@ -144,21 +155,22 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
       ChangeReplicationFactorRequest request, StreamObserver<OperationResponse> out) {
     Answers.sendWhenDone(
         out,
-        orders.begin(
-            new AdminRequests.Asked<>(
+        admin.begin(
+            new AdminRequests.Request<>(
                 ClusterServiceGrpc.getChangeReplicationFactorMethod(),
                 request,
                 request.getValidateOnly(),
                 request.getThrottleBytesPerSecond(),
-                given -> given.replication(request.getTopic(), request.getReplicationFactor()))));
+                planner ->
+                    planner.replication(request.getTopic(), request.getReplicationFactor()))));
   }
 
   @Override
   public void rebalance(RebalanceRequest request, StreamObserver<OperationResponse> out) {
     Answers.sendWhenDone(
         out,
-        orders.begin(
-            new AdminRequests.Asked<>(
+        admin.begin(
+            new AdminRequests.Request<>(
                 ClusterServiceGrpc.getRebalanceMethod(),
                 request,
                 request.getValidateOnly(),
@@ -171,10 +183,10 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
       UndrainBrokerRequest request, StreamObserver<UndrainBrokerResponse> out) {
     Answers.sendWhenDone(
         out,
-        orders.change(
+        admin.change(
             ClusterServiceGrpc.getUndrainBrokerMethod(),
             request,
-            image -> orders.plain(image, given -> given.undrain(request.getBrokerId())),
+            image -> admin.plain(image, planner -> planner.undrain(request.getBrokerId())),
             image ->
                 UndrainBrokerResponse.newBuilder()
                     .setBroker(brokers.one(image, request.getBrokerId()))
@@ -187,10 +199,10 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
       RecommissionBrokerRequest request, StreamObserver<RecommissionBrokerResponse> out) {
     Answers.sendWhenDone(
         out,
-        orders.change(
+        admin.change(
             ClusterServiceGrpc.getRecommissionBrokerMethod(),
             request,
-            image -> orders.plain(image, given -> given.recommission(request.getBrokerId())),
+            image -> admin.plain(image, planner -> planner.recommission(request.getBrokerId())),
             image ->
                 RecommissionBrokerResponse.newBuilder()
                     .setBroker(brokers.one(image, request.getBrokerId()))
@@ -206,20 +218,20 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
 
   @Override
   public void getBalancing(GetBalancingRequest request, StreamObserver<Balancing> out) {
-    Answers.send(out, brokers.balancing(parts.context().image()));
+    Answers.send(out, brokers.balancing(context.image()));
   }
 
   @Override
   public void setBalancing(SetBalancingRequest request, StreamObserver<Balancing> out) {
     Answers.sendWhenDone(
         out,
-        orders.change(
+        admin.change(
             ClusterServiceGrpc.getSetBalancingMethod(),
             request,
             image ->
                 Decision.accept(
                     MetadataCommand.newBuilder()
-                        .setTimeMs(orders.nowMs())
+                        .setTimeMs(admin.nowMs())
                         .setSetClusterConfig(
                             SetClusterConfig.newBuilder()
                                 .setLeaderBalancing(request.getLeaderBalancing()))
@@ -237,15 +249,13 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   public void listOperations(
       ListOperationsRequest request, StreamObserver<ListOperationsResponse> out) {
     PageBytes.checkSize(request.getPageSize());
-    long endId = Answers.valueOf(Operations.endOf(request.getPageToken()));
+    long endId = Operations.endOf(request.getPageToken()).value();
     Answers.sendWhenDone(
         out,
-        source
+        collector
             .gather()
             .thenApply(
-                facts ->
-                    Operations.list(
-                        parts.context().image(), facts, request.getRunningOnly(), endId))
+                facts -> Operations.list(context.image(), facts, request.getRunningOnly(), endId))
             .thenApply(
                 all ->
                     request.getPageSize() == 0 ? fitting(all) : page(all, request.getPageSize())));
@@ -253,7 +263,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
 
   /** The token is the name of the last operation on the page. */
   private ListOperationsResponse page(List<Operation> all, int size) {
-    int count = PageBytes.of(size, parts.context().maxSendBytes()).count(all, size);
+    int count = PageBytes.of(size, context.maxSendBytes()).count(all, size);
     return ListOperationsResponse.newBuilder()
         .addAllOperations(all.subList(0, count))
         .setNextPageToken(count == all.size() ? "" : all.get(count - 1).getName())
@@ -264,7 +274,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   private ListOperationsResponse fitting(List<Operation> all) {
     ListOperationsResponse.Builder list = ListOperationsResponse.newBuilder().addAllOperations(all);
     ListOperationsResponse whole = list.build();
-    if (whole.getSerializedSize() <= parts.context().maxSendBytes()) {
+    if (whole.getSerializedSize() <= context.maxSendBytes()) {
       return whole;
     }
     for (Operation.Builder operation : list.getOperationsBuilderList()) {
@@ -279,21 +289,19 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   public void cancelOperation(CancelOperationRequest request, StreamObserver<Operation> out) {
     Answers.sendWhenDone(
         out,
-        orders.change(
+        admin.change(
             ClusterServiceGrpc.getCancelOperationMethod(),
             request,
-            image -> Operations.cancel(image, request.getName(), orders.nowMs()),
+            image -> Operations.cancel(image, request.getName(), admin.nowMs()),
             image ->
                 Operations.describe(
-                    image,
-                    source.now(),
-                    Answers.valueOf(Operations.find(image, request.getName()))),
+                    image, collector.now(), Operations.find(image, request.getName()).value()),
             image -> isEnded(image, request.getName())));
   }
 
   private static boolean isEnded(MetadataImage image, String name) {
-    return !(Operations.find(image, name) instanceof Decision.Accepted<OperationImage> found)
-        || !found.value().isRunning();
+    Decision<OperationImage> found = Operations.find(image, name);
+    return found.isRefused() || !found.value().isRunning();
   }
 
   @Override
@@ -304,31 +312,28 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
 
   @Override
   public void getUpgrade(GetUpgradeRequest request, StreamObserver<Upgrade> out) {
-    Answers.send(out, Upgrades.describe(parts.context().image()));
+    Answers.send(out, Upgrades.describe(context.image()));
   }
 
   @Override
   public void finishUpgrade(FinishUpgradeRequest request, StreamObserver<Upgrade> out) {
-    MetadataImage present = parts.context().image();
-    int leader = parts.router().leaderOf(MetadataImage.METADATA_GROUP).brokerId();
-    if (Upgrades.finish(present, 0) instanceof Decision.Refused<MetadataCommand> refused
-        && Upgrades.describe(present).getBehindBrokerIdsList().contains(leader)) {
+    MetadataImage present = context.image();
+    int leader = router.leaderOf(MetadataImage.METADATA_GROUP).brokerId();
+    if (Upgrades.describe(present).getBehindBrokerIdsList().contains(leader)) {
       // An older leader does not know this call.
-      out.onError(Statuses.toException(refused.error()));
-      return;
+      Upgrades.finish(present, 0).require();
     }
     Answers.sendWhenDone(
         out,
-        new MetadataChanges(parts)
-            .start(
-                new MetadataChange<>(
-                    ClusterServiceGrpc.getFinishUpgradeMethod(),
-                    request,
-                    image -> Upgrades.finish(image, orders.nowMs()),
-                    request.getValidateOnly(),
-                    true,
-                    (image, command) -> Upgrades.describe(image),
-                    (image, upgrade) -> image.featureLevel() >= upgrade.getFeatureLevel())));
+        changes.start(
+            new MetadataChange<>(
+                ClusterServiceGrpc.getFinishUpgradeMethod(),
+                request,
+                image -> Upgrades.finish(image, admin.nowMs()),
+                request.getValidateOnly(),
+                true,
+                (image, command) -> Upgrades.describe(image),
+                (image, upgrade) -> image.featureLevel() >= upgrade.getFeatureLevel())));
   }
 
   @Override
@@ -339,30 +344,29 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   @Override
   public void getServerInfo(
       GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> out) {
-    ControlParts.ServerFacts facts = parts.facts();
     Answers.send(
         out,
         GetServerInfoResponse.newBuilder()
-            .setVersion(facts.version())
-            .setClusterId(parts.context().image().clusterId())
-            .setBrokerId(parts.context().brokerId())
-            .setTimeMs(parts.context().machineMillis())
+            .setVersion(server.version())
+            .setClusterId(context.image().clusterId())
+            .setBrokerId(context.brokerId())
+            .setTimeMs(context.machineMillis())
             .addAllFeatures(FEATURES)
-            .addAllFeatures(Features.namesOf(parts.context().image()))
+            .addAllFeatures(Features.namesOf(context.image()))
             .setLimits(
                 ServerLimits.newBuilder()
-                    .setMaxBatchBytes(facts.maxBatchBytes())
-                    .setMaxRecordBytes(facts.maxRecordBytes())
-                    .setMaxMessageBytes(facts.maxMessageBytes())
-                    .setMaxPartitions(facts.maxPartitions())
-                    .setMaxCallsPerConnection(facts.maxCallsPerConnection()))
+                    .setMaxBatchBytes(server.maxBatchBytes())
+                    .setMaxRecordBytes(server.maxRecordBytes())
+                    .setMaxMessageBytes(server.maxMessageBytes())
+                    .setMaxPartitions(server.maxPartitions())
+                    .setMaxCallsPerConnection(server.maxCallsPerConnection()))
             .build());
   }
 
   @Override
   public void getCluster(GetClusterRequest request, StreamObserver<GetClusterResponse> out) {
-    MetadataImage image = parts.context().image();
-    LeaderTable.Leader leader = parts.router().leaderOf(MetadataImage.METADATA_GROUP);
+    MetadataImage image = context.image();
+    LeaderTable.Leader leader = router.leaderOf(MetadataImage.METADATA_GROUP);
     Answers.sendWhenDone(
         out,
         brokers
@@ -386,25 +390,25 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
     Answers.sendWhenDone(
         out,
         brokers
-            .all(parts.context().image())
+            .all(context.image())
             .thenApply(all -> ListBrokersResponse.newBuilder().addAllBrokers(all).build()));
   }
 
-  /** Also where this broker is not in the cluster yet. */
+  /** Adds this broker, which may not be a member yet. */
   private Set<Integer> withSelf(Set<Integer> brokers) {
     Set<Integer> all = new TreeSet<>(brokers);
-    all.add(parts.context().brokerId());
+    all.add(context.brokerId());
     return all;
   }
 
   @Override
   public void getClusterHealth(
       GetClusterHealthRequest request, StreamObserver<GetClusterHealthResponse> out) {
-    MetadataImage image = parts.context().image();
+    MetadataImage image = context.image();
     Answers.sendWhenDone(
         out,
         reports
             .ask(withSelf(image.brokers().keySet()), List.of())
-            .thenApply(found -> new HealthCheck(parts, image, found).run()));
+            .thenApply(found -> new HealthCheck(context, router, disk, image, found).run()));
   }
 }

@@ -10,8 +10,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * One reader of what happens in the cluster, and what waits for it. What finds no room any more is
- * left out, and counted in the event that follows. Any thread.
+ * One WatchCluster stream and its bounded queue. When the queue is full, events are dropped and
+ * counted in the next event. Any thread.
  */
 final class ClusterWatcher {
   /** An election of every partition of a large cluster, at about 200 bytes each. */

@@ -3,10 +3,13 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.cluster.core.ClusterEvents;
 import dev.almadia.broker.cluster.core.ClusterSnapshot;
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.LeaderTable.Leader;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.ClusterEvent;
 import dev.almadia.v1.WatchClusterRequest;
@@ -22,62 +25,63 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells readers what happens in the cluster, as this broker learns it. While somebody reads, the
- * cluster is looked at ten times a second and compared with how it was; without readers nothing is
- * done. So nothing on the way of writes knows of it, and a storm of elections costs a reader's
- * bounded queue and no more.
+ * Serves WatchCluster. While there are watchers, it takes a snapshot of the cluster ten times a
+ * second and compares it with the previous one. Without watchers it does nothing. The write path is
+ * not involved, and an election storm costs only a watcher's bounded queue.
  *
- * <p>Any thread; one look at a time.
+ * <p>Any thread; one comparison at a time.
  */
 final class ClusterWatches {
   private static final long LOOK_MS = 100;
 
-  /** More is a mistake of somebody's program. */
+  /** More watchers than this indicate a bug in a client. */
   private static final int WATCHERS_MAX = 64;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
 
   /** Guarded by this. */
   private final List<ClusterWatcher> watchers = new ArrayList<>();
 
-  /** How the cluster was at the last look; null while nobody reads. Guarded by this. */
+  /** The previous snapshot; null while there are no watchers. Guarded by this. */
   private @Nullable ClusterSnapshot last;
 
   ClusterWatches(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.router = parts.router();
   }
 
-  /** Tells this caller from now on. */
+  /** Adds a watcher. */
   void add(WatchClusterRequest request, ServerCallStreamObserver<ClusterEvent> out) {
     ClusterWatcher watcher = new ClusterWatcher(out);
     out.setOnCancelHandler(() -> remove(watcher));
     out.setOnReadyHandler(watcher::drain);
-    BrokerError refusal = begin(watcher, request.getIncludePresent());
-    if (refusal != null) {
-      out.onError(Statuses.toException(refusal));
+    Decision<Ok> checked = begin(watcher, request.getIncludePresent());
+    if (checked.isRefused()) {
+      out.onError(Statuses.toException(checked.error()));
     } else {
       watcher.drain();
     }
   }
 
-  private synchronized @Nullable BrokerError begin(ClusterWatcher watcher, boolean includePresent) {
+  private synchronized Decision<Ok> begin(ClusterWatcher watcher, boolean includePresent) {
     if (watchers.size() >= WATCHERS_MAX) {
-      return Errors.throttled("list of those who watch the cluster", WATCHERS_MAX);
+      return Decision.refuse(Errors.throttled("list of cluster watchers", WATCHERS_MAX));
     }
-    ClusterSnapshot sight = last;
-    if (sight == null) {
-      sight = sight();
-      last = sight;
+    ClusterSnapshot snapshot = last;
+    if (snapshot == null) {
+      snapshot = snapshot();
+      last = snapshot;
       if (!lookLater()) {
         last = null;
-        return Errors.stopping(parts.context().brokerId());
+        return Decision.refuse(Errors.stopping(context.brokerId()));
       }
     }
     watchers.add(watcher);
     if (includePresent) {
-      watcher.offer(timed(ClusterEvents.present(sight)));
+      watcher.offer(timed(ClusterEvents.present(snapshot)));
     }
-    return null;
+    return Decision.ok();
   }
 
   private synchronized void remove(ClusterWatcher watcher) {
@@ -86,7 +90,7 @@ final class ClusterWatches {
 
   private boolean lookLater() {
     try {
-      var unused = parts.context().timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
+      var unused = context.timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
       return true;
     } catch (RejectedExecutionException e) {
       return false;
@@ -96,7 +100,7 @@ final class ClusterWatches {
   /** Timer thread. */
   private void look() {
     List<ClusterWatcher> present;
-    boolean ends = parts.context().isShuttingDown();
+    boolean ends = context.isShuttingDown();
     synchronized (this) {
       present = List.copyOf(watchers);
       ClusterSnapshot before = last;
@@ -104,7 +108,7 @@ final class ClusterWatches {
         watchers.clear();
         last = null;
       } else {
-        ClusterSnapshot after = sight();
+        ClusterSnapshot after = snapshot();
         last = after;
         List<ClusterEvent> events = timed(ClusterEvents.between(before, after));
         present.forEach(watcher -> watcher.offer(events));
@@ -113,7 +117,7 @@ final class ClusterWatches {
     }
     for (ClusterWatcher watcher : present) {
       if (ends) {
-        watcher.end(Errors.stopping(parts.context().brokerId()));
+        watcher.end(Errors.stopping(context.brokerId()));
       } else {
         watcher.drain();
       }
@@ -121,20 +125,20 @@ final class ClusterWatches {
   }
 
   private List<ClusterEvent> timed(List<ClusterEvent> events) {
-    long nowMs = parts.context().wallMillis();
+    long nowMs = context.wallMillis();
     List<ClusterEvent> timed = new ArrayList<>(events.size());
     events.forEach(event -> timed.add(event.toBuilder().setTimeMs(nowMs).build()));
     return timed;
   }
 
-  private ClusterSnapshot sight() {
-    MetadataImage image = parts.context().image();
+  private ClusterSnapshot snapshot() {
+    MetadataImage image = context.image();
     NavigableMap<Long, Leader> leaders = new TreeMap<>();
     note(leaders, MetadataImage.METADATA_GROUP);
     image.partitionsByGroup().keySet().forEach(group -> note(leaders, group));
     NavigableSet<Integer> connected = new TreeSet<>();
     for (int broker : image.brokers().keySet()) {
-      if (parts.context().isReachable(broker)) {
+      if (context.isReachable(broker)) {
         connected.add(broker);
       }
     }
@@ -142,7 +146,7 @@ final class ClusterWatches {
   }
 
   private void note(NavigableMap<Long, Leader> leaders, long groupId) {
-    Leader leader = parts.router().leaderOf(groupId);
+    Leader leader = router.leaderOf(groupId);
     if (leader.term() > 0) {
       leaders.put(groupId, leader);
     }

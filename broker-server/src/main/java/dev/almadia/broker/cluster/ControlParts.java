@@ -1,34 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ImageWaits;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.peer.PeerAddresses;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
- * What the control services work with.
+ * The dependencies of the control services. Their constructors take what they need.
  *
  * @param context the running broker
- * @param router where calls are done
- * @param forwarder the way to other brokers
- * @param imageWaits completes when this broker's metadata are as wanted, or after a bounded wait
- * @param logs finds places in the logs of partitions
- * @param disk the disk's room, and whether writes are refused for want of it
- * @param addresses where the other brokers are
- * @param facts what does not change
+ * @param router finds the broker that serves a call
+ * @param forwarder sends calls to other brokers
+ * @param imageWaits waits a bounded time for the local metadata
+ * @param logs finds positions in partition logs
+ * @param disk watches the free disk space
+ * @param addresses the addresses of the other brokers
+ * @param facts values that are fixed while the broker runs
  */
 public record ControlParts(
     BrokerContext context,
     Router router,
     Forwarder forwarder,
-    Function<Predicate<MetadataImage>, CompletableFuture<Void>> imageWaits,
+    ImageWaits imageWaits,
     PartitionLogs logs,
     DiskGuard disk,
     PeerAddresses addresses,

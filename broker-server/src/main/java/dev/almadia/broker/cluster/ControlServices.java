@@ -3,22 +3,27 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.v1.ClusterServiceGrpc;
 import io.grpc.BindableService;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import java.util.List;
 
-/** Makes the services about topics, brokers and the cluster. */
+/** Creates the services for topics, brokers and the cluster. */
 public final class ControlServices {
   private ControlServices() {}
 
   /**
-   * For clients; forwarded calls come to them too. The controller of the cluster, which shares
-   * their view, begins to run.
+   * The public services, which also take forwarded calls. Starts the cluster controller, which
+   * shares their facts.
    */
   public static List<BindableService> forClients(ControlParts parts) {
     ReplicaReports reports = new ReplicaReports(parts);
-    ClusterFactsCollector source = new ClusterFactsCollector(parts, reports);
-    new ControllerLoop(parts, source).start();
-    BindableService cluster = new ClusterServiceImpl(parts, reports, source);
+    ClusterFactsCollector collector = new ClusterFactsCollector(parts, reports);
+    new ControllerLoop(parts, collector).start();
+    BindableService cluster = new ClusterServiceImpl(parts, reports, collector);
     return List.of(
         new TopicServiceImpl(parts),
         () ->
@@ -30,5 +35,35 @@ public final class ControlServices {
   /** For brokers: internal port only. */
   public static BindableService forBrokers(ControlParts parts) {
     return new BrokerServiceImpl(parts);
+  }
+
+  /**
+   * Sends a stream's headers at once, not with its first message. The caller then knows that the
+   * stream is open, even if no event follows for a long time.
+   */
+  private static final class EarlyHeaders implements ServerInterceptor {
+    private final String method;
+
+    /** Applies only to the method with this full name. */
+    EarlyHeaders(String method) {
+      this.method = method;
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      if (!call.getMethodDescriptor().getFullMethodName().equals(method)) {
+        return next.startCall(call, headers);
+      }
+      call.sendHeaders(new Metadata());
+      return next.startCall(
+          new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void sendHeaders(Metadata late) {
+              // Already sent.
+            }
+          },
+          headers);
+    }
   }
 }

@@ -6,7 +6,9 @@ import dev.almadia.broker.cluster.core.ClusterController;
 import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.ControllerSettings;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -24,37 +26,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link ClusterController} while this broker leads the metadata group: brings it facts,
- * proposes its commands, and asks leaders to hand over. Every leadership begins with a fresh one;
- * all that it has to know is in the metadata. Timer thread; one turn at a time.
+ * Runs the {@link ClusterController} while this broker leads the metadata group. It collects facts,
+ * proposes the controller's commands and requests its leader transfers. Each term starts with a new
+ * controller, because the metadata holds all state that matters. Timer thread; one turn at a time.
  */
 final class ControllerLoop {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerLoop.class);
   private static final long TURN_MS = 500;
   private static final long CALL_MS = 2000;
 
-  private final ControlParts parts;
-  private final ClusterFactsCollector source;
+  private final BrokerContext context;
+  private final Router router;
+  private final Forwarder forwarder;
+  private final ClusterFactsCollector collector;
+  private final BrokerStatuses statuses;
+
+  /** Null while this broker does not lead the metadata group. */
   private @Nullable ClusterController controller;
+
   private @Nullable DiskReliefLoop relief;
+
+  /** The metadata term for which the controller was created. */
   private long term;
+
+  /** The latest turn; the next one starts only after it is done. */
   private @Nullable CompletableFuture<?> turn;
 
-  ControllerLoop(ControlParts parts, ClusterFactsCollector source) {
-    this.parts = parts;
-    this.source = source;
+  ControllerLoop(ControlParts parts, ClusterFactsCollector collector) {
+    this.context = parts.context();
+    this.router = parts.router();
+    this.forwarder = parts.forwarder();
+    this.collector = collector;
+    this.statuses = new BrokerStatuses(parts);
   }
 
   /** Begins to take turns, until the broker's timers end. */
   void start() {
     try {
       ScheduledFuture<?> unused =
-          parts
-              .context()
+          context
               .timers()
               .scheduleWithFixedDelay(this::turnQuietly, TURN_MS, TURN_MS, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
-      LOG.debug("the broker ends before it began", e);
+      LOG.debug("the broker stopped during startup", e);
     }
   }
 
@@ -68,24 +82,24 @@ final class ControllerLoop {
   }
 
   private void turn() {
-    source.look();
+    collector.recordLinks();
     CompletableFuture<?> underWay = turn;
     if (underWay != null && !underWay.isDone()) {
       return;
     }
-    boolean leads = parts.router().routeMetadata(Hop.PROXY) instanceof Route.Local;
-    MetadataImage image = parts.context().image();
-    if (!leads || image.clusterId().isEmpty() || parts.context().isStopping()) {
+    boolean leads = router.routeMetadata(Hop.PROXY) instanceof Route.Local;
+    MetadataImage image = context.image();
+    if (!leads || image.clusterId().isEmpty() || context.isStopping()) {
       controller = null;
       relief = null;
       return;
     }
-    long leading = parts.router().leaderOf(MetadataImage.METADATA_GROUP).term();
+    long leading = router.leaderOf(MetadataImage.METADATA_GROUP).term();
     ClusterController present = controller;
     if (present == null || leading != term) {
       present = new ClusterController(ControllerSettings.DEFAULT);
       controller = present;
-      relief = new DiskReliefLoop(parts, source);
+      relief = new DiskReliefLoop(context, statuses, collector);
       term = leading;
     }
     DiskReliefLoop disks = relief;
@@ -93,26 +107,27 @@ final class ControllerLoop {
       disks.turn();
     }
     ClusterController running = present;
-    turn = source.gather().thenCompose(facts -> act(running, facts));
+    turn = collector.gather().thenCompose(facts -> act(running, facts));
   }
 
   private CompletableFuture<Void> act(ClusterController running, ClusterFacts facts) {
-    ClusterActions actions = running.turn(parts.context().image(), facts);
+    ClusterActions actions = running.turn(context.image(), facts);
     handOver(actions);
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     for (MetadataCommand command : actions.commands()) {
       done =
           done.thenCompose(
               before ->
-                  parts
-                      .context()
+                  context
                       .proposeMetadata(command)
                       .handle(
                           (result, thrown) -> {
                             if (thrown != null) {
-                              LOG.debug("the controller's command was not taken", thrown);
-                            } else if (result.error() != null) {
-                              LOG.info("not done: {}", result.error().message());
+                              LOG.debug("could not propose the controller's command", thrown);
+                            } else if (result.outcome().isRefused()) {
+                              LOG.info(
+                                  "the controller's command was refused: {}",
+                                  result.outcome().error().message());
                             }
                             return null;
                           }));
@@ -128,35 +143,26 @@ final class ControllerLoop {
           .addGroups(
               GroupHandOver.newBuilder().setGroupId(one.groupId()).setToBrokerId(one.toBrokerId()));
     }
-    byLeader.forEach((leader, request) -> HandOvers.ask(parts, leader, request.build()));
+    byLeader.forEach(
+        (leader, request) -> requestHandover(context, forwarder, leader, request.build()));
   }
 
-  /** Asks leaders to hand over. */
-  static final class HandOvers {
-    private HandOvers() {}
-
-    /** Asks; what comes of it is seen in who leads. */
-    static void ask(ControlParts parts, int leader, HandOverGroupsRequest request) {
-      if (leader == parts.context().brokerId()) {
-        request
-            .getGroupsList()
-            .forEach(
-                one ->
-                    parts
-                        .context()
-                        .groups()
-                        .transferLeadership(one.getGroupId(), one.getToBrokerId()));
-        return;
-      }
-      var unused =
-          parts
-              .forwarder()
-              .unary(
-                  Forwarder.Destination.of(leader),
-                  BrokerServiceGrpc.getHandOverGroupsMethod(),
-                  request,
-                  Forwarder.Effect.WRITE,
-                  parts.context().deadlineAfter(CALL_MS));
+  /** Asks a leader to hand over Raft groups. The result shows as a change of leader. */
+  static void requestHandover(
+      BrokerContext context, Forwarder forwarder, int leader, HandOverGroupsRequest request) {
+    if (leader == context.brokerId()) {
+      request
+          .getGroupsList()
+          .forEach(
+              one -> context.groups().transferLeadership(one.getGroupId(), one.getToBrokerId()));
+      return;
     }
+    var unused =
+        forwarder.unary(
+            Forwarder.Destination.of(leader),
+            BrokerServiceGrpc.getHandOverGroupsMethod(),
+            request,
+            Forwarder.Effect.WRITE,
+            context.deadlineAfter(CALL_MS));
   }
 }

@@ -7,6 +7,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ImageWaits;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.CreateCoordinatorsRequest;
@@ -15,16 +16,16 @@ import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.ErrorReason;
 import java.util.concurrent.CompletableFuture;
 
-/** Makes the topic that keeps the consumer groups, when somebody needs it first. Any thread. */
+/** Creates the topic that stores the consumer groups, on first use. Any thread. */
 public final class CoordinatorTopic {
   private final BrokerContext context;
-  private final ControlParts parts;
+  private final ImageWaits imageWaits;
   private final MetadataChanges changes;
 
-  /** Does nothing yet. */
+  /** Does not create the topic yet. */
   public CoordinatorTopic(ControlParts parts) {
     this.context = parts.context();
-    this.parts = parts;
+    this.imageWaits = parts.imageWaits();
     this.changes = new MetadataChanges(parts);
   }
 
@@ -38,24 +39,22 @@ public final class CoordinatorTopic {
             thrown -> {
               BrokerError error = Statuses.errorOf(thrown);
               return error != null && error.reason() == ErrorReason.ERROR_REASON_TOPIC_EXISTS
-                  ? parts
-                      .imageWaits()
-                      .apply(CoordinatorTopic::isThere)
-                      .thenApply(known -> answer(true))
+                  ? imageWaits.until(CoordinatorTopic::isThere).thenApply(known -> answer(true))
                   : CompletableFuture.failedFuture(thrown);
             });
   }
 
   /**
-   * Whether there is one; if so, this broker knows it then, or has waited for it as long as it may.
-   * Not knowing it proves nothing: it may have been made while this broker heard nobody.
+   * Asks the metadata leader whether the topic exists. If so, waits a bounded time until the local
+   * image has it. The local image alone proves nothing: this broker may have been cut off when the
+   * topic was created.
    */
   public CompletableFuture<Boolean> exists() {
     return ask()
         .thenCompose(
             answer ->
                 answer.getExists()
-                    ? parts.imageWaits().apply(CoordinatorTopic::isThere).thenApply(known -> true)
+                    ? imageWaits.until(CoordinatorTopic::isThere).thenApply(known -> true)
                     : CompletableFuture.completedFuture(false));
   }
 

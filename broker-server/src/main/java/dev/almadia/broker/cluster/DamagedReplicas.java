@@ -6,6 +6,8 @@ import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.internal.v1.LoseReplicas;
 import dev.almadia.internal.v1.LostReplica;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -13,15 +15,17 @@ import dev.almadia.internal.v1.ReportDamageRequest;
 import dev.almadia.raft.core.config.ReplicaId;
 
 /**
- * Which damaged replicas are given up: only where all can be had from others. The damaged one may
- * be the last that has some records, so it is kept while the others are no majority without it, or
- * have no leader; then it is for people to decide.
+ * Decides which damaged replicas are given up. A damaged replica may hold the last copy of some
+ * records. It is kept while the other replicas have no leader or no majority without it; an
+ * operator must decide then.
  */
 final class DamagedReplicas {
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
 
   DamagedReplicas(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.router = parts.router();
   }
 
   /** To be called on the metadata leader. */
@@ -36,30 +40,28 @@ final class DamagedReplicas {
     if (lost.getReplicasCount() == 0) {
       BrokerError kept =
           ClusterErrors.quorumAtRisk(
-              "The damaged replicas are kept: the others are no majority without them",
+              "The damaged replicas are kept: the other replicas have no majority without"
+                  + " them",
               "replicas",
               request.getReplicasCount());
       return Decision.refuse(kept);
     }
     return Decision.accept(
-        MetadataCommand.newBuilder()
-            .setTimeMs(parts.context().wallMillis())
-            .setLoseReplicas(lost)
-            .build());
+        MetadataCommand.newBuilder().setTimeMs(context.wallMillis()).setLoseReplicas(lost).build());
   }
 
   private boolean canDoWithout(PartitionOfTopic placed, int replicaId) {
-    int leader = parts.router().leaderOf(placed.partition().groupId()).brokerId();
+    int leader = router.leaderOf(placed.partition().groupId()).brokerId();
     int others = 0;
     for (int other : placed.partition().target()) {
-      boolean isThere = parts.context().isReachable(ReplicaId.broker(other));
+      boolean isThere = context.isReachable(ReplicaId.broker(other));
       others += other != replicaId && isThere ? 1 : 0;
     }
     return placed.partition().isSettled()
         && placed.partition().target().contains(replicaId)
         && leader != 0
         && leader != ReplicaId.broker(replicaId)
-        && parts.context().isReachable(leader)
+        && context.isReachable(leader)
         && others * 2 > placed.partition().target().size();
   }
 }

@@ -3,21 +3,24 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.StoreSpace;
 import dev.almadia.v1.ErrorReason;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Says that the disk is full before it is: what is left then is for the store, which needs room for
- * merges, for Raft itself, and for what makes room. {@link #measure} and {@link #look} on the timer
- * thread; the rest on any.
+ * Reports the disk as full while a reserve is still free. The reserve is for the store's merges,
+ * for Raft, and for operations that free space. The timer thread calls {@link #measure} and {@link
+ * #measureFreeSpace}; any thread may call the rest.
  */
 public final class DiskGuard {
-  /** Comes between two looks, on a fast disk: into the journal, and from there into files. */
+  /**
+   * Bytes that a fast disk can receive between two checks, in the journal and then in table files.
+   */
   private static final long AT_ONCE_BYTES = 512L << 20;
 
-  /** Of a small device, so much of it is enough. */
+  /** On a small device, one eighth of its size is enough. */
   private static final int DEVICE_PART = 8;
 
   private final int self;
@@ -36,15 +39,18 @@ public final class DiskGuard {
     this.freeBytes = space.freeBytes();
   }
 
-  /** Looks at everything, and lets the store do what little room asks for; about once a second. */
+  /** Lets the store free space if needed, and measures all sizes. Called about once a second. */
   public void measure() {
     store.makeRoom();
     space = store.space();
     freeBytes = space.freeBytes();
   }
 
-  /** Looks at the free space alone: a fast leader fills a small disk within a second. */
-  public void look() {
+  /**
+   * Measures only the free space. Called often, because a fast leader fills a small disk within a
+   * second.
+   */
+  public void measureFreeSpace() {
     freeBytes = store.freeBytes();
   }
 
@@ -66,24 +72,29 @@ public final class DiskGuard {
         : settingBytes;
   }
 
-  /** Whether the reserve is touched. */
+  /** Whether the free space is below the reserve. */
   public boolean isLow() {
     return freeBytes < reserveBytes();
   }
 
-  /** Why writes are refused; null if they are not. */
-  public @Nullable BrokerError refusal() {
+  /** Refuses with DISK_FULL while the free space is below the reserve. */
+  public Decision<Ok> checkWrite() {
     long leftBytes = freeBytes;
     long reserveBytes = reserveBytes();
     return leftBytes < reserveBytes
-        ? BrokerError.of(
-            ErrorReason.ERROR_REASON_DISK_FULL,
-            ("The disk of broker " + self + " has only " + leftBytes + " bytes left, and needs ")
-                + (reserveBytes + " to go on"),
-            "broker_id",
-            self,
-            "free_bytes",
-            leftBytes)
-        : null;
+        ? Decision.refuse(
+            BrokerError.of(
+                ErrorReason.ERROR_REASON_DISK_FULL,
+                ("The disk of broker "
+                        + self
+                        + " has only "
+                        + leftBytes
+                        + " bytes left, and needs ")
+                    + (reserveBytes + " to go on"),
+                "broker_id",
+                self,
+                "free_bytes",
+                leftBytes))
+        : Decision.ok();
   }
 }

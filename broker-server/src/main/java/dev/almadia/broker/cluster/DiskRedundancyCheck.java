@@ -3,37 +3,39 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import java.util.List;
 
 /**
- * Whether the cluster can do without what is on the disk of a broker that everybody has shut out:
- * whoever leads then has a quorum without it, and so all that was ever acknowledged. Where replicas
- * are to be does not matter for that: a group may wait for the very broker that is shut out. To be
- * asked on the metadata leader, and for longer than a leader goes on without a quorum.
+ * Checks whether the cluster can do without the disk of a broker that all peers refuse. Any leader
+ * then has a quorum without that broker, and therefore all acknowledged entries. Target placement
+ * does not matter: a Raft group may be waiting for the very broker that is refused. Run the check
+ * on the metadata leader, for longer than a leader survives without a quorum.
  */
 final class DiskRedundancyCheck {
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
 
   DiskRedundancyCheck(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.router = parts.router();
   }
 
   /** What the disk is needed for, as the end of a sentence; empty if for nothing. */
   String neededFor(int brokerId) {
-    GroupView metadata = parts.context().groups().view(MetadataImage.METADATA_GROUP);
+    GroupView metadata = context.groups().view(MetadataImage.METADATA_GROUP);
     if (metadata == null || metadata.role() != Role.LEADER || !metadata.confirmed()) {
-      return "the metadata, which have no leader here";
+      return "the metadata, which has no known leader";
     }
-    MetadataImage image = parts.context().image();
+    MetadataImage image = context.image();
     List<Integer> voters = image.metadataGroup().voterBrokers();
     long others =
-        voters.stream()
-            .filter(voter -> voter != brokerId && parts.context().isReachable(voter))
-            .count();
+        voters.stream().filter(voter -> voter != brokerId && context.isReachable(voter)).count();
     if (others * 2 <= voters.size()) {
-      return "the metadata, of which the others have no majority";
+      return "the metadata, which has no majority without it";
     }
     int count = 0;
     String first = "";
@@ -50,7 +52,7 @@ final class DiskRedundancyCheck {
   }
 
   private boolean isLedWithout(PartitionOfTopic placed, int brokerId) {
-    int leader = parts.router().leaderOf(placed.partition().groupId()).brokerId();
-    return leader != 0 && leader != brokerId && parts.context().isReachable(leader);
+    int leader = router.leaderOf(placed.partition().groupId()).brokerId();
+    return leader != 0 && leader != brokerId && context.isReachable(leader);
   }
 }

@@ -4,6 +4,7 @@ package dev.almadia.broker.cluster;
 import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.DiskRelief;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.internal.v1.MetadataCommand;
 import java.util.List;
@@ -15,34 +16,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks brokers for their disks now and then, and has {@link DiskRelief} judge them, as long as this
- * broker leads the metadata group. Timer thread; one turn at a time.
+ * Polls the brokers' disk status and runs {@link DiskRelief} while this broker leads the metadata
+ * group. Timer thread; one turn at a time.
  */
 final class DiskReliefLoop {
   private static final Logger LOG = LoggerFactory.getLogger(DiskReliefLoop.class);
   private static final long TURN_MILLIS = 10_000;
 
-  /** What a broker keeps free that does not say it; as {@code DiskGuard} has it at least. */
+  /** The reserve assumed for a broker that reports none; the minimum of {@code DiskGuard}. */
   private static final long RESERVE_BYTES = 512L << 20;
 
   private static final int RESERVE_PART = 8;
 
-  private final ControlParts parts;
-  private final ClusterFactsCollector source;
+  private final BrokerContext context;
+  private final ClusterFactsCollector collector;
   private final BrokerStatuses statuses;
   private final DiskRelief relief = new DiskRelief(DiskRelief.SHORT_MILLIS);
   private @Nullable CompletableFuture<?> turn;
   private long lastMillis;
 
-  DiskReliefLoop(ControlParts parts, ClusterFactsCollector source) {
-    this.parts = parts;
-    this.source = source;
-    this.statuses = new BrokerStatuses(parts);
-    this.lastMillis = source.now().nowMillis();
+  DiskReliefLoop(BrokerContext context, BrokerStatuses statuses, ClusterFactsCollector collector) {
+    this.context = context;
+    this.collector = collector;
+    this.statuses = statuses;
+    this.lastMillis = collector.now().nowMillis();
   }
 
   void turn() {
-    long nowMillis = source.now().nowMillis();
+    long nowMillis = collector.now().nowMillis();
     CompletableFuture<?> underWay = turn;
     if (nowMillis - lastMillis < TURN_MILLIS || (underWay != null && !underWay.isDone())) {
       return;
@@ -54,14 +55,14 @@ final class DiskReliefLoop {
             .thenCompose(answers -> judge(disks(answers)))
             .exceptionally(
                 thrown -> {
-                  LOG.debug("disks are not looked at", thrown);
+                  LOG.debug("could not check the brokers' disks", thrown);
                   return null;
                 });
   }
 
   private CompletableFuture<Void> judge(NavigableMap<Integer, DiskRelief.Disk> disks) {
-    MetadataImage image = parts.context().image();
-    ClusterFacts known = source.now();
+    MetadataImage image = context.image();
+    ClusterFacts known = collector.now();
     relief.look(disks, known.nowMillis());
     MetadataCommand end = relief.end(image, disks, known.wallMillis());
     if (end != null) {
@@ -76,21 +77,22 @@ final class DiskReliefLoop {
             .filter(placed -> placed.partition().wants(broker))
             .map(placed -> placed.partition().groupId())
             .toList();
-    return source
+    return collector
         .gather(groups)
-        .thenCompose(facts -> propose(relief.next(parts.context().image(), facts, disks, broker)));
+        .thenCompose(facts -> propose(relief.next(context.image(), facts, disks, broker)));
   }
 
   private CompletableFuture<Void> propose(@Nullable MetadataCommand command) {
     return command == null
         ? CompletableFuture.completedFuture(null)
-        : parts
-            .context()
+        : context
             .proposeMetadata(command)
             .thenAccept(
                 result -> {
-                  if (result.error() != null) {
-                    LOG.info("replicas stay on a full disk: {}", result.error().message());
+                  if (result.outcome().isRefused()) {
+                    LOG.info(
+                        "cannot move replicas off a full disk: {}",
+                        result.outcome().error().message());
                   }
                 });
   }

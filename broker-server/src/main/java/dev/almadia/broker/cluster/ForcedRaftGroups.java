@@ -19,11 +19,14 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Forces groups whose replica on this broker is to lead them without a majority. Any thread. */
+/**
+ * Forces a new configuration on Raft groups without a majority, so that the local replica can lead
+ * them. Any thread.
+ */
 final class ForcedRaftGroups {
   private static final Logger LOG = LoggerFactory.getLogger(ForcedRaftGroups.class);
 
-  /** So long a replica may remember a leader that is lost by now. */
+  /** How long a replica may still believe in a lost leader. */
   private static final long BUDGET_MS = 10_000;
 
   private static final long PAUSE_MS = 200;
@@ -73,7 +76,8 @@ final class ForcedRaftGroups {
         }
       }
       LOG.warn(
-          "unsafe: group {} is made to go on with replicas {} alone; given up are brokers {}",
+          "unsafe: forcing Raft group {} to continue with replicas {} only; brokers {}"
+              + " are given up",
           group.getGroupId(),
           group.getVotersList(),
           lost);
@@ -117,7 +121,10 @@ final class ForcedRaftGroups {
     }
   }
 
-  /** The replica has forgotten it. Should the metadata be older than the force, it comes later. */
+  /**
+   * Sets the target again, because forcing clears it. If the local metadata is older, the new
+   * target follows later.
+   */
   private void tellTarget(long groupId) {
     MetadataImage image = context.image();
     MetadataGroupImage metadata = image.metadataGroup();

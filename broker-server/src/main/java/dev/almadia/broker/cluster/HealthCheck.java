@@ -6,6 +6,8 @@ import dev.almadia.broker.cluster.core.Upgrades;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthResponse;
@@ -17,43 +19,48 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Finds what is wrong, from metadata and what the replicas say of themselves. Each code is
- * explained by {@code almadia explain}.
+ * Finds problems in the cluster, from the metadata and the replicas' reports. {@code almadia
+ * explain} describes each code.
  */
 final class HealthCheck {
-  /** Of one kind, at most this many are named one by one; then they are only counted. */
+  /** Findings of one code that are listed individually; the rest are only counted. */
   private static final int NAMED_MAX = 20;
 
-  private static final String THIN_HINT =
-      "start the brokers of its replicas; if all run, wait until they are filled before you stop"
-          + " another";
+  private static final String UNDER_REPLICATED_HINT =
+      "start the brokers of its replicas; if all are running, let them catch up"
+          + " before you stop another";
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
+  private final DiskGuard disk;
   private final MetadataImage image;
   private final Reports reports;
   private final List<Finding> findings = new ArrayList<>();
 
-  HealthCheck(ControlParts parts, MetadataImage image, Reports reports) {
-    this.parts = parts;
+  HealthCheck(
+      BrokerContext context, Router router, DiskGuard disk, MetadataImage image, Reports reports) {
+    this.context = context;
+    this.router = router;
+    this.disk = disk;
     this.image = image;
     this.reports = reports;
   }
 
   GetClusterHealthResponse run() {
     reports.refusals().forEach(this::addRefusal);
-    if (!reports.refusals().containsKey(parts.context().brokerId())) {
+    if (!reports.refusals().containsKey(context.brokerId())) {
       // One that is not in the cluster yet knows nothing of the others.
       checkMetadata();
       checkBrokers();
       checkPartitions();
     }
-    if (parts.disk().isLow()) {
+    if (disk.isLow()) {
       add(
           "DISK_LOW",
           Severity.SEVERITY_CRITICAL,
-          "brokers/" + parts.context().brokerId(),
+          "brokers/" + context.brokerId(),
           "the disk is nearly full; writes are refused, reads go on",
-          "free space, delete topics, or lower disk-reserve if you know what you do");
+          "free space, delete topics, or lower disk-reserve-bytes with care");
     }
     findings.sort(Comparator.comparing((Finding finding) -> -finding.getSeverityValue()));
     return GetClusterHealthResponse.newBuilder()
@@ -63,7 +70,9 @@ final class HealthCheck {
         .build();
   }
 
-  /** An upgrade may take as long as people like; it must not keep a check from saying "healthy". */
+  /**
+   * An unfinished upgrade is only a note: it may take any time, and the cluster is still healthy.
+   */
   private List<Finding> notes() {
     Upgrade upgrade = Upgrades.describe(image);
     if (upgrade.getAvailableLevel() <= upgrade.getFeatureLevel()) {
@@ -84,22 +93,22 @@ final class HealthCheck {
                         : "; still older: " + ClusterErrors.named(behind).toLowerCase(Locale.ROOT)))
             .setHint(
                 behind.isEmpty()
-                    ? "when nobody wants to go back: almadia cluster upgrade finish"
+                    ? "once you no longer need to roll back: almadia cluster upgrade finish"
                     : "upgrade the others, one by one; see: almadia cluster upgrade status")
             .build());
   }
 
   private void checkMetadata() {
-    int leader = parts.router().leaderOf(MetadataImage.METADATA_GROUP).brokerId();
+    int leader = router.leaderOf(MetadataImage.METADATA_GROUP).brokerId();
     ReplicaReport report = reports.of(leader, MetadataImage.METADATA_GROUP);
     if (report != null
-        && FullReplicas.count(report, reports) < image.metadataGroup().voters().size()) {
+        && InSyncReplicas.count(report, reports) < image.metadataGroup().voters().size()) {
       add(
           "UNDER_REPLICATED",
           Severity.SEVERITY_WARNING,
           "metadata",
-          "the metadata group has fewer full replicas than it should",
-          THIN_HINT);
+          "the metadata group has too few in-sync replicas",
+          UNDER_REPLICATED_HINT);
     }
     if (leader == 0) {
       add(
@@ -107,8 +116,8 @@ final class HealthCheck {
           Severity.SEVERITY_CRITICAL,
           "metadata",
           "the metadata group has no leader; topics cannot be created or changed",
-          "see that a majority of its voters run and reach each other; "
-              + "if their disks are lost for good: almadia partitions unsafe-recover --help");
+          "make sure that a majority of its voters run and reach each other; if their"
+              + " disks are lost for good: almadia partitions unsafe-recover --help");
     }
     for (int broker : image.metadataGroup().voterBrokers()) {
       if (!image.brokers().containsKey(broker)) {
@@ -117,42 +126,42 @@ final class HealthCheck {
             Severity.SEVERITY_WARNING,
             "brokers/" + broker,
             "broker " + broker + " should vote on metadata and has never registered",
-            "start it, or look into its log");
+            "start it, or check its log");
       }
     }
   }
 
   private void checkBrokers() {
     for (int broker : image.brokers().keySet()) {
-      if (parts.context().isPutBack(broker)) {
+      if (context.isPutBack(broker)) {
         add(
             "DATA_PUT_BACK",
             Severity.SEVERITY_CRITICAL,
             "brokers/" + broker,
             "the data directory of broker " + broker + " was put back to an older state; not used",
-            "bring up the other brokers: where they have all that it held it is filled by them;"
-                + " else its log says what to do");
-      } else if (!reports.answered(broker) || !parts.context().isReachable(broker)) {
+            "start the other brokers; if they hold all its data, it is rebuilt from them;"
+                + " otherwise its log says what to do");
+      } else if (!reports.answered(broker) || !context.isReachable(broker)) {
         add(
             "BROKER_UNREACHABLE",
             Severity.SEVERITY_WARNING,
             "brokers/" + broker,
-            "broker " + broker + " does not answer broker " + parts.context().brokerId(),
-            "start it, or see what is between them");
+            "broker " + broker + " does not answer broker " + context.brokerId(),
+            "start it, or check the network between them");
       }
     }
   }
 
   private void checkPartitions() {
     List<PartitionOfTopic> leaderless = new ArrayList<>();
-    List<PartitionOfTopic> thin = new ArrayList<>();
+    List<PartitionOfTopic> underReplicated = new ArrayList<>();
     for (PartitionOfTopic partition : image.partitionsByGroup().values()) {
       ReplicaReport leader = Partitions.leaderOf(partition, reports);
       if (leader == null) {
         leaderless.add(partition);
       }
       int wanted = partition.partition().replicas().size();
-      boolean complete = leader == null || FullReplicas.count(leader, reports) >= wanted;
+      boolean complete = leader == null || InSyncReplicas.count(leader, reports) >= wanted;
       for (int broker : partition.partition().replicas()) {
         ReplicaReport report = reports.of(broker, partition.partition().groupId());
         complete &= report != null && report.getProblem().isEmpty();
@@ -161,7 +170,7 @@ final class HealthCheck {
         }
       }
       if (!complete) {
-        thin.add(partition);
+        underReplicated.add(partition);
       }
     }
     addAll(
@@ -172,11 +181,11 @@ final class HealthCheck {
         "start the brokers of its replicas; if their disks are lost for good: almadia partitions"
             + " unsafe-recover --help");
     addAll(
-        thin,
+        underReplicated,
         "UNDER_REPLICATED",
         Severity.SEVERITY_WARNING,
-        "has fewer full replicas than it should",
-        THIN_HINT);
+        "has too few in-sync replicas",
+        UNDER_REPLICATED_HINT);
   }
 
   private void addRefusal(int broker, String why) {
@@ -186,7 +195,8 @@ final class HealthCheck {
         "brokers/" + broker,
         // What the broker says of itself, which begins with its name.
         why.substring(0, 1).toLowerCase(Locale.ROOT) + why.substring(1),
-        "wait; if it stays, see that a majority of the brokers run and reach each other");
+        "wait; if this persists, make sure that a majority of the brokers run and"
+            + " reach each other");
   }
 
   private void addProblem(PartitionOfTopic partition, int broker, ReplicaReport report) {
@@ -197,7 +207,7 @@ final class HealthCheck {
           Severity.SEVERITY_CRITICAL,
           nameOf(partition) + "/replicas/" + broker,
           "the replica on broker " + broker + " does not run: " + problem,
-          "install that version on broker " + broker + "; the replica goes on where it was");
+          "install that version on broker " + broker + "; the replica then resumes");
       return;
     }
     add(
@@ -205,7 +215,8 @@ final class HealthCheck {
         Severity.SEVERITY_CRITICAL,
         nameOf(partition) + "/replicas/" + broker,
         "the replica on broker " + broker + " is damaged and not served: " + problem,
-        "check the disk; it is filled again by itself where the others are a majority without it");
+        "check the disk; the replica is rebuilt automatically if the others have a"
+            + " majority without it");
   }
 
   private void addAll(

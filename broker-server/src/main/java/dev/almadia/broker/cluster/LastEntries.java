@@ -11,7 +11,7 @@ import dev.almadia.raft.store.StoreException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Looks where the logs of replicas here end, on disk. Any thread; reads on the read pool. */
+/** Reads the last durable entry of local replicas. Any thread; reads run on the read pool. */
 final class LastEntries {
   private final BrokerContext context;
 
@@ -38,7 +38,7 @@ final class LastEntries {
     return done;
   }
 
-  /** A replica whose log cannot be read to its end is none to go on with. */
+  /** Marks a replica whose last entry cannot be read, so that recovery does not choose it. */
   private void look(ReplicaReport.Builder report) {
     long last = report.getDurableIndex();
     if (!report.getProblem().isEmpty()) {

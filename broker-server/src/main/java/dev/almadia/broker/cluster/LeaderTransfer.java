@@ -4,13 +4,19 @@ package dev.almadia.broker.cluster;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.core.LeaderTable;
+import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.GroupHandOver;
 import dev.almadia.internal.v1.HandOverGroupsRequest;
 import dev.almadia.v1.ErrorReason;
@@ -25,82 +31,88 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves leadership of one partition: asks who leads, and waits until the other does. Asked again
- * while nothing comes of it, because a transfer may fail. Any broker can do it.
+ * Transfers the leadership of one partition: asks the leader, then waits until the target leads. It
+ * repeats the request, because a transfer may fail. Any broker can do this.
  */
 final class LeaderTransfer {
   private static final long BUDGET_MS = 5000;
   private static final long LOOK_MS = 20;
   private static final int LOOKS_PER_ASK = 50;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
+  private final Forwarder forwarder;
 
   LeaderTransfer(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.router = parts.router();
+    this.forwarder = parts.forwarder();
   }
 
   CompletableFuture<TransferLeadershipResponse> start(TransferLeadershipRequest request) {
-    MetadataImage image = parts.context().image();
+    MetadataImage image = context.image();
     TopicImage topic = image.topic(request.getTopic());
     if (topic == null) {
-      return failed(TopicNames.notFound(image, request.getTopic()));
+      return Later.refused(TopicNames.notFound(image, request.getTopic()));
     }
     if (request.getPartition() < 0 || request.getPartition() >= topic.partitions().size()) {
-      return failed(
+      return Later.refused(
           Errors.partitionNotFound(
               topic.name(), request.getPartition(), topic.partitions().size()));
     }
     PartitionImage partition = topic.partitions().get(request.getPartition());
-    int leader = parts.router().leaderOf(partition.groupId()).brokerId();
+    int leader = router.leaderOf(partition.groupId()).brokerId();
     if (leader == 0) {
-      return failed(Errors.noLeader(topic.name(), request.getPartition()));
+      return Later.refused(Errors.noLeader(topic.name(), request.getPartition()));
     }
     List<Integer> able =
         partition.replicas().stream()
-            .filter(id -> id != leader && parts.context().isReachable(id) && image.isActive(id))
+            .filter(id -> id != leader && context.isReachable(id) && image.isActive(id))
             .toList();
     int target = request.getToBrokerId();
     if (target == 0 && !able.isEmpty()) {
       target = able.get(0);
     }
-    BrokerError refusal = target == leader ? null : refusalOf(image, partition, target, able);
-    if (refusal != null) {
-      return failed(refusal);
+    Decision<Ok> checked =
+        target == leader ? Decision.ok() : checkTarget(image, partition, target, able);
+    if (checked.isRefused()) {
+      return Later.refused(checked.error());
     }
     Wait wait = new Wait(partition.groupId(), topic.name(), request.getPartition(), target);
     wait.look();
     return wait.done;
   }
 
-  private static @Nullable BrokerError refusalOf(
+  private static Decision<Ok> checkTarget(
       MetadataImage image, PartitionImage partition, int target, List<Integer> able) {
     BrokerImage broker = image.brokers().get(target);
     if (target == 0) {
-      return ClusterErrors.quorumAtRisk(
-          "No other replica can lead: the others are down, drained, or there are none",
-          "replicas",
-          1);
+      return Decision.refuse(
+          ClusterErrors.quorumAtRisk(
+              "No other replica can lead: the others are down, drained, or there are none",
+              "replicas",
+              1));
     }
     if (broker == null) {
-      return ClusterErrors.brokerNotFound(target, image.brokers().keySet());
+      return Decision.refuse(ClusterErrors.brokerNotFound(target, image.brokers().keySet()));
     }
     if (!partition.wants(target)) {
-      return Errors.invalid(
-          "to_broker_id",
-          String.valueOf(target),
-          "must be one of the replicas " + partition.replicas());
+      return Decision.refuse(
+          Errors.invalid(
+              "to_broker_id",
+              String.valueOf(target),
+              "must be one of the replicas " + partition.replicas()));
     }
     if (!broker.isActive()) {
-      return ClusterErrors.brokerDraining(target, broker.stateName());
+      return Decision.refuse(ClusterErrors.brokerDraining(target, broker.stateName()));
     }
     return able.contains(target)
-        ? null
-        : ClusterErrors.quorumAtRisk(
-            "Broker " + target + " cannot be reached and so cannot lead", "brokers/" + target, 1);
-  }
-
-  private static <T> CompletableFuture<T> failed(BrokerError error) {
-    return CompletableFuture.failedFuture(new BrokerException(error));
+        ? Decision.ok()
+        : Decision.refuse(
+            ClusterErrors.quorumAtRisk(
+                "Broker " + target + " cannot be reached and so cannot lead",
+                "brokers/" + target,
+                1));
   }
 
   /** One transfer under way. One thread at a time. */
@@ -111,7 +123,7 @@ final class LeaderTransfer {
     private final int partition;
     private final int target;
     private final @Nullable Deadline deadline = Context.current().getDeadline();
-    private final Deadline budget = parts.context().deadlineAfter(BUDGET_MS);
+    private final Deadline budget = context.deadlineAfter(BUDGET_MS);
     private int looks;
 
     Wait(long groupId, String topic, int partition, int target) {
@@ -122,7 +134,7 @@ final class LeaderTransfer {
     }
 
     void look() {
-      LeaderTable.Leader leader = parts.router().leaderOf(groupId);
+      LeaderTable.Leader leader = router.leaderOf(groupId);
       if (leader.brokerId() == target) {
         done.complete(
             TransferLeadershipResponse.newBuilder()
@@ -136,18 +148,18 @@ final class LeaderTransfer {
         return;
       }
       if (leader.brokerId() != 0 && looks++ % LOOKS_PER_ASK == 0) {
-        ControllerLoop.HandOvers.ask(
-            parts,
+        ControllerLoop.requestHandover(
+            context,
+            forwarder,
             leader.brokerId(),
             HandOverGroupsRequest.newBuilder()
                 .addGroups(GroupHandOver.newBuilder().setGroupId(groupId).setToBrokerId(target))
                 .build());
       }
       try {
-        var unused = parts.context().timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
+        var unused = context.timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
       } catch (RejectedExecutionException e) {
-        done.completeExceptionally(
-            new BrokerException(Errors.stopping(parts.context().brokerId())));
+        done.completeExceptionally(new BrokerException(Errors.stopping(context.brokerId())));
       }
     }
 
@@ -160,7 +172,7 @@ final class LeaderTransfer {
               + partition
               + " of topic '"
               + topic
-              + "' yet; it may be behind, or still take over: look again",
+              + "' yet; it may be lagging or may still take over: check again",
           "topic",
           topic,
           "partition",

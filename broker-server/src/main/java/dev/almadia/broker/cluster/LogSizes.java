@@ -15,16 +15,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * How much the logs of groups take on this broker. What was asked for in the last seconds is not
- * measured again. Any thread; measured on the read pool.
+ * Measures the size of local logs, and caches each size for ten seconds. Any thread; measuring runs
+ * on the read pool.
  */
 final class LogSizes {
   private static final long FRESH_NANOS = 10_000_000_000L;
 
-  /** Measured for one question; the rest is told by the next one. */
+  /** Logs measured per request; the next request measures the rest. */
   private static final int MEASURED_MAX = 500;
 
-  /** Far above what one broker leads; then all is measured anew. */
+  /** Far more than one broker leads; beyond it the cache is cleared. */
   private static final int KEPT_MAX = 100_000;
 
   private final BrokerContext context;

@@ -9,19 +9,18 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /**
- * A call that changes metadata, as {@link MetadataChanges} carries it out.
+ * Describes a call that changes metadata, for {@link MetadataChanges}.
  *
  * @param method the call's method, for forwarding
  * @param request the call's request, for forwarding
- * @param command checks the request against the leader's newest image and makes the command
- * @param validateOnly whether to stop after the check; what it sees is what holds, not what held
- *     before the leader lost its majority
- * @param remakeOnRace whether to check and propose again when the image changed in between
- * @param answer the answer, from the image with the change in it (or without, if validateOnly, in
- *     which case the command says what it would have been)
- * @param isVisible whether an image shows what an answer says
+ * @param command validates the request against the leader's newest image and creates the command
+ * @param validateOnly stop after validation; the leader first confirms that it still has a majority
+ * @param remakeOnRace validate and propose again if the image changed in between
+ * @param answer creates the response from the changed image; with validateOnly, from the unchanged
+ *     image and the command
+ * @param isVisible whether an image already shows a response
  * @param <Q> request
- * @param <R> answer
+ * @param <R> response
  */
 record MetadataChange<Q, R>(
     MethodDescriptor<Q, R> method,

@@ -5,6 +5,8 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ImageWaits;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
@@ -12,7 +14,6 @@ import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
-import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -26,29 +27,35 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out calls that change metadata: on the leader of group 0, which may be another broker.
- * While there is no leader, and nothing was done, it tries again inside the call, so that a client
- * sees an election as a pause and not as an error. Any thread; nothing blocks.
+ * Runs calls that change metadata on the metadata leader, which may be another broker. While there
+ * is no leader and nothing was applied, it retries within the call. A client therefore sees an
+ * election as a pause, not as an error. Any thread; nothing blocks.
  */
 final class MetadataChanges {
   private static final long BUDGET_MS = 5000;
   private static final int REMAKES_MAX = 3;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
+  private final Forwarder forwarder;
+  private final ImageWaits imageWaits;
 
   MetadataChanges(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.router = parts.router();
+    this.forwarder = parts.forwarder();
+    this.imageWaits = parts.imageWaits();
   }
 
   /** Starts it; to be called on the thread of the call's handler. */
   <Q, R> CompletableFuture<R> start(MetadataChange<Q, R> change) {
     Hop hop = CallContext.current().hop();
     return LeaderCall.start(
-        parts.context(),
+        context,
         hop,
         // Later tries are made for the same caller, whether it still waits or not.
         Context.current().fork(),
-        RetryBudget.of(parts.context(), Context.current().getDeadline(), BUDGET_MS),
+        RetryBudget.of(context, Context.current().getDeadline(), BUDGET_MS),
         new Steps<>(change, hop, Context.current().getDeadline()));
   }
 
@@ -67,7 +74,7 @@ final class MetadataChanges {
 
     @Override
     public Route route() {
-      return parts.router().routeMetadata(hop);
+      return router.routeMetadata(hop);
     }
 
     @Override
@@ -79,27 +86,26 @@ final class MetadataChanges {
     public CompletableFuture<R> here(Route.Local leader) {
       if (change.validateOnly()) {
         return confirmed()
-            .thenCompose(unused -> Later.pause(parts.context(), 0))
+            .thenCompose(unused -> Later.pause(context, 0))
             .thenApply(unused -> validated());
       }
-      MetadataCommand command = Answers.valueOf(change.command().apply(parts.context().image()));
-      return parts
-          .context()
+      MetadataCommand command = change.command().apply(context.image()).value();
+      return context
           .proposeMetadata(command)
           .thenApply(
               result -> {
-                if (result.error() != null) {
-                  throw new BrokerException(result.error());
-                }
+                result.outcome().require();
                 return change.answer().of(result.image(), command);
               });
     }
 
-    /** A leader that has lost its majority and does not know it yet would tell of old times. */
+    /**
+     * Confirms the leadership. A leader that has unknowingly lost its majority would see stale
+     * metadata.
+     */
     private CompletableFuture<GroupView> confirmed() {
       CompletableFuture<GroupView> confirmed = new CompletableFuture<>();
-      parts
-          .context()
+      context
           .groups()
           .read(
               MetadataImage.METADATA_GROUP,
@@ -119,14 +125,13 @@ final class MetadataChanges {
     }
 
     private R validated() {
-      MetadataImage image = parts.context().image();
-      return change.answer().of(image, Answers.valueOf(change.command().apply(image)));
+      MetadataImage image = context.image();
+      return change.answer().of(image, change.command().apply(image).value());
     }
 
     @Override
     public CompletableFuture<R> there(int brokerId) {
-      return parts
-          .forwarder()
+      return forwarder
           .unary(
               Forwarder.Destination.of(brokerId),
               change.method(),
@@ -136,17 +141,21 @@ final class MetadataChanges {
           .thenCompose(this::whenVisible);
     }
 
-    /** So that who creates a topic through this broker can use it through this broker. */
+    /**
+     * Waits for the local image, so that a client can use a new topic through this broker at once.
+     */
     private CompletableFuture<R> whenVisible(R answer) {
       return change.validateOnly()
           ? CompletableFuture.completedFuture(answer)
-          : parts
-              .imageWaits()
-              .apply(image -> change.isVisible().test(image, answer))
+          : imageWaits
+              .until(image -> change.isVisible().test(image, answer))
               .handle((unused, thrown) -> answer);
     }
 
-    /** What the metadata know, they know on every broker: no other leader finds the topic later. */
+    /**
+     * All brokers share the metadata, so a missing topic is not retried: no other leader would find
+     * it.
+     */
     @Override
     public boolean isRetryable(BrokerError error, boolean isOfOther) {
       return error.reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH

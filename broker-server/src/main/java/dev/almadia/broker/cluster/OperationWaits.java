@@ -6,7 +6,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.OperationImage;
-import dev.almadia.broker.transport.grpc.Answers;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.v1.GetOperationRequest;
 import dev.almadia.v1.Operation;
 import io.grpc.Context;
@@ -16,18 +16,21 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Describes operations, and waits for their end. Any broker can do it, by its own metadata. */
+/**
+ * Serves GetOperation, which may wait for the operation's end. Any broker answers from its own
+ * metadata.
+ */
 final class OperationWaits {
   private static final int WAIT_MS_MAX = 60_000;
   private static final long LOOK_MS = 100;
   private static final long MARGIN_MS = 300;
 
-  private final ControlParts parts;
-  private final ClusterFactsCollector source;
+  private final BrokerContext context;
+  private final ClusterFactsCollector collector;
 
-  OperationWaits(ControlParts parts, ClusterFactsCollector source) {
-    this.parts = parts;
-    this.source = source;
+  OperationWaits(ControlParts parts, ClusterFactsCollector collector) {
+    this.context = parts.context();
+    this.collector = collector;
   }
 
   CompletableFuture<Operation> get(GetOperationRequest request) {
@@ -37,7 +40,7 @@ final class OperationWaits {
               Errors.invalid(
                   "wait_ms", String.valueOf(request.getWaitMs()), "must be from 0 to 60000")));
     }
-    Wait wait = new Wait(request.getName(), parts.context().deadlineAfter(request.getWaitMs()));
+    Wait wait = new Wait(request.getName(), context.deadlineAfter(request.getWaitMs()));
     wait.look();
     return wait.done;
   }
@@ -56,26 +59,25 @@ final class OperationWaits {
 
     void look() {
       try {
-        MetadataImage image = parts.context().image();
-        OperationImage operation = Answers.valueOf(Operations.find(image, name));
+        MetadataImage image = context.image();
+        OperationImage operation = Operations.find(image, name).value();
         boolean late =
             deadline != null && deadline.timeRemaining(TimeUnit.MILLISECONDS) < MARGIN_MS;
-        boolean isOver = until.isExpired() || parts.context().isShuttingDown();
+        boolean isOver = until.isExpired() || context.isShuttingDown();
         if (!operation.isRunning() || isOver || late) {
           var unused =
-              source
+              collector
                   .gather()
                   .whenComplete(
                       (facts, thrown) ->
                           done.complete(Operations.describe(image, facts, operation)));
           return;
         }
-        var unused = parts.context().timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
+        var unused = context.timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
       } catch (BrokerException e) {
         done.completeExceptionally(e);
       } catch (RejectedExecutionException e) {
-        done.completeExceptionally(
-            new BrokerException(Errors.stopping(parts.context().brokerId())));
+        done.completeExceptionally(new BrokerException(Errors.stopping(context.brokerId())));
       }
     }
   }

@@ -3,16 +3,21 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.retention.PartitionLog;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
+import dev.almadia.broker.partition.retention.PartitionLogs;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -33,36 +38,45 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes the oldest records of a partition because somebody says so. Done at its leader, and
- * answered when the log starts where it is to start; asked again until then, which does no harm.
- * Any thread; logs are read on the read pool.
+ * Serves TrimPartition on the partition's leader. It repeats the trim, which is idempotent, and
+ * responds when the log start has advanced. Any thread; logs are read on the read pool.
  */
 final class PartitionTrims {
   private static final long BUDGET_MS = 5000;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
+  private final Forwarder forwarder;
+  private final PartitionLogs logs;
 
   PartitionTrims(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.router = parts.router();
+    this.forwarder = parts.forwarder();
+    this.logs = parts.logs();
   }
 
   /** Starts it; to be called on the thread of the call's handler. */
   CompletableFuture<TrimPartitionResponse> start(TrimPartitionRequest request) {
-    BrokerError refusal = refusalOf(request);
-    return refusal != null
-        ? Later.refused(refusal)
+    Decision<Ok> checked = check(request);
+    return checked.isRefused()
+        ? Later.refused(checked.error())
         : new Trim(request, CallContext.current().hop()).start();
   }
 
-  private static @Nullable BrokerError refusalOf(TrimPartitionRequest request) {
+  private static Decision<Ok> check(TrimPartitionRequest request) {
     if (TopicNames.isInternal(request.getTopic())) {
-      return Errors.invalid(
-          "topic", request.getTopic(), "is the broker's own; clients cannot use it");
+      return Decision.refuse(
+          Errors.invalid(
+              "topic", request.getTopic(), "is an internal topic; clients cannot use it"));
     }
     return request.getBeforeOffset() >= 0
-        ? null
-        : Errors.invalid(
-            "before_offset", String.valueOf(request.getBeforeOffset()), "must not be negative");
+        ? Decision.ok()
+        : Decision.refuse(
+            Errors.invalid(
+                "before_offset",
+                String.valueOf(request.getBeforeOffset()),
+                "must not be negative"));
   }
 
   /** One call. One step at a time, each on the thread that ended the last. */
@@ -70,9 +84,9 @@ final class PartitionTrims {
     private final TrimPartitionRequest request;
     private final Hop hop;
     private final @Nullable Deadline deadline = Context.current().getDeadline();
-    private final RetryBudget budget = RetryBudget.of(parts.context(), deadline, BUDGET_MS);
+    private final RetryBudget budget = RetryBudget.of(context, deadline, BUDGET_MS);
 
-    /** What was asked to go; null while nothing was. */
+    /** The first trim that was requested; null before that. */
     private @Nullable TrimPoint asked;
 
     Trim(TrimPartitionRequest request, Hop hop) {
@@ -81,7 +95,7 @@ final class PartitionTrims {
     }
 
     private CompletableFuture<TrimPartitionResponse> start() {
-      return LeaderCall.start(parts.context(), hop, Context.current().fork(), budget, this)
+      return LeaderCall.start(context, hop, Context.current().fork(), budget, this)
           .exceptionallyCompose(
               thrown -> {
                 BrokerError error = Statuses.errorOf(thrown);
@@ -93,28 +107,25 @@ final class PartitionTrims {
 
     @Override
     public Route route() {
-      return parts.router().route(request.getTopic(), request.getPartition(), hop);
+      return router.route(request.getTopic(), request.getPartition(), hop);
     }
 
     @Override
     public CompletableFuture<TrimPartitionResponse> there(int brokerId) {
-      TopicImage topic = parts.context().image().topic(request.getTopic());
+      TopicImage topic = context.image().topic(request.getTopic());
       // A lost answer does not matter: it may be asked for again.
-      return parts
-          .forwarder()
-          .unary(
-              new Forwarder.Destination(brokerId, topic == null ? 0 : topic.topicId()),
-              TopicServiceGrpc.getTrimPartitionMethod(),
-              request,
-              Forwarder.Effect.READ,
-              deadline);
+      return forwarder.unary(
+          new Forwarder.Destination(brokerId, topic == null ? 0 : topic.topicId()),
+          TopicServiceGrpc.getTrimPartitionMethod(),
+          request,
+          Forwarder.Effect.READ,
+          deadline);
     }
 
     @Override
     public CompletableFuture<TrimPartitionResponse> here(Route.Local local) {
       CompletableFuture<GroupView> confirmed = new CompletableFuture<>();
-      parts
-          .context()
+      context
           .groups()
           .read(
               local.groupId(),
@@ -134,7 +145,7 @@ final class PartitionTrims {
 
     private CompletableFuture<TrimPartitionResponse> trimOnReadPool(GroupView view) {
       try {
-        return CompletableFuture.supplyAsync(() -> find(view), parts.context().readPool())
+        return CompletableFuture.supplyAsync(() -> find(view), context.readPool())
             .thenCompose(cut -> trim(view.groupId(), cut));
       } catch (RejectedExecutionException e) {
         return Later.refused(Errors.throttled("read queue", 0));
@@ -151,7 +162,7 @@ final class PartitionTrims {
                 "must be at most the high watermark, " + view.highWatermark()));
       }
       try {
-        PartitionLog log = parts.logs().of(view);
+        PartitionLog log = logs.of(view);
         if (log.endOffset() < before) {
           throw new BrokerException(notNow()); // the leader's own disk is behind
         }
@@ -174,7 +185,7 @@ final class PartitionTrims {
     }
 
     private CompletableFuture<TrimPartitionResponse> advance(long groupId, TrimPoint cut) {
-      GroupView view = parts.context().groups().view(groupId);
+      GroupView view = context.groups().view(groupId);
       if (view != null && view.firstIndex() > cut.index()) {
         return CompletableFuture.completedFuture(answer(asked == null ? cut : asked));
       }
@@ -182,8 +193,8 @@ final class PartitionTrims {
       if (pauseMs < 0) {
         return Later.refused(notNow());
       }
-      parts.context().groups().advanceLogStart(groupId, cut.index());
-      return Later.pause(parts.context(), pauseMs).thenCompose(unused -> advance(groupId, cut));
+      context.groups().advanceLogStart(groupId, cut.index());
+      return Later.pause(context, pauseMs).thenCompose(unused -> advance(groupId, cut));
     }
 
     private TrimPartitionResponse answer(TrimPoint cut) {
@@ -205,7 +216,7 @@ final class PartitionTrims {
               + request.getPartition()
               + " of topic '"
               + request.getTopic()
-              + "' may still be trimmed; trim it again to be sure, it does no harm",
+              + "' may still be trimmed; it is safe to repeat the trim",
           "topic",
           request.getTopic(),
           "partition",

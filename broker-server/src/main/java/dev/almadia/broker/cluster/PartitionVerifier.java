@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.ReplicaReports.Reports;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -29,21 +30,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the replicas of a partition: each hashes what all of them know to be committed and have
- * on disk, checking every entry on the way; if the hashes differ, halving the range finds the first
- * entry that does. Any thread; nothing blocks here, the hashing runs on the read pools of the
- * brokers.
+ * Compares the replicas of a partition. Each replica hashes the range that all have committed and
+ * on disk, and verifies every entry in it. If the hashes differ, a binary search finds the first
+ * differing entry. Any thread; hashing runs on the brokers' read pools.
  */
 final class PartitionVerifier {
   /** A large partition takes minutes to read. */
   private static final long DEADLINE_MINUTES = 30;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Forwarder forwarder;
   private final ReplicaReports reports;
   private final ReplicaDigests own;
 
   PartitionVerifier(ControlParts parts, ReplicaReports reports) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.forwarder = parts.forwarder();
     this.reports = reports;
     this.own = new ReplicaDigests(parts);
   }
@@ -52,7 +54,7 @@ final class PartitionVerifier {
   private record Digest(@Nullable DigestReplicaResponse hash, @Nullable Failure failure) {}
 
   CompletableFuture<VerifyPartitionResponse> verify(PartitionOfTopic partition) {
-    Deadline own = parts.context().deadlineAfter(TimeUnit.MINUTES.toMillis(DEADLINE_MINUTES));
+    Deadline own = context.deadlineAfter(TimeUnit.MINUTES.toMillis(DEADLINE_MINUTES));
     Deadline asked = Context.current().getDeadline();
     Run run = new Run(partition, asked == null ? own : asked);
     return reports
@@ -176,17 +178,15 @@ final class PartitionVerifier {
 
     private CompletableFuture<DigestReplicaResponse> digest(
         int broker, DigestReplicaRequest request) {
-      if (broker == parts.context().brokerId()) {
+      if (broker == context.brokerId()) {
         return own.here(request);
       }
-      return parts
-          .forwarder()
-          .unary(
-              Forwarder.Destination.of(broker),
-              BrokerServiceGrpc.getDigestReplicaMethod(),
-              request,
-              Forwarder.Effect.READ,
-              deadline);
+      return forwarder.unary(
+          Forwarder.Destination.of(broker),
+          BrokerServiceGrpc.getDigestReplicaMethod(),
+          request,
+          Forwarder.Effect.READ,
+          deadline);
     }
 
     private Failure why(Throwable thrown) {

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Partitions as the API shows them, from metadata and what the replicas say of themselves. */
+/** Describes partitions for the API, from the metadata and the replicas' reports. */
 final class Partitions {
   private Partitions() {}
 

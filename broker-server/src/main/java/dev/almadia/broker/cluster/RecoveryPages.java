@@ -14,8 +14,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Which partitions of an unsafe recovery are on a page. The token is the text that confirms the
- * plan, and how many partitions were on the pages before: pages of two plans do not make one.
+ * Splits the plan of an unsafe recovery into pages. A page token holds the plan's confirmation text
+ * and the number of partitions on earlier pages, so pages of different plans cannot be mixed.
  */
 final class RecoveryPages {
   /** Beginning of what is said of a partition that could not be forced. */
@@ -25,13 +25,13 @@ final class RecoveryPages {
 
   private RecoveryPages() {}
 
-  /** Refuses a size that no page can have, and an order with a token. */
+  /** Refuses an invalid page size, and a page token without validate_only. */
   static void check(UnsafeRecoverRequest request) {
     PageBytes.checkSize(request.getPageSize());
     if (!request.getPageToken().isEmpty() && !request.getValidateOnly()) {
       throw new BrokerException(
           Errors.invalid(
-              "page_token", request.getPageToken(), "is for the pages of a plan: validate_only"));
+              "page_token", request.getPageToken(), "is allowed only with validate_only"));
     }
   }
 
@@ -62,15 +62,15 @@ final class RecoveryPages {
       throw new BrokerException(
           BrokerError.of(
               ErrorReason.ERROR_REASON_CONFIRMATION_NEEDED,
-              "What would be lost has changed since the first page; begin again with that",
+              "The recovery plan has changed; start again from the first page",
               "field",
               "page_token"));
     }
     return from;
   }
 
-  /** What was done: who wants pages gets the first, which begins with what could not be done. */
-  static UnsafeRecoverResponse ofOrder(
+  /** The result of a recovery. A request with a page size gets the first page, failures first. */
+  static UnsafeRecoverResponse ofResult(
       UnsafeRecoverRequest request, UnsafeRecoverResponse done, int bytesMax) {
     if (request.getPageSize() == 0) {
       return done;

@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.NoteForced;
@@ -13,15 +14,15 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes down in the metadata what is forced, through whoever leads them. Any thread. */
+/** Records an unsafe recovery in the metadata, through the metadata leader. Any thread. */
 final class RecoveryRecords {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryRecords.class);
 
-  private final ControlParts parts;
+  private final BrokerContext context;
   private final MetadataChanges changes;
 
   RecoveryRecords(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
     this.changes = new MetadataChanges(parts);
   }
 
@@ -39,7 +40,7 @@ final class RecoveryRecords {
             .whenComplete(
                 (answer, thrown) -> {
                   if (thrown != null) {
-                    LOG.warn("unsafe: not noted in the metadata", thrown);
+                    LOG.warn("unsafe: could not record the note in the metadata", thrown);
                   }
                 });
   }
@@ -61,8 +62,7 @@ final class RecoveryRecords {
   }
 
   private MetadataCommand command(RecordRecoveryRequest request) {
-    MetadataCommand.Builder command =
-        MetadataCommand.newBuilder().setTimeMs(parts.context().wallMillis());
+    MetadataCommand.Builder command = MetadataCommand.newBuilder().setTimeMs(context.wallMillis());
     return request.hasStart()
         ? command.setStartRecovery(request.getStart()).build()
         : command.setNoteForced(request.getNote()).build();

@@ -4,6 +4,7 @@ package dev.almadia.broker.cluster;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.DigestReplicaRequest;
 import dev.almadia.internal.v1.DigestReplicaResponse;
 import dev.almadia.raft.shard.GroupView;
@@ -14,20 +15,19 @@ import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Hashes of the replicas on this broker. Any thread; the reading is done on the read pool. */
+/** Hashes the logs of local replicas. Any thread; reads run on the read pool. */
 final class ReplicaDigests {
-  private final ControlParts parts;
+  private final BrokerContext context;
 
   ReplicaDigests(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
   }
 
   /** Hashes a range of the committed log. */
   CompletableFuture<DigestReplicaResponse> here(DigestReplicaRequest request) {
     CompletableFuture<DigestReplicaResponse> done = new CompletableFuture<>();
     try {
-      parts
-          .context()
+      context
           .readPool()
           .execute(
               () -> {
@@ -48,11 +48,11 @@ final class ReplicaDigests {
     long groupId = request.getGroupId();
     long from = request.getFromIndex();
     long to = request.getToIndex();
-    GroupView view = parts.context().groups().view(groupId);
+    GroupView view = context.groups().view(groupId);
     if (view == null || from < view.firstIndex() || to > view.commitIndex() || to < from) {
       throw notInLog(from, to);
     }
-    LogStore store = parts.context().store();
+    LogStore store = context.store();
     try {
       byte[] hash = store.digest(groupId, from, to);
       long firstOffset =
@@ -70,18 +70,18 @@ final class ReplicaDigests {
         // The log was cut meanwhile.
         throw notInLog(from, to);
       }
-      parts.context().groups().report(groupId, e);
+      context.groups().report(groupId, e);
       throw new BrokerException(
           BrokerError.of(
               ErrorReason.ERROR_REASON_DATA_CORRUPTION,
               "Broker "
-                  + parts.context().brokerId()
+                  + context.brokerId()
                   + " cannot read group "
                   + groupId
                   + ": "
                   + e.getMessage(),
               "broker_id",
-              parts.context().brokerId(),
+              context.brokerId(),
               "group_id",
               groupId));
     }

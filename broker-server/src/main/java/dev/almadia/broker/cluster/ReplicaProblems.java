@@ -6,7 +6,7 @@ import dev.almadia.broker.core.NewerVersions;
 import dev.almadia.broker.routing.BrokerContext;
 import org.jspecify.annotations.Nullable;
 
-/** Why replicas do not run here, in words for people. */
+/** Describes to operators why a local replica does not run. */
 public final class ReplicaProblems {
   private ReplicaProblems() {}
 

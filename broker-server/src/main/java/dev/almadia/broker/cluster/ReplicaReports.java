@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.FollowerReport;
@@ -34,19 +35,24 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What brokers say of their replicas. Any thread; nothing blocks. */
+/**
+ * Collects the brokers' reports on their replicas, and creates this broker's own. Any thread;
+ * nothing blocks.
+ */
 final class ReplicaReports {
   /** A broker that does not answer in this time counts as not reachable. */
   private static final long CALL_MS = 2000;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Forwarder forwarder;
   private final LogSizes sizes;
   private final LastEntries lastEntries;
 
   ReplicaReports(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.forwarder = parts.forwarder();
     this.sizes = new LogSizes(parts);
-    this.lastEntries = new LastEntries(parts.context());
+    this.lastEntries = new LastEntries(context);
   }
 
   /**
@@ -108,37 +114,37 @@ final class ReplicaReports {
   }
 
   private CompletableFuture<GetReplicasResponse> askOne(int broker, GetReplicasRequest request) {
-    if (broker == parts.context().brokerId()) {
+    if (broker == context.brokerId()) {
       return here(request);
     }
-    if (!parts.context().isReachable(broker)) {
+    if (!context.isReachable(broker)) {
       // Its links are down: a call would find that out at its deadline at the latest.
       return CompletableFuture.failedFuture(
           new BrokerException(Errors.noLeader("(broker " + broker + ")", 0)));
     }
-    return parts
-        .forwarder()
-        .unary(
-            Forwarder.Destination.of(broker),
-            BrokerServiceGrpc.getGetReplicasMethod(),
-            request,
-            Forwarder.Effect.READ,
-            parts.context().deadlineAfter(CALL_MS));
+    return forwarder.unary(
+        Forwarder.Destination.of(broker),
+        BrokerServiceGrpc.getGetReplicasMethod(),
+        request,
+        Forwarder.Effect.READ,
+        context.deadlineAfter(CALL_MS));
   }
 
-  /** What this broker says of its own; what it knows of followers only if it is asked by group. */
+  /**
+   * This broker's reports. They include follower progress only if the request names Raft groups.
+   */
   CompletableFuture<GetReplicasResponse> here(GetReplicasRequest request) {
     GetReplicasResponse.Builder answer = GetReplicasResponse.newBuilder();
-    Decision<Ok> serving = parts.context().checkServing();
-    if (serving.isRefused() && !parts.context().isStopping()) {
+    Decision<Ok> serving = context.checkServing();
+    if (serving.isRefused() && !context.isStopping()) {
       answer.setRefusal(serving.error().message());
     }
     if (request.getGroupIdsCount() == 0) {
       Set<Long> seen =
-          parts.context().groups().views().stream()
+          context.groups().views().stream()
               .map(GroupView::groupId)
               .collect(Collectors.toCollection(TreeSet::new));
-      seen.addAll(parts.context().image().partitionsByGroup().keySet());
+      seen.addAll(context.image().partitionsByGroup().keySet());
       seen.forEach(group -> addReport(answer, group));
       if (request.getLastEntries()) {
         return lastEntries.addTo(answer);
@@ -158,7 +164,7 @@ final class ReplicaReports {
         CompletableFuture<List<PeerStatus>> peers = new CompletableFuture<>();
         asked.put(i, peers);
         led.add(answer.getReplicas(i).getGroupId());
-        parts.context().groups().peers(answer.getReplicas(i).getGroupId(), peers::complete);
+        context.groups().peers(answer.getReplicas(i).getGroupId(), peers::complete);
       }
     }
     return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
@@ -186,14 +192,14 @@ final class ReplicaReports {
   }
 
   private void addReport(GetReplicasResponse.Builder answer, long group) {
-    GroupView view = parts.context().groups().view(group);
-    String problem = ReplicaProblems.of(parts.context(), group);
+    GroupView view = context.groups().view(group);
+    String problem = ReplicaProblems.of(context, group);
     if (view == null && problem == null) {
       return;
     }
     ReplicaReport.Builder report = ReplicaReport.newBuilder().setGroupId(group);
     if (problem != null) {
-      report.setProblem(problem).setNewerVersion(parts.context().groups().isNewer(group));
+      report.setProblem(problem).setNewerVersion(context.groups().isNewer(group));
     }
     if (view != null) {
       report

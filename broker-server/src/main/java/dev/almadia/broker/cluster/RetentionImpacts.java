@@ -8,6 +8,9 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
+import dev.almadia.broker.partition.retention.PartitionLogs;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.MeasureRetentionRequest;
@@ -29,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says what limits of retention would remove, before they are set. Each leader measures its own
- * partitions. Any thread; logs are read on the read pool.
+ * Computes what new retention limits would remove, before they are set. Each leader measures its
+ * own partitions. Any thread; logs are read on the read pool.
  */
 final class RetentionImpacts {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionImpacts.class);
@@ -38,17 +41,26 @@ final class RetentionImpacts {
   /** A leader that does not answer in this time counts as unknown. */
   private static final long CALL_MS = 5000;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Router router;
+  private final Forwarder forwarder;
+  private final PartitionLogs logs;
 
   RetentionImpacts(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.router = parts.router();
+    this.forwarder = parts.forwarder();
+    this.logs = parts.logs();
   }
 
-  /** What would go of a topic with these settings; whose leader does not answer is named. */
+  /**
+   * What these settings would remove from a topic. Partitions whose leader does not respond are
+   * listed as unknown.
+   */
   CompletableFuture<RetentionImpact> of(TopicImage topic, TopicConfig config) {
     Map<Integer, MeasureRetentionRequest.Builder> asked = new TreeMap<>();
     for (PartitionImage partition : topic.partitions()) {
-      int leader = parts.router().leaderOf(partition.groupId()).brokerId();
+      int leader = router.leaderOf(partition.groupId()).brokerId();
       if (leader != 0) {
         asked
             .computeIfAbsent(leader, id -> MeasureRetentionRequest.newBuilder().setConfig(config))
@@ -89,24 +101,21 @@ final class RetentionImpacts {
 
   private CompletableFuture<MeasureRetentionResponse> ask(
       int brokerId, MeasureRetentionRequest request) {
-    return brokerId == parts.context().brokerId()
+    return brokerId == context.brokerId()
         ? here(request)
-        : parts
-            .forwarder()
-            .unary(
-                Forwarder.Destination.of(brokerId),
-                BrokerServiceGrpc.getMeasureRetentionMethod(),
-                request,
-                Forwarder.Effect.READ,
-                parts.context().deadlineAfter(CALL_MS));
+        : forwarder.unary(
+            Forwarder.Destination.of(brokerId),
+            BrokerServiceGrpc.getMeasureRetentionMethod(),
+            request,
+            Forwarder.Effect.READ,
+            context.deadlineAfter(CALL_MS));
   }
 
-  /** What would go of those groups that this broker leads. */
+  /** What would be removed from the requested partitions that this broker leads. */
   CompletableFuture<MeasureRetentionResponse> here(MeasureRetentionRequest request) {
     CompletableFuture<MeasureRetentionResponse> done = new CompletableFuture<>();
     try {
-      parts
-          .context()
+      context
           .readPool()
           .execute(
               () -> {
@@ -127,12 +136,12 @@ final class RetentionImpacts {
     Map<Long, PartitionImpact> impacts = new HashMap<>();
     List<Long> groups = request.getGroupIdsList();
     for (long groupId : groups) {
-      GroupView view = parts.context().groups().view(groupId);
+      GroupView view = context.groups().view(groupId);
       if (view == null || view.role() != Role.LEADER || !view.confirmed()) {
         continue;
       }
       try {
-        TrimPoint cut = parts.logs().beyond(view, limits, RetentionHold.NONE);
+        TrimPoint cut = logs.beyond(view, limits, RetentionHold.NONE);
         impacts.put(
             groupId,
             PartitionImpact.newBuilder()

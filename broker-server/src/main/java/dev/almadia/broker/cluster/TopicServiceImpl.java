@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -13,6 +12,7 @@ import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.broker.metadata.core.topics.Topics;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -44,14 +44,14 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Topics and partitions. Reads come from this broker's metadata, changes go to the leader of group
- * 0; what was changed through this broker is visible here when the answer is given.
+ * Implements TopicService. Reads use the local metadata, and changes go to the metadata leader. A
+ * change made through this broker is visible here when the response is sent.
  */
 final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final ControlParts.ServerFacts server;
   private final MetadataChanges changes;
   private final ReplicaReports reports;
   private final PartitionVerifier verifier;
@@ -59,7 +59,8 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   private final RetentionImpacts impacts;
 
   TopicServiceImpl(ControlParts parts) {
-    this.parts = parts;
+    this.context = parts.context();
+    this.server = parts.facts();
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
     this.verifier = new PartitionVerifier(parts, reports);
@@ -68,13 +69,10 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   }
 
   /**
-   * Also here, not only at the leader of the metadata: that may be of a version that ignores them.
+   * Checks here too, because the metadata leader may run a version that ignores unknown settings.
    */
   private static void refuseUnknownSettings(Topic topic) {
-    BrokerError unknown = TopicConfigs.unknownSettingsOf(topic.getConfig());
-    if (unknown != null) {
-      throw new BrokerException(unknown);
-    }
+    TopicConfigs.checkKnownSettings(topic.getConfig()).require();
   }
 
   @Override
@@ -134,7 +132,7 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
 
   @Override
   public void deleteTopic(DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> out) {
-    TopicImage before = parts.context().image().topic(request.getTopic());
+    TopicImage before = context.image().topic(request.getTopic());
     long deletedId = before == null ? 0 : before.topicId();
     Answers.sendWhenDone(
         out,
@@ -154,16 +152,16 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
 
   @Override
   public void getTopic(GetTopicRequest request, StreamObserver<GetTopicResponse> out) {
-    TopicImage topic = Answers.valueOf(TopicQueries.topic(image(), request.getTopic()));
+    TopicImage topic = TopicQueries.topic(image(), request.getTopic()).value();
     Answers.send(out, GetTopicResponse.newBuilder().setTopic(Topics.toProto(topic)).build());
   }
 
   @Override
   public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> out) {
-    Page<TopicImage> page = Answers.valueOf(TopicQueries.list(image(), request));
+    Page<TopicImage> page = TopicQueries.list(image(), request).value();
     ListTopicsResponse.Builder answer =
         ListTopicsResponse.newBuilder().setNextPageToken(page.nextPageToken());
-    PageBytes bytes = new PageBytes(parts.context().maxSendBytes());
+    PageBytes bytes = new PageBytes(context.maxSendBytes());
     for (TopicImage topic : page.items()) {
       Topic listed = Topics.toProto(topic);
       if (!bytes.fits(listed)) {
@@ -179,14 +177,14 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   @Override
   public void listPartitions(
       ListPartitionsRequest request, StreamObserver<ListPartitionsResponse> out) {
-    Page<PartitionOfTopic> page = Answers.valueOf(TopicQueries.listPartitions(image(), request));
+    Page<PartitionOfTopic> page = TopicQueries.listPartitions(image(), request).value();
     Answers.sendWhenDone(out, reported(page.items(), found -> list(page, found)));
   }
 
   private ListPartitionsResponse list(Page<PartitionOfTopic> page, ReplicaReports.Reports reports) {
     ListPartitionsResponse.Builder answer =
         ListPartitionsResponse.newBuilder().setNextPageToken(page.nextPageToken());
-    PageBytes bytes = new PageBytes(parts.context().maxSendBytes());
+    PageBytes bytes = new PageBytes(context.maxSendBytes());
     for (PartitionOfTopic one : page.items()) {
       Partition listed = Partitions.toProto(one, reports);
       if (!bytes.fits(listed)) {
@@ -201,8 +199,7 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   @Override
   public void getPartition(GetPartitionRequest request, StreamObserver<GetPartitionResponse> out) {
     PartitionOfTopic partition =
-        Answers.valueOf(
-            TopicQueries.partition(image(), request.getTopic(), request.getPartition()));
+        TopicQueries.partition(image(), request.getTopic(), request.getPartition()).value();
     Answers.sendWhenDone(
         out,
         reported(
@@ -223,8 +220,7 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   public void verifyPartition(
       VerifyPartitionRequest request, StreamObserver<VerifyPartitionResponse> out) {
     PartitionOfTopic partition =
-        Answers.valueOf(
-            TopicQueries.partition(image(), request.getTopic(), request.getPartition()));
+        TopicQueries.partition(image(), request.getTopic(), request.getPartition()).value();
     Answers.sendWhenDone(out, verifier.verify(partition));
   }
 
@@ -238,12 +234,12 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   }
 
   private Decision<MetadataCommand> create(MetadataImage image, CreateTopicRequest request) {
-    BrokerError tooLarge = refusalOf(request.getTopic().getConfig());
-    if (tooLarge != null) {
-      return Decision.refuse(tooLarge);
+    Decision<Ok> checked = checkBatchLimit(request.getTopic().getConfig());
+    if (checked.isRefused()) {
+      return Decision.refuse(checked.error());
     }
     CreateTopicRequest.Builder complete = request.toBuilder();
-    int factor = parts.facts().defaultReplicationFactor();
+    int factor = server.defaultReplicationFactor();
     if (request.getTopic().getReplicationFactor() == 0 && factor > 0) {
       int brokers = Math.max(1, image.brokers().size());
       complete.getTopicBuilder().setReplicationFactor(Math.min(factor, brokers));
@@ -251,34 +247,33 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
     return TopicCommands.create(
         image,
         complete.build(),
-        new TopicCommands.CreateLimits(parts.facts().maxPartitions(), parts.context()::isReachable),
+        new TopicCommands.CreateLimits(server.maxPartitions(), context::isReachable),
         now());
   }
 
   private Decision<MetadataCommand> update(MetadataImage image, UpdateTopicRequest request) {
-    BrokerError tooLarge = refusalOf(request.getTopic().getConfig());
-    return tooLarge != null
-        ? Decision.refuse(tooLarge)
-        : TopicCommands.update(image, request, now());
+    return checkBatchLimit(request.getTopic().getConfig())
+        .then(ok -> TopicCommands.update(image, request, now()));
   }
 
-  /** What this broker's settings do not allow, within what any broker would. */
-  private @Nullable BrokerError refusalOf(TopicConfig config) {
-    long max = parts.facts().maxBatchBytes();
+  /** Checks against this broker's max-batch-bytes, which may be below the general limit. */
+  private Decision<Ok> checkBatchLimit(TopicConfig config) {
+    long max = server.maxBatchBytes();
     return config.getMaxBatchBytes() > max
-        ? Errors.invalid(
-            "topic.config.max_batch_bytes",
-            String.valueOf(config.getMaxBatchBytes()),
-            "must be at most " + max + " (setting max-batch-bytes of the broker)")
-        : null;
+        ? Decision.refuse(
+            Errors.invalid(
+                "topic.config.max_batch_bytes",
+                String.valueOf(config.getMaxBatchBytes()),
+                "must be at most " + max + " (setting max-batch-bytes of the broker)"))
+        : Decision.ok();
   }
 
   private MetadataImage image() {
-    return parts.context().image();
+    return context.image();
   }
 
   private long now() {
-    return parts.context().wallMillis();
+    return context.wallMillis();
   }
 
   private static boolean shows(MetadataImage image, Topic topic) {

@@ -5,13 +5,16 @@ import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.Operations;
 import dev.almadia.broker.cluster.core.RecoveryPlan;
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.OperationKind;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -43,51 +46,52 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Unsafe recovery: lets the replicas that are left go on where a majority is lost for good. Done by
- * the broker that is asked, because there may be no leader of the metadata:
+ * Lets the surviving replicas continue after a majority is permanently lost. The broker that takes
+ * the call runs the recovery, because there may be no metadata leader.
  *
  * <ol>
- *   <li>All brokers that are not lost must answer, or one of them might hold more.
- *   <li>The plan must be the one that was confirmed.
- *   <li>If the metadata group is among the groups, it is forced first.
- *   <li>Metadata record the order, give the lost brokers up with their disks, and begin an
- *       operation.
- *   <li>The other groups are forced, each at the replica with the greatest last entry.
+ *   <li>All surviving brokers must respond, because any of them might hold more data.
+ *   <li>The plan must match the confirmation.
+ *   <li>The metadata group is forced first, if it is affected.
+ *   <li>The metadata records the request, gives up the lost brokers' disks and starts an operation.
+ *   <li>Each other Raft group is forced on the replica with the greatest last entry.
  * </ol>
  *
- * If this broker dies on the way, the order is given again; what was forced has a quorum by then
- * and is left alone. Any thread.
+ * <p>If this broker dies midway, the operator repeats the request. Raft groups that were already
+ * forced have a quorum and are skipped. Any thread.
  */
 final class UnsafeRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(UnsafeRecovery.class);
   private static final long FORCE_MS = 20_000;
 
-  private final ControlParts parts;
+  private final BrokerContext context;
+  private final Forwarder forwarder;
   private final ReplicaReports reports;
   private final ForcedRaftGroups forced;
   private final RecoveryRecords records;
-  private final ClusterFactsCollector source;
+  private final ClusterFactsCollector collector;
 
-  UnsafeRecovery(ControlParts parts, ReplicaReports reports, ClusterFactsCollector source) {
-    this.parts = parts;
+  UnsafeRecovery(ControlParts parts, ReplicaReports reports, ClusterFactsCollector collector) {
+    this.context = parts.context();
+    this.forwarder = parts.forwarder();
     this.reports = reports;
-    this.source = source;
-    this.forced = new ForcedRaftGroups(parts.context());
+    this.collector = collector;
+    this.forced = new ForcedRaftGroups(context);
     this.records = new RecoveryRecords(parts);
   }
 
   CompletableFuture<UnsafeRecoverResponse> start(UnsafeRecoverRequest request) {
     RecoveryPages.check(request);
-    int bytesMax = parts.context().maxSendBytes();
-    MetadataImage image = parts.context().image();
+    int bytesMax = context.maxSendBytes();
+    MetadataImage image = context.image();
     NavigableSet<Integer> lost = new TreeSet<>(request.getLostBrokerIdsList());
-    BrokerError refusal = refusalOf(image, lost);
-    if (refusal != null) {
-      return failed(refusal);
+    Decision<Ok> checked = checkLostBrokers(image, lost);
+    if (checked.isRefused()) {
+      return Later.refused(checked.error());
     }
     String requestedBy = CallContext.current().requestedBy();
     NavigableSet<Integer> left = new TreeSet<>(image.brokers().keySet());
-    left.add(parts.context().brokerId());
+    left.add(context.brokerId());
     left.removeAll(lost);
     return reports
         .askWithLastEntries(left)
@@ -95,10 +99,10 @@ final class UnsafeRecovery {
             found -> {
               for (int broker : left) {
                 if (!found.answered(broker)) {
-                  return failed(silent(broker));
+                  return Later.refused(silent(broker));
                 }
                 if (found.allOf(broker).stream().anyMatch(ReplicaReport::getNewerVersion)) {
-                  return failed(outdated(broker));
+                  return Later.refused(outdated(broker));
                 }
               }
               RecoveryPlan plan = RecoveryPlan.of(image, lost, seen(left, found));
@@ -106,29 +110,31 @@ final class UnsafeRecovery {
                   ? CompletableFuture.completedFuture(
                       RecoveryPages.ofPlan(request, show(image, plan, Map.of()).build(), bytesMax))
                   : confirmed(image, request, plan, requestedBy)
-                      .thenApply(done -> RecoveryPages.ofOrder(request, done, bytesMax));
+                      .thenApply(done -> RecoveryPages.ofResult(request, done, bytesMax));
             });
   }
 
-  private @Nullable BrokerError refusalOf(MetadataImage image, NavigableSet<Integer> lost) {
+  private Decision<Ok> checkLostBrokers(MetadataImage image, NavigableSet<Integer> lost) {
     if (lost.isEmpty()) {
-      return Errors.invalid("lost_broker_ids", "", "must name the brokers that are lost for good");
+      return Decision.refuse(
+          Errors.invalid("lost_broker_ids", "", "must name the brokers that are lost for good"));
     }
     for (int broker : lost) {
       if (!image.brokers().containsKey(broker)) {
-        return ClusterErrors.brokerNotFound(broker, image.brokers().keySet());
+        return Decision.refuse(ClusterErrors.brokerNotFound(broker, image.brokers().keySet()));
       }
-      if (parts.context().isReachable(broker)) {
-        return ClusterErrors.quorumAtRisk(
-            "Broker "
-                + broker
-                + " is alive: unsafe recovery is for brokers whose disks are lost for good; to take"
-                + " one out that runs, decommission it",
-            "brokers/" + broker,
-            1);
+      if (context.isReachable(broker)) {
+        return Decision.refuse(
+            ClusterErrors.quorumAtRisk(
+                "Broker "
+                    + broker
+                    + " is alive: unsafe recovery is for brokers whose disks are lost for good; to"
+                    + " remove a running broker, decommission it",
+                "brokers/" + broker,
+                1));
       }
     }
-    return null;
+    return Decision.ok();
   }
 
   private static BrokerError silent(int broker) {
@@ -151,15 +157,15 @@ final class UnsafeRecovery {
         1);
   }
 
-  private static NavigableMap<Long, List<RecoveryPlan.Seen>> seen(
+  private static NavigableMap<Long, List<RecoveryPlan.Replica>> seen(
       NavigableSet<Integer> brokers, ReplicaReports.Reports found) {
-    NavigableMap<Long, List<RecoveryPlan.Seen>> seen = new TreeMap<>();
+    NavigableMap<Long, List<RecoveryPlan.Replica>> seen = new TreeMap<>();
     for (int broker : brokers) {
       for (ReplicaReport report : found.allOf(broker)) {
         if (report.getProblem().isEmpty() && !report.getConfig().isEmpty()) {
           seen.computeIfAbsent(report.getGroupId(), unused -> new ArrayList<>())
               .add(
-                  new RecoveryPlan.Seen(
+                  new RecoveryPlan.Replica(
                       ReplicaId.of(broker, report.getLife()),
                       GroupConfigCodec.decode(report.getConfig().toByteArray()),
                       report.getLastTerm(),
@@ -174,10 +180,11 @@ final class UnsafeRecovery {
   private CompletableFuture<UnsafeRecoverResponse> confirmed(
       MetadataImage image, UnsafeRecoverRequest request, RecoveryPlan plan, String requestedBy) {
     if (!plan.confirm().equals(request.getConfirm())) {
-      return failed(
+      return Later.refused(
           BrokerError.of(
               ErrorReason.ERROR_REASON_CONFIRMATION_NEEDED,
-              "The confirmation is not that of what would be lost now; look at the plan again",
+              "The confirmation does not match the current recovery plan; review the plan"
+                  + " again",
               "field",
               "confirm"));
     }
@@ -186,14 +193,14 @@ final class UnsafeRecovery {
     }
     List<Integer> lost = request.getLostBrokerIdsList();
     LOG.warn("unsafe: {} gives up brokers {}: {}", requestedBy, lost, plan.confirm());
-    List<RecoveryPlan.Group> metadata = only(plan, true);
-    List<RecoveryPlan.Group> others = only(plan, false);
+    List<RecoveryPlan.RaftGroup> metadata = only(plan, true);
+    List<RecoveryPlan.RaftGroup> others = only(plan, false);
     return force(metadata, lost)
         .thenCompose(
             problems -> {
               String problem = problems.getOrDefault(MetadataImage.METADATA_GROUP, "");
               if (!problem.isEmpty()) {
-                return failed(notForced(problem));
+                return Later.refused(notForced(problem));
               }
               return records.begin(startOf(image, lost, others, requestedBy));
             })
@@ -207,7 +214,7 @@ final class UnsafeRecovery {
                         }));
   }
 
-  private static List<RecoveryPlan.Group> only(RecoveryPlan plan, boolean isMetadata) {
+  private static List<RecoveryPlan.RaftGroup> only(RecoveryPlan plan, boolean isMetadata) {
     return plan.groups().stream()
         .filter(group -> group.survivor() != null)
         .filter(group -> (group.groupId() == MetadataImage.METADATA_GROUP) == isMetadata)
@@ -218,17 +225,17 @@ final class UnsafeRecovery {
     return ClusterErrors.quorumAtRisk(
         "The metadata group could not be forced ("
             + problem
-            + "), so nothing was done; see that the lost brokers are down, and look at the plan"
-            + " again",
+            + "), so nothing was done; make sure that the lost brokers are down, and review"
+            + " the plan again",
         "metadata",
         1);
   }
 
   private StartRecovery startOf(
-      MetadataImage image, List<Integer> lost, List<RecoveryPlan.Group> groups, String by) {
+      MetadataImage image, List<Integer> lost, List<RecoveryPlan.RaftGroup> groups, String by) {
     OperationRecord.Builder operation =
         OperationRecord.newBuilder().setKind(OperationKind.RECOVER.apiName()).setRequestedBy(by);
-    for (RecoveryPlan.Group group : groups) {
+    for (RecoveryPlan.RaftGroup group : groups) {
       PartitionOfTopic placed = image.partitionOf(group.groupId());
       if (placed != null) {
         operation.addMoves(
@@ -253,10 +260,10 @@ final class UnsafeRecovery {
 
   /** Why each group was not forced, by group; an empty text if it was. Never fails. */
   private CompletableFuture<Map<Long, String>> force(
-      List<RecoveryPlan.Group> groups, List<Integer> lost) {
-    Map<Integer, List<RecoveryPlan.Group>> byBroker = new TreeMap<>();
-    for (RecoveryPlan.Group group : groups) {
-      RecoveryPlan.Seen survivor = group.survivor();
+      List<RecoveryPlan.RaftGroup> groups, List<Integer> lost) {
+    Map<Integer, List<RecoveryPlan.RaftGroup>> byBroker = new TreeMap<>();
+    for (RecoveryPlan.RaftGroup group : groups) {
+      RecoveryPlan.Replica survivor = group.survivor();
       if (survivor != null) {
         byBroker
             .computeIfAbsent(ReplicaId.broker(survivor.replicaId()), unused -> new ArrayList<>())
@@ -286,7 +293,7 @@ final class UnsafeRecovery {
   }
 
   private static void take(
-      List<RecoveryPlan.Group> groups,
+      List<RecoveryPlan.RaftGroup> groups,
       @Nullable ForceGroupsResponse answer,
       @Nullable Throwable thrown,
       Map<Long, String> problems) {
@@ -300,25 +307,24 @@ final class UnsafeRecovery {
   }
 
   private CompletableFuture<ForceGroupsResponse> forceAt(
-      int broker, List<RecoveryPlan.Group> groups, List<Integer> lost) {
+      int broker, List<RecoveryPlan.RaftGroup> groups, List<Integer> lost) {
     ForceGroupsRequest.Builder request = ForceGroupsRequest.newBuilder().addAllLostBrokerIds(lost);
-    for (RecoveryPlan.Group group : groups) {
+    for (RecoveryPlan.RaftGroup group : groups) {
       request.addGroups(
           ForcedGroup.newBuilder().setGroupId(group.groupId()).addAllVoters(group.voters()));
     }
-    return broker == parts.context().brokerId()
+    return broker == context.brokerId()
         ? forced.force(request.build())
-        : parts
-            .forwarder()
-            .unary(
-                Forwarder.Destination.of(broker),
-                BrokerServiceGrpc.getForceGroupsMethod(),
-                request.build(),
-                Forwarder.Effect.WRITE,
-                parts.context().deadlineAfter(FORCE_MS));
+        : forwarder.unary(
+            Forwarder.Destination.of(broker),
+            BrokerServiceGrpc.getForceGroupsMethod(),
+            request.build(),
+            Forwarder.Effect.WRITE,
+            context.deadlineAfter(FORCE_MS));
   }
 
-  private static NoteForced summary(List<RecoveryPlan.Group> groups, Map<Long, String> problems) {
+  private static NoteForced summary(
+      List<RecoveryPlan.RaftGroup> groups, Map<Long, String> problems) {
     long done = problems.values().stream().filter(String::isEmpty).count();
     return NoteForced.newBuilder()
         .setGroupId(-1)
@@ -328,7 +334,7 @@ final class UnsafeRecovery {
 
   private CompletableFuture<UnsafeRecoverResponse> answer(
       MetadataImage planned, RecoveryPlan plan, Map<Long, String> problems, long operationId) {
-    return source
+    return collector
         .gather()
         .thenApply(
             facts ->
@@ -336,7 +342,7 @@ final class UnsafeRecovery {
   }
 
   private Operation operation(ClusterFacts facts, long id) {
-    MetadataImage image = parts.context().image();
+    MetadataImage image = context.image();
     OperationImage begun = image.operations().get(id);
     return begun == null
         ? Operation.newBuilder().setName("operations/" + id).build()
@@ -347,13 +353,13 @@ final class UnsafeRecovery {
       MetadataImage image, RecoveryPlan plan, Map<Long, String> problems) {
     UnsafeRecoverResponse.Builder answer =
         UnsafeRecoverResponse.newBuilder().setConfirm(plan.confirm());
-    for (RecoveryPlan.Group group : plan.groups()) {
+    for (RecoveryPlan.RaftGroup group : plan.groups()) {
       RecoverPlan.Builder shown = RecoverPlan.newBuilder();
       PartitionOfTopic placed = image.partitionOf(group.groupId());
       if (placed != null) {
         shown.setTopic(placed.topic().name()).setPartition(placed.partition().partition());
       }
-      RecoveryPlan.Seen survivor = group.survivor();
+      RecoveryPlan.Replica survivor = group.survivor();
       if (survivor != null) {
         shown
             .setSurvivorBrokerId(ReplicaId.broker(survivor.replicaId()))
@@ -364,9 +370,5 @@ final class UnsafeRecovery {
           shown.setLoss(problem.isEmpty() ? group.loss() : RecoveryPages.NOT_FORCED + problem));
     }
     return answer;
-  }
-
-  private static <T> CompletableFuture<T> failed(BrokerError error) {
-    return CompletableFuture.failedFuture(new BrokerException(error));
   }
 }

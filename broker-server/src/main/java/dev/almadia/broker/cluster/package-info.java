@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Topics, cluster, health, replicas: everything but records. */
+/** The control plane: topics, brokers, replicas, operations and health. */
 @NullMarked
 package dev.almadia.broker.cluster;
 

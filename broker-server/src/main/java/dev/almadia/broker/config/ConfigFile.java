@@ -97,7 +97,7 @@ final class ConfigFile {
   private static String problem(RuntimeException e) {
     // The parser's text without its drawing of the place: problem, line and column.
     String text = String.valueOf(e.getMessage()).replaceAll("(?m)^\\s*\\^\\s*$", "");
-    return " is no valid YAML: " + oneLine(text.replace(" in 'reader',", " at"));
+    return " is not valid YAML: " + oneLine(text.replace(" in 'reader',", " at"));
   }
 
   private static String oneLine(String text) {

@@ -17,20 +17,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the configuration: defaults, a YAML file, environment variables {@code ALMADIA_…}, and what
- * the caller overrides (the command line), each stronger than the one before.
+ * Loads the configuration. In rising precedence, the sources are defaults, a YAML file, {@code
+ * ALMADIA_…} environment variables and the command line.
  *
- * <p>A key that does not exist is refused, because a typo that is passed over is a setting that
- * silently does not hold. Only a file may have keys that resemble none: it may be that of a newer
- * version, which somebody goes back from, so they are told and passed over. Variables that begin
- * with {@code ALMADIA_} and resemble no key belong to the launcher or the command line.
+ * <p>Unknown keys are refused, because an ignored typo would silently leave a setting unchanged. In
+ * a file, a key that resembles no setting only causes a warning: after a downgrade, it may belong
+ * to the newer version. {@code ALMADIA_} variables that resemble no setting belong to the launcher
+ * or the command line.
  */
 public final class ConfigLoader {
   private static final long FULL_SIZES_MEBIBYTES = 2048;
 
   private ConfigLoader() {}
 
-  /** Loads and checks, where nobody hears of keys that are passed over. */
+  /** Loads and validates, without warnings about ignored keys. */
   public static BrokerConfig load(@Nullable Path file, Map<String, String> overrides)
       throws ConfigException {
     return load(file, overrides, warning -> {});
@@ -81,17 +81,13 @@ public final class ConfigLoader {
     return ConfigValues.read(config);
   }
 
-  /** Takes out what may be of a newer version. */
+  /** Removes keys that may belong to a newer version, with a warning. */
   private static void passOver(Set<String> keys, Path file, Consumer<String> warnings) {
     for (String key : List.copyOf(keys)) {
       if (Setting.of(key).isEmpty() && Setting.mistyped(key).isEmpty()) {
         keys.remove(key);
         warnings.accept(
-            "key "
-                + oneLine(key)
-                + " in "
-                + file
-                + " is passed over: this version does not know it");
+            "key " + oneLine(key) + " in " + file + " is ignored: this version does not know it");
       }
     }
   }
@@ -106,7 +102,7 @@ public final class ConfigLoader {
     return others;
   }
 
-  /** Of the machine, or of the container that this process is in. */
+  /** The memory of the machine, or of this process's container. */
   private static long memoryBytes() {
     return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
         ? system.getTotalMemorySize()

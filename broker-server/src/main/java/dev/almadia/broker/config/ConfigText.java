@@ -16,7 +16,7 @@ import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 
-/** What people's eyes pass over in a configuration file, in words that say what to do. */
+/** Finds mistakes that are hard to see in a configuration file, and says how to correct them. */
 final class ConfigText {
   private static final Pattern NO_SPACE = Pattern.compile("^\\s*([a-z][a-z-]*):[^\\s/]");
 
@@ -64,7 +64,7 @@ final class ConfigText {
       }
       Matcher key = NO_SPACE.matcher(lines.get(i));
       if (key.find() && Setting.of(key.group(1)).isPresent()) {
-        return "lacks a space behind '" + key.group(1) + ":' in line " + (i + 1);
+        return "lacks a space after '" + key.group(1) + ":' in line " + (i + 1);
       }
     }
     return null;

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.eclipse.microprofile.config.ConfigValue;
 import org.jspecify.annotations.Nullable;
 
-/** Turns texts into values, and says in one line which key of which source is wrong. */
+/** Parses and validates the settings. An error is one line that names the key and its source. */
 final class ConfigValues {
   private static final Pattern BYTES = Pattern.compile("(\\d{1,15})\\s*(|B|KiB|MiB|GiB|TiB)");
 
@@ -237,7 +237,7 @@ final class ConfigValues {
     try {
       return Path.of(required(setting)).toAbsolutePath();
     } catch (InvalidPathException e) {
-      throw wrong(setting, "is no path");
+      throw wrong(setting, "is not a valid path");
     }
   }
 
@@ -258,7 +258,7 @@ final class ConfigValues {
     try {
       value = Long.parseLong(required(setting));
     } catch (NumberFormatException e) {
-      throw wrong(setting, "is no whole number");
+      throw wrong(setting, "is not a whole number");
     }
     if (value < min || value > max) {
       throw wrong(setting, "is not between " + min + " and " + max);
@@ -269,7 +269,7 @@ final class ConfigValues {
   private long bytes(Setting setting, long min, long max) throws ConfigException {
     Matcher matcher = BYTES.matcher(required(setting));
     if (!matcher.matches()) {
-      throw wrong(setting, "is no size such as 64MiB");
+      throw wrong(setting, "is not a size such as 64MiB");
     }
     long unit =
         switch (matcher.group(2)) {

@@ -41,7 +41,7 @@ public record Endpoint(String host, int port) {
         return port;
       }
     } catch (NumberFormatException e) {
-      throw new IllegalArgumentException("the port is no number", e);
+      throw new IllegalArgumentException("the port is not a number", e);
     }
     throw new IllegalArgumentException("the port is not between 0 and 65535");
   }

@@ -5,35 +5,42 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
-/** A key of the configuration, with its default and what it is for. */
+/** A broker setting with its key, default and help text. */
 public enum Setting {
   BROKER_ID("broker-id", "", "id of this broker in the cluster, above 0"),
   DATA("data", "", "data directory"),
   LISTEN("listen", "127.0.0.1:9400", "public gRPC address; port 0 lets the system choose"),
   INTERNAL_LISTEN("internal-listen", "127.0.0.1:9401", "gRPC address for the other brokers"),
   HTTP_LISTEN("http-listen", "127.0.0.1:9402", "HTTP address for metrics and health, or off"),
-  ADVERTISE("advertise", "", "public address told to clients; default: listen"),
-  INTERNAL_ADVERTISE("internal-advertise", "", "address told to brokers; default: internal-listen"),
+  ADVERTISE("advertise", "", "public address advertised to clients; default: listen"),
+  INTERNAL_ADVERTISE(
+      "internal-advertise", "", "internal address advertised to brokers; default: internal-listen"),
   INITIAL_BROKERS(
       "initial-brokers",
       "",
       "brokers that form the cluster: 1=host:internalport,2=…; the same on all"),
   JOIN("join", "", "instead of initial-brokers: brokers of the cluster to join, host:internalport"),
-  ZONE("zone", "", "rack or the like; replicas of a partition are spread over zones"),
+  ZONE("zone", "", "rack or availability zone; replicas of a partition are spread over zones"),
   LOG_FORMAT("log-format", "text", "text or json"),
   TICK_MS("tick-ms", "50", "length of a Raft tick"),
-  ELECTION_TIMEOUT_MS("election-timeout-ms", "1000", "silence before a replica seeks election"),
-  HEARTBEAT_MS("heartbeat-ms", "100", "pause between heartbeats"),
-  STOP_MS("stop-ms", "5000", "most time that a graceful stop spends on handing leaders over"),
-  TAIL_CACHE_BYTES("tail-cache-bytes", "16MiB", "recent entries kept in memory, all groups"),
-  INFLIGHT_BYTES("inflight-bytes", "64MiB", "writes not yet committed, all groups"),
-  PEER_QUEUE_BYTES("peer-queue-bytes", "32MiB", "what may wait to be sent to one peer"),
-  MEMTABLE_BYTES("memtable-bytes", "32MiB", "a write buffer of the store"),
-  BLOCK_CACHE_BYTES("block-cache-bytes", "64MiB", "blocks that the store read"),
+  ELECTION_TIMEOUT_MS(
+      "election-timeout-ms",
+      "1000",
+      "time without a message from the leader before a replica starts an election"),
+  HEARTBEAT_MS("heartbeat-ms", "100", "interval between Raft heartbeats"),
+  STOP_MS(
+      "stop-ms", "5000", "maximum time that a graceful stop spends on transferring leaderships"),
+  TAIL_CACHE_BYTES(
+      "tail-cache-bytes", "16MiB", "cache of recent log entries, shared by all partitions"),
+  INFLIGHT_BYTES(
+      "inflight-bytes", "64MiB", "memory for uncommitted writes, shared by all partitions"),
+  PEER_QUEUE_BYTES("peer-queue-bytes", "32MiB", "size of the send queue to each other broker"),
+  MEMTABLE_BYTES("memtable-bytes", "32MiB", "size of one write buffer of the store"),
+  BLOCK_CACHE_BYTES("block-cache-bytes", "64MiB", "size of the store's read cache"),
   SHARDS("shards", "0", "threads that run Raft groups; 0: half of the processors"),
   READ_THREADS("read-threads", "4", "threads that read from the store for clients"),
-  READ_QUEUE_MAX("read-queue-max", "1000", "reads that may wait for them"),
-  MAX_PARTITIONS("max-partitions", "10000", "partitions that the cluster may have"),
+  READ_QUEUE_MAX("read-queue-max", "1000", "maximum number of reads that wait for a read thread"),
+  MAX_PARTITIONS("max-partitions", "10000", "maximum number of partitions in the cluster"),
   MAX_BATCH_BYTES("max-batch-bytes", "3MiB", "largest batch that a topic may allow"),
   MAX_PRODUCERS_PER_PARTITION(
       "max-producers-per-partition", "10000", "producers that each partition remembers"),
@@ -41,21 +48,28 @@ public enum Setting {
       "max-record-ids-per-partition",
       "200000",
       "record ids that each partition remembers, on topics with dedup.window"),
-  MAX_CALLS_PER_CONNECTION("max-calls-per-connection", "1000", "calls at once on one connection"),
+  MAX_CALLS_PER_CONNECTION(
+      "max-calls-per-connection",
+      "1000",
+      "maximum number of concurrent calls on one client connection"),
   DEFAULT_REPLICATION_FACTOR(
       "default-replication-factor",
       "0",
-      "for topics that name none; 0: 3, or all brokers if fewer"),
+      "replication factor of topics created without one; 0: 3, or all brokers if"
+          + " there are fewer"),
   CATCH_UP_RATE(
-      "catch-up-rate", "100MiB", "bytes a second read for replicas that are behind; 0: no limit"),
+      "catch-up-rate",
+      "100MiB",
+      "bytes per second that the broker reads for lagging replicas; 0: no limit"),
   DISK_RESERVE_BYTES(
       "disk-reserve-bytes",
       "auto",
-      "free space below which writes are refused; auto: what merges need, and up to 512MiB");
+      "free space below which writes are refused; auto: the space for merges plus"
+          + " up to 512MiB");
 
   /**
-   * A key that differs by so many characters from a setting is taken for a typo. So a new setting
-   * has to differ by more from all others: else an older version does not start with it.
+   * A key within this edit distance of a setting counts as a typo. A new setting must differ by
+   * more from all others; otherwise older versions refuse to start with it.
    */
   static final int TYPO_CHARS = 2;
 
@@ -99,7 +113,7 @@ public enum Setting {
     return Optional.empty();
   }
 
-  /** The setting that somebody meant who wrote this, or only its beginning. */
+  /** The setting of which this text is a typo or a prefix. */
   static Optional<Setting> mistyped(String text) {
     String key = text.replace('_', '-').toLowerCase(Locale.ROOT);
     return Arrays.stream(values())

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What an operator can set: typed, with defaults, checked before anything starts. */
+/** Broker settings: typed, with defaults, validated before the broker starts. */
 @NullMarked
 package dev.almadia.broker.config;
 

@@ -32,10 +32,7 @@ final class CheckedGroupCalls {
 
   /** Refuses what cannot be a group's name. */
   static void checkName(String field, String group) {
-    BrokerError badName = TopicNames.refusalOf(field, group);
-    if (badName != null) {
-      throw new BrokerException(badName);
-    }
+    TopicNames.check(field, group).require();
   }
 
   /** A group; fails with GROUP_NOT_FOUND if there is none. */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -67,9 +67,9 @@ final class NamedPartitions {
 
   /** Topics that the cluster keeps for itself are none for clients. */
   private CompletableFuture<Decision<TopicImage>> topic(String name) {
-    BrokerError badName = TopicNames.refusalOf("topic", name);
-    if (badName != null) {
-      return CompletableFuture.completedFuture(Decision.refuse(badName));
+    Decision<Ok> nameCheck = TopicNames.check("topic", name);
+    if (nameCheck.isRefused()) {
+      return CompletableFuture.completedFuture(Decision.refuse(nameCheck.error()));
     }
     return places.topic(name);
   }

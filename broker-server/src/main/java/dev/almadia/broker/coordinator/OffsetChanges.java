@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
@@ -25,11 +24,9 @@ final class OffsetChanges {
    * reset twice.
    */
   static Decision<Ok> checkRequestId(ResetOffsetsRequest request, MetadataImage image) {
-    BrokerError refusal =
-        request.getRequestId().isEmpty() || request.getValidateOnly()
-            ? null
-            : Features.refusalOf(Feature.RESET_REQUEST_IDS, image);
-    return refusal == null ? Decision.ok() : Decision.refuse(refusal);
+    return request.getRequestId().isEmpty() || request.getValidateOnly()
+        ? Decision.ok()
+        : Features.check(Feature.RESET_REQUEST_IDS, image);
   }
 
   /**

@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -127,11 +128,11 @@ final class OffsetResets {
     List<CompletableFuture<Decision<TopicImage>>> named = new ArrayList<>();
     for (String name : request.getTopicsList()) {
       if (!NamePattern.isPattern(name)) {
-        BrokerError badName = TopicNames.refusalOf("topics", name);
+        Decision<Ok> nameCheck = TopicNames.check("topics", name);
         named.add(
-            badName == null
+            !nameCheck.isRefused()
                 ? places.topic(name)
-                : CompletableFuture.completedFuture(Decision.refuse(badName)));
+                : CompletableFuture.completedFuture(Decision.refuse(nameCheck.error())));
       } else if (!addMatches(name, found)) {
         throw refused("topics", name, "matches no topic");
       }

@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Every metric of a broker. Meters are registered by these constants only, so the reference page of
- * metrics, which is made of them, is complete.
+ * All metrics of a broker. Meters are registered only through these constants, so the reference
+ * page generated from them is complete.
  *
- * <p>Names are API: dashboards and alerts use them. A released one stays as it is.
+ * <p>Names are API, because dashboards and alerts use them. A released name never changes.
  */
 public enum Metric {
   GRPC_SERVER_CALLS(
@@ -69,7 +69,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.shard.unsent.messages",
       "messages",
-      "Raft messages that found the queue to their broker full or closed",
+      "Raft messages not sent because the queue to their broker was full or closed",
       "shard"),
   SHARD_SENT_FRAMES(
       Kind.COUNTER,
@@ -93,7 +93,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.shard.stalls",
       "stalls",
-      "Pauses so long that the shard's groups did not campaign for a while (GC, suspended machine)",
+      "Long pauses after which the shard delayed its elections (GC, suspended" + " machine)",
       "shard"),
   SHARD_COMMITS(Kind.COUNTER, "almadia.shard.commits", "entries", "Committed entries", "shard"),
   SHARD_COMMIT_TIME(
@@ -113,7 +113,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.log.write.seconds",
       "seconds",
-      "Time in writes of rounds, fsync included"),
+      "Time spent writing rounds, fsync included"),
   LOG_WRITE_MAX(
       Kind.GAUGE,
       "almadia.log.write.max.seconds",
@@ -132,7 +132,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.store.corrupt.reads",
       "reads",
-      "Reads that met damaged bytes on the disk"),
+      "Reads that found corrupt data on the disk"),
 
   PEER_SENT_FRAMES(
       Kind.COUNTER, "almadia.peer.sent.frames", "frames", "Frames sent to other brokers"),
@@ -165,7 +165,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.damaged.messages",
       "messages",
-      "Calls between brokers that failed their checksum; what is safe to repeat is repeated"),
+      "Calls between brokers that failed their checksum; they are retried where" + " that is safe"),
 
   CACHE_BYTES(
       Kind.GAUGE, "almadia.cache.bytes", "bytes", "Recent entries in memory (tail-cache-bytes)"),
@@ -173,24 +173,27 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.raft.loading.bytes",
       "bytes",
-      "Bytes that reads for replicas which are behind may bring into memory now"),
+      "Memory reserved by running reads for lagging replicas"),
   RAFT_LOADS(
-      Kind.COUNTER, "almadia.raft.loads", "reads", "Reads from the store for replicas behind"),
+      Kind.COUNTER, "almadia.raft.loads", "reads", "Reads from the store for lagging replicas"),
   RAFT_REFUSED_LOADS(
       Kind.COUNTER,
       "almadia.raft.refused.loads",
       "reads",
-      "Such reads put off because too many were under way"),
+      "Reads for lagging replicas that were delayed because too many were running"),
   READ_QUEUE(Kind.GAUGE, "almadia.read.queue", "reads", "Reads that wait for a read thread"),
-  READ_ACTIVE(Kind.GAUGE, "almadia.read.active", "threads", "Read threads at work"),
-  TIMER_QUEUE(Kind.GAUGE, "almadia.timer.queue", "tasks", "Tasks that wait for their time"),
+  READ_ACTIVE(Kind.GAUGE, "almadia.read.active", "threads", "Busy read threads"),
+  TIMER_QUEUE(Kind.GAUGE, "almadia.timer.queue", "tasks", "Scheduled timer tasks"),
   VIEW_LISTENED_GROUPS(
       Kind.GAUGE,
       "almadia.view.listened.groups",
       "partitions",
-      "Partitions that somebody waits for: long polls and subscriptions"),
+      "Partitions with waiting long polls or subscriptions"),
   DISK_FREE_BYTES(
-      Kind.GAUGE, "almadia.disk.free.bytes", "bytes", "Free space on the disk of the data"),
+      Kind.GAUGE,
+      "almadia.disk.free.bytes",
+      "bytes",
+      "Free space on the disk of the data directory"),
 
   PRODUCE_HELD_BYTES(
       Kind.GAUGE,
@@ -201,12 +204,12 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.produce.duplicates",
       "records",
-      "Records not appended because they were in the log already, by number or record id"),
+      "Duplicate records that were not appended, detected by sequence number or" + " record id"),
   PRODUCE_REFUSALS(
       Kind.COUNTER,
       "almadia.produce.refusals",
       "writes",
-      "Writes refused by the partition's leader, or for want of memory",
+      "Writes refused by the partition's leader, or for lack of memory",
       "reason"),
   PRODUCER_OPENINGS(
       Kind.COUNTER, "almadia.producer.openings", "openings", "Idempotent producers opened"),
@@ -214,8 +217,9 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.producers",
       "producers",
-      "Producers remembered by the replicas here; one counts in each partition"),
-  RECORD_IDS(Kind.GAUGE, "almadia.record.ids", "ids", "Record ids remembered by the replicas here"),
+      "Producers remembered by this broker's replicas, counted once per partition"),
+  RECORD_IDS(
+      Kind.GAUGE, "almadia.record.ids", "ids", "Record ids remembered by this broker's replicas"),
 
   SUBSCRIPTIONS(Kind.GAUGE, "almadia.subscriptions", "streams", "Open Subscribe streams"),
   GROUP_SESSIONS(
@@ -224,7 +228,8 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.group.stalled.members",
       "members",
-      "Members connected here that hold records and have given no sign of work for a minute"),
+      "Members connected to this broker that hold records and have shown no"
+          + " progress for a minute"),
   GROUP_DELIVERED_RECORDS(
       Kind.COUNTER,
       "almadia.group.delivered.records",
@@ -235,7 +240,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.retention.cuts",
       "cuts",
-      "Times that retention removed records of a partition led here"),
+      "Trims by retention in partitions that this broker leads"),
   RETENTION_RECORDS(
       Kind.COUNTER, "almadia.retention.records", "records", "Records removed by retention"),
   RETENTION_BYTES(
@@ -245,7 +250,7 @@ public enum Metric {
   public enum Kind {
     /** Only rises; begins at 0 with the process. */
     COUNTER,
-    /** A value of now. */
+    /** A current value. */
     GAUGE,
     /** Number, sum and recent maximum of durations. */
     TIMER

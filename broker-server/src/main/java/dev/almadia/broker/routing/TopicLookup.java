@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -42,9 +43,9 @@ public final class TopicLookup {
     if (topic != null) {
       return CompletableFuture.completedFuture(topic);
     }
-    BrokerError badName = TopicNames.refusalOf("topic", name);
-    if (badName != null) {
-      return Later.refused(badName);
+    Decision<Ok> nameCheck = TopicNames.check("topic", name);
+    if (nameCheck.isRefused()) {
+      return Later.refused(nameCheck.error());
     }
     if (call.hop() == Hop.FORWARDED || leadsMetadata()) {
       return Later.refused(TopicNames.notFound(broker.image(), name));

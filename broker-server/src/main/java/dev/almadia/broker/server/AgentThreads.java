@@ -13,9 +13,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread for each agent. An idle agent looks a few times more, because the next message is often
- * only microseconds away, and then parks: with two cores a spinning thread takes time from the one
- * that it waits for.
+ * Runs each Raft agent on its own thread. An idle agent spins briefly, because the next message is
+ * often microseconds away. It then parks: on two cores, a spinning thread takes time from the
+ * thread that it waits for.
  */
 final class AgentThreads {
   private static final int SPINS = 20;
@@ -30,9 +30,9 @@ final class AgentThreads {
   private volatile boolean stopped;
 
   /**
-   * Threads of one broker.
+   * Creates no thread yet.
    *
-   * @param onFailure hears that an agent threw, which none may; it is not run again
+   * @param onFailure called if an agent throws, which is a defect; that agent does not run again
    */
   AgentThreads(String prefix, BiConsumer<String, Throwable> onFailure) {
     this.prefix = prefix;

@@ -2,6 +2,7 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.BrokerConfig.LogFormat;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.config.Version;
 import dev.almadia.broker.core.StartupException;
@@ -23,35 +24,45 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
- * A running broker. Any thread may call.
+ * A broker with its data directory, store and ports. Any thread may call.
  *
- * <p>Start: directory and its lock, store, parts, ports, then threads; what fails takes back what
- * was there. Stop: clients are sent elsewhere, leaders handed over, what is under way answered,
- * groups ended, then links, threads, store and directory. Kill: ports and links first, so that
- * nothing more leaves, then the rest without a word to anybody.
+ * <p>A start locks the directory, opens the store, creates the components, opens the ports and
+ * starts the threads. A failed start undoes these steps.
+ *
+ * <p>A stop redirects clients, hands over leaderships, answers the calls in flight and stops the
+ * Raft groups. It then closes links, threads, store and directory. A kill closes ports and links
+ * first, so that no more messages leave, and notifies no one.
  */
 public final class Broker {
   private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
 
-  /** For calls to end by themselves: more than the grace that streams are given. */
+  /** Time for calls to finish during a stop; longer than the grace period of streams. */
   private static final long CALLS_END_MS = 2_000;
 
-  /** For answers that are made already to be sent. */
+  /** Time for completed responses to be sent. */
   private static final long ANSWERS_MS = 1_000;
 
   private static final int DUMP_LINES = 200;
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** Who watches gRPC's health service hears of a change after so long. */
+  /** conf/log4j2.xml looks this up for each event. */
+  private static final String LOG_FORMAT_PROPERTY = "almadia.log.format";
+
+  /** Watchers of the gRPC health service see a change within this time. */
   private static final long HEALTH_TURN_MS = 200;
 
   private final BrokerConfig config;
@@ -63,9 +74,16 @@ public final class Broker {
   private final RunningBroker running;
   private final BrokerServices services;
   private final HealthService health;
+
+  /** Set by the first stop or kill; later ones only wait. */
   private final AtomicBoolean ending = new AtomicBoolean();
+
+  /** Set by the first fatal error; later ones are ignored. */
   private final AtomicBoolean failed = new AtomicBoolean();
+
+  /** Released when everything is closed. */
   private final CountDownLatch ended = new CountDownLatch(1);
+
   // Set once, by the timer thread, before the thread that ends the broker begins.
   private volatile boolean beginsAnew;
   private @Nullable Server publicServer;
@@ -84,14 +102,14 @@ public final class Broker {
     new JvmMemoryMetrics().bindTo(meters);
     new JvmThreadMetrics().bindTo(meters);
     new ProcessorMetrics().bindTo(meters);
-    StoreMeters.register(meters, store.counters());
+    BrokerMeters.register(meters, store.counters());
     SystemPlatform platform = new SystemPlatform(config, meters, this::onFatal);
     running =
         new RunningBroker(
             config,
             new RunningBroker.Base(identity(directory), store, meters, platform),
             this::onFatal,
-            this::beginAnew);
+            this::restartEmpty);
     services = new BrokerServices(config, running);
     health = new HealthService(services.forClients(), running::isReady);
   }
@@ -142,11 +160,11 @@ public final class Broker {
    * @throws StartupException if it cannot start; nothing is left behind
    */
   public static Broker start(BrokerConfig config) throws StartupException {
-    Logs.takeOver(config.logFormat());
+    configureLogging(config.logFormat());
     return start(config, FatalHandler.haltProcess());
   }
 
-  /** The same, for a process that is more than this broker (a demo, a test). */
+  /** Starts a broker that shares its process, as in a demo or a test. */
   public static Broker start(BrokerConfig config, FatalHandler fatalHandler)
       throws StartupException {
     DataDirectory directory = null;
@@ -181,7 +199,7 @@ public final class Broker {
   private void open() throws StartupException {
     BrokerConfig.Network network = config.network();
     GrpcServers servers =
-        new GrpcServers(meters, running::refusalOf, config.limits().maxCallsPerConnection());
+        new GrpcServers(meters, running::checkMethod, config.limits().maxCallsPerConnection());
     internalServer = servers.startInternal(network.internalListen(), services.forBrokers());
     publicServer = servers.startPublic(network.listen(), services.forClients(), health);
     Endpoint httpListen = network.httpListen();
@@ -236,7 +254,7 @@ public final class Broker {
         .build();
   }
 
-  /** What it was started with. */
+  /** The broker's configuration. */
   public BrokerConfig config() {
     return config;
   }
@@ -267,10 +285,11 @@ public final class Broker {
   }
 
   /**
-   * Stops gracefully, so that no call fails of a client that keeps to gRPC's rules. Connections are
-   * told first (GOAWAY): new calls go elsewhere, and those under way are served while leaders are
-   * handed over; streams say going_away. Only then calls are refused, groups end, and all is
-   * closed. Blocks until done; bounded by stop-ms and a little. A second call waits for the first.
+   * Stops gracefully: a client that follows gRPC's rules sees no failed call. Connections get
+   * GOAWAY first, so new calls go to other brokers, and streams get going_away. Calls in flight are
+   * served while leaderships are handed over. Only then does the broker refuse calls, stop its Raft
+   * groups and close. Blocks for little more than stop-ms at most. A second call waits for the
+   * first.
    */
   public void stop() {
     if (!ending.compareAndSet(false, true)) {
@@ -284,12 +303,15 @@ public final class Broker {
     Server forBrokers = internalServer;
     if (forClients != null && forBrokers != null) {
       forClients.shutdown();
-      running.handOver(config.timing().stopMs());
+      if (!pollUntil(running.newHandOver()::turn, config.timing().stopMs())) {
+        LOG.warn("could not hand over all leaderships within stop-ms");
+      }
       // Before the groups end: what was appended before a leader was handed over is answered when
       // this replica hears that it is committed.
       awaitEnd(forClients, CALLS_END_MS);
       running.beginStop();
-      running.stopGroups();
+      running.beginStopGroups();
+      boolean unused = pollUntil(running::groupsStopped, config.timing().stopMs());
       awaitEnd(forClients, ANSWERS_MS);
       // The last calls that others forwarded: cut off, a write would have an unknown outcome.
       forBrokers.shutdown();
@@ -317,7 +339,7 @@ public final class Broker {
     close();
   }
 
-  /** Ports first: from here on nothing leaves. */
+  /** Closes the ports first, so that no more messages leave. */
   private void close() {
     running.beginStop();
     shutdownNow(publicServer);
@@ -343,10 +365,10 @@ public final class Broker {
   }
 
   /**
-   * The directory was put back to an older state, and the others have all that it held: this broker
-   * ends, and its successor begins with an empty one.
+   * Ends this broker so that it restarts with an empty directory. Called when the directory was
+   * rolled back and other brokers have all its data.
    */
-  private void beginAnew() {
+  private void restartEmpty() {
     beginsAnew = true;
     new Thread(this::kill, "almadia-" + config.brokerId() + "-begins-anew").start();
   }
@@ -355,15 +377,16 @@ public final class Broker {
     String time = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString().replace(':', '-');
     Path folder = directory.setAside(time);
     LOG.warn(
-        "broker {} begins anew, and is filled by the others; what its data directory held is in {}:"
-            + " delete that folder when 'almadia cluster health' says that all is well",
+        "broker {} restarts empty and copies its replicas from the other brokers; its"
+            + " old data is in {}: delete that folder when 'almadia cluster health' reports"
+            + " no problem",
         config.brokerId(),
         folder);
   }
 
   /**
-   * Whether it has ended to be started again with the same configuration: then it begins with an
-   * empty data directory.
+   * Whether the broker ended in order to restart with the same configuration and an empty data
+   * directory.
    */
   public boolean beginsAnew() {
     return beginsAnew;
@@ -394,7 +417,7 @@ public final class Broker {
     ended.await();
   }
 
-  /** A write failed or an invariant is broken: on the thread that found it, which ends. */
+  /** Handles a failed write or a broken invariant. Runs on the failing thread, which then ends. */
   private void onFatal(String agent, Throwable cause) {
     if (!failed.compareAndSet(false, true)) {
       return;
@@ -404,5 +427,25 @@ public final class Broker {
     fatalHandler.onFatal(this, cause);
     // Still here: the process is more than this broker.
     new Thread(this::kill, "almadia-" + config.brokerId() + "-fatal").start();
+  }
+
+  /** Polls for a state that nothing signals, and returns whether it was reached in time. */
+  private static boolean pollUntil(BooleanSupplier condition, long millisMax) {
+    long startNanos = System.nanoTime();
+    long maxNanos = TimeUnit.MILLISECONDS.toNanos(millisMax);
+    while (!condition.getAsBoolean()) {
+      if (System.nanoTime() - startNanos >= maxNanos || Thread.currentThread().isInterrupted()) {
+        return condition.getAsBoolean();
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+    return true;
+  }
+
+  /** Sets the log format of the process, and redirects java.util.logging. */
+  private static void configureLogging(LogFormat format) {
+    System.setProperty(LOG_FORMAT_PROPERTY, format.name().toLowerCase(Locale.ROOT));
+    SLF4JBridgeHandler.removeHandlersForRootLogger();
+    SLF4JBridgeHandler.install();
   }
 }

@@ -7,10 +7,13 @@ import dev.almadia.broker.routing.ViewHub;
 import dev.almadia.raft.shard.RaftNode;
 import dev.almadia.raft.shard.RaftShard;
 import dev.almadia.raft.shard.ShardStats;
+import dev.almadia.storage.StoreCounters;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.ToDoubleFunction;
 
-/** Meters of Raft, its queues and the disk. Read when somebody scrapes. */
+/**
+ * Registers the meters of Raft, its queues, the store and the disk. A scrape reads their values.
+ */
 final class BrokerMeters {
   private static final double NANOS_PER_SECOND = 1e9;
 
@@ -62,5 +65,14 @@ final class BrokerMeters {
   private static void ofShard(
       Metric metric, MeterRegistry meters, RaftShard shard, ToDoubleFunction<ShardStats> value) {
     metric.read(meters, shard, s -> value.applyAsDouble(s.stats()), shard.name());
+  }
+
+  /** Registers the store's counters. */
+  static void register(MeterRegistry meters, StoreCounters counters) {
+    Metric.STORE_WRITTEN_BYTES.read(meters, counters, StoreCounters::writtenBytes);
+    Metric.STORE_SYNC_TIME.read(meters, counters, c -> c.syncNanos() / NANOS_PER_SECOND);
+    Metric.STORE_READ_ENTRIES.read(meters, counters, StoreCounters::readEntries);
+    Metric.STORE_READ_BYTES.read(meters, counters, StoreCounters::readBytes);
+    Metric.STORE_CORRUPT_READS.read(meters, counters, StoreCounters::corruptReads);
   }
 }

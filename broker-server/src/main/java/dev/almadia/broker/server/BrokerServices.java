@@ -21,14 +21,14 @@ import io.grpc.ServerServiceDefinition;
 import java.util.ArrayList;
 import java.util.List;
 
-/** All gRPC services of a broker, whatever brings their calls. Any thread. */
+/** Creates all gRPC services of a broker, independent of the transport. Any thread. */
 public final class BrokerServices implements AutoCloseable {
   private final DataServices data;
   private final ConsumeSessions consuming;
   private final List<ServerServiceDefinition> forClients;
   private final List<ServerServiceDefinition> forBrokers;
 
-  /** The services of this broker. */
+  /** Creates the services and starts their background loops. */
   public BrokerServices(BrokerConfig config, RunningBroker running) {
     DataLimits usual = DataLimits.DEFAULT;
     long inflightBytes = config.memory().inflightBytes();
@@ -74,7 +74,7 @@ public final class BrokerServices implements AutoCloseable {
         running,
         running.router(),
         running.forwarder(),
-        running.waits()::until,
+        running.waits(),
         new PartitionLogs(running),
         running.disk(),
         running.addresses(),
@@ -89,12 +89,15 @@ public final class BrokerServices implements AutoCloseable {
             config.initialBrokers().keySet()));
   }
 
-  /** For the public port. */
+  /** The services of the public port. */
   public List<ServerServiceDefinition> forClients() {
     return forClients;
   }
 
-  /** For the internal port: the same, for forwarded calls, and what only brokers may call. */
+  /**
+   * The services of the internal port: the public ones, for forwarded calls, and those for brokers
+   * only.
+   */
   public List<ServerServiceDefinition> forBrokers() {
     return forBrokers;
   }

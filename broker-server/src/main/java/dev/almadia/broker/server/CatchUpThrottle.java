@@ -7,15 +7,15 @@ import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
 import dev.almadia.raft.shard.RaftGroups;
 
 /**
- * Keeps this broker's catch-up rate at what its setting and the running operations allow. Shard
- * thread of group 0.
+ * Limits the catch-up rate to the broker's setting and the throttles of running operations. Shard
+ * thread of the metadata group.
  */
 final class CatchUpThrottle implements MetadataListener {
   private final RaftGroups groups;
   private final long settingBytesPerSecond;
   private long bytesPerSecond;
 
-  /** With the rate of the setting, from now on. */
+  /** Applies the configured rate at once. */
   CatchUpThrottle(RaftGroups groups, long settingBytesPerSecond) {
     this.groups = groups;
     this.settingBytesPerSecond = settingBytesPerSecond;

@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says whether a broker whose directory is damaged may begin with an empty one. Its replicas count
- * for majorities until then: where two of five brokers did so at once, partitions lost theirs,
- * though most of what was on the disks was whole. So the cluster is asked first.
+ * Asks the cluster whether a broker with a damaged directory can safely restart with an empty one.
+ * Its replicas count towards majorities until then. If two of five brokers drop their directories
+ * at once, partitions lose their majority even though most of the data was intact.
  */
 final class DamageAdvice {
   private static final Logger LOG = LoggerFactory.getLogger(DamageAdvice.class);
@@ -45,7 +45,7 @@ final class DamageAdvice {
               }
             });
     if (others.isEmpty()) {
-      return "this broker was told of no others, so keep the directory";
+      return "no other brokers are configured, so keep the directory";
     }
     List<ManagedChannel> channels = others.stream().map(PeerChannels::open).toList();
     try {

@@ -2,11 +2,13 @@
 package dev.almadia.broker.server;
 
 /**
- * What happens when a write failed or an invariant is broken, after it was logged. From then on the
- * broker must not answer anybody.
+ * Reacts to a failed write or a broken invariant, after it was logged. The broker must send no
+ * response from then on.
  */
 public interface FatalHandler {
-  /** Ends the process with this code, without any hook: nothing may be written any more. */
+  /**
+   * The exit code. The process halts without shutdown hooks, because nothing more may be written.
+   */
   int EXIT_CODE = 70;
 
   /** Called once, on the thread that failed; must not wait for the broker to stop. */

@@ -7,7 +7,7 @@ import dev.almadia.raft.shard.RaftNodeConfig;
 import dev.almadia.raft.shard.RaftTimings;
 import dev.almadia.raft.shard.ShardLimits;
 
-/** Raft's settings, from the broker's. */
+/** Derives Raft's settings from the broker's configuration. */
 final class NodeSettings {
   private static final long STORE_LOAD_BYTES_MAX = 32L << 20;
 

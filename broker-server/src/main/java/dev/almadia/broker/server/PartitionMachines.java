@@ -11,7 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** What the replicas of this broker remember beside their records, to be counted. Any thread. */
+/**
+ * Creates the state machines of this broker's replicas and sums their counts for metrics. Any
+ * thread.
+ */
 final class PartitionMachines {
   private final Consumer<GroupView> views;
   private final GroupMachines coordinators;
@@ -25,7 +28,7 @@ final class PartitionMachines {
     this.coordinators = coordinators;
   }
 
-  /** For a replica that is opened. */
+  /** Creates the state machine of a replica that is being opened. */
   StateMachine open(long groupId) {
     if (MetadataImage.isCoordinator(groupId)) {
       return coordinators.open(groupId);
@@ -46,7 +49,7 @@ final class PartitionMachines {
     return machine == null ? 0 : machine.loggedBytes();
   }
 
-  /** How many producers they know; one counts in each partition. */
+  /** Remembered producers, counted once per partition. */
   long producers() {
     return machines.values().stream().mapToLong(PartitionMachine::producerCount).sum();
   }

@@ -26,23 +26,22 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
- * Makes this broker's replicas follow the metadata: which of them run, and where their groups are
- * to go. Shard thread of group 0 only, after {@link #openRestored}, which comes before that thread
- * runs.
+ * Opens and destroys this broker's replicas as the metadata demands, and gives each Raft group its
+ * target members. Runs on the shard thread of the metadata group; {@link #openRestored} is called
+ * before that thread starts.
  *
- * <p>Replicas that the store found run from the start; they need no metadata to vote and to catch
- * up. Replicas that the store does not have are made only when the metadata are known up to what
- * this broker had applied before it stopped, and speak of the disk that it has now: while they are
- * replayed, a topic may appear that was deleted later, whose groups have left tombstones that no
- * new group may replace (D4), or a replica that was lost with an earlier disk and must never vote
- * again (bug class 19).
+ * <p>Replicas found in the store run at once, because they need no metadata to vote or catch up.
+ * New replicas are created only when the metadata is replayed as far as before the restart and
+ * names this broker's current disk. During the replay, a topic may appear that was deleted later,
+ * and no new Raft group may replace its tombstones (D4). A replica may also appear that was lost
+ * with an earlier disk and must never vote again (bug class 19).
  *
- * <p>A group whose id was given out and that the metadata do not name any more was deleted: ids are
- * never used twice, so this holds for every image, also in a replay.
+ * <p>If a Raft group's id was assigned and the metadata no longer has it, the Raft group was
+ * deleted. Ids are never reused, so this holds for every image, even during a replay.
  */
 final class PartitionManager implements MetadataListener {
 
-  /** A group that runs not, because it was found damaged. */
+  /** Stands in for the id of a replica that does not run because it is damaged. */
   private static final int DAMAGED = -1;
 
   private final int self;
@@ -51,18 +50,26 @@ final class PartitionManager implements MetadataListener {
   private final PartitionMachines machines;
   private final LeaderCache leaders;
 
-  /** Replica ids of this broker's replicas, by group. */
+  /** The id of the local replica, by Raft group. */
   private final Map<Long, Integer> running = new TreeMap<>();
 
-  /** By group found damaged: the replica that was wanted when that was looked at first. */
+  /**
+   * By Raft group with a damaged replica: the replica id in the metadata when the damage was first
+   * seen.
+   */
   private final Map<Long, Integer> damaged = new TreeMap<>();
 
-  /** Groups found damaged at the start, whose replica here does not run. */
+  /** Raft groups whose local replica was found damaged at startup and does not run. */
   private final Set<Long> unreadable = new ConcurrentSkipListSet<>();
 
+  /** The newest metadata image. */
   // Written by the shard thread, read by any.
   private volatile MetadataImage image = MetadataImage.EMPTY;
+
+  /** Whether the metadata log on disk has been applied; never reset. */
   private boolean replayed;
+
+  /** Whether the replayed metadata names this disk, so replicas may be created; never reset. */
   // Written by the shard thread, read by any.
   private volatile boolean caughtUp;
 
@@ -80,9 +87,9 @@ final class PartitionManager implements MetadataListener {
   }
 
   /**
-   * Opens what the store found, but for the metadata group.
+   * Opens the replicas found in the store, except that of the metadata group.
    *
-   * @param isNewBroker the store has no metadata group: there is no past to replay
+   * @param isNewBroker the store has no metadata group, so there is nothing to replay
    */
   void openRestored(List<RestoredGroup> found, boolean isNewBroker) {
     replayed = isNewBroker;
@@ -109,7 +116,7 @@ final class PartitionManager implements MetadataListener {
     }
   }
 
-  /** Whether the metadata are as new as this broker's disk asks for. */
+  /** Whether the metadata is replayed and names this broker's current disk. */
   boolean isCaughtUp() {
     return caughtUp;
   }
@@ -201,8 +208,8 @@ final class PartitionManager implements MetadataListener {
   }
 
   /**
-   * Whether the damaged replica of this group counts no more, so that another one takes its place.
-   * Which life it is can often not be read; it is at most the one that was wanted when it was met.
+   * Whether the metadata has replaced the damaged replica. Its life is often unreadable, but is at
+   * most the life in the metadata when the damage was first seen.
    */
   private boolean isGivenUp(long groupId, int wanted) {
     if (!caughtUp || wanted == 0) {
@@ -212,12 +219,12 @@ final class PartitionManager implements MetadataListener {
     return met != null && ReplicaId.life(wanted) > ReplicaId.life(met);
   }
 
-  /** Groups whose replica here is damaged. Any thread. */
+  /** Raft groups whose local replica is damaged. Any thread. */
   List<Long> damaged() {
     return withProblem(false);
   }
 
-  /** Groups whose replica here needs a newer version, and must not be given up. Any thread. */
+  /** Raft groups whose local replica needs a newer version and must not be given up. Any thread. */
   List<Long> newer() {
     return withProblem(true);
   }
@@ -233,8 +240,8 @@ final class PartitionManager implements MetadataListener {
   }
 
   /**
-   * Whether the replica here runs, damaged or not. It votes and holds what it acknowledged, which
-   * may be nowhere else yet: that must not be given up before its group does without it. Any
+   * Whether the local replica runs, damaged or not. A running replica votes and may hold the only
+   * copy of entries that it acknowledged. It must stay until its Raft group has removed it. Any
    * thread.
    */
   boolean isVoting(long groupId) {
@@ -242,8 +249,8 @@ final class PartitionManager implements MetadataListener {
   }
 
   /**
-   * A replica that was there from the group's beginning starts with the first configuration, which
-   * is in no entry; one that joins later hears from the leader who is a member.
+   * An original replica starts with the first configuration, which no entry contains. A replica
+   * that joins later learns the members from the leader.
    */
   private void open(TopicImage topic, PartitionImage partition, int replicaId) {
     boolean isFirst = ReplicaId.life(replicaId) == 0 && partition.createdWith().contains(replicaId);

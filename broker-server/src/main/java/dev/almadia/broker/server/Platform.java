@@ -16,12 +16,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * What a running broker needs of the machine: clocks, chance, executors, a thread for each agent,
- * and ways to other brokers. {@link SystemPlatform} is the machine itself; the simulator has one in
- * which time is virtual and nothing has a thread, and runs everything else of the broker on it.
+ * The machine under a broker: clocks, random numbers, executors, agent threads and connections to
+ * other brokers. {@link SystemPlatform} is the real one. The simulator runs the same broker code on
+ * a platform with virtual time and no threads.
  */
 public interface Platform extends AutoCloseable {
-  /** Clocks and chance; any thread. */
+  /** Clocks and random numbers; any thread. */
   ShardEnvironment environment();
 
   /** The same monotonic clock, for deadlines of calls. */
@@ -30,10 +30,10 @@ public interface Platform extends AutoCloseable {
   /** Runs reads that may block; bounded, refuses by {@code RejectedExecutionException}. */
   Executor reads();
 
-  /** One thread for short tasks at a time. */
+  /** A single thread for short scheduled tasks. */
   ScheduledExecutorService timers();
 
-  /** The same for links alone, so that no other task can delay a reconnect. */
+  /** A separate timer thread for links, so that no other task can delay a reconnect. */
   ScheduledExecutorService linkTimers();
 
   /** Wakes the agent of this name, which may not have been started yet. */
@@ -53,7 +53,7 @@ public interface Platform extends AutoCloseable {
   }
 
   /** The links of Raft; called once. */
-  PeerNetwork links(PeerContext world, PeerInbox inbox);
+  PeerNetwork links(PeerContext peerContext, PeerInbox inbox);
 
   /** Ends agents after their present turn, and executors; nothing runs afterwards. */
   @Override

@@ -17,12 +17,12 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The broker's helpers beside shards and event loops. Reads that block have a bounded pool and a
- * bounded queue; a read that finds it full is refused at once. Links have a timer thread of their
- * own, so that no other task can delay a reconnect.
+ * The broker's thread pools besides shards and event loops. Blocking reads have a bounded pool and
+ * queue; a full queue refuses a read at once. Links have their own timer thread, so that no other
+ * task can delay a reconnect.
  *
- * <p>An Error, such as a shortage of direct memory, ends the broker: it would else end one periodic
- * task for good, or leave a caller without an answer, and nobody would notice.
+ * <p>An Error, such as exhausted direct memory, ends the broker. Otherwise it would silently stop a
+ * periodic task or leave a call unanswered.
  */
 final class Pools implements AutoCloseable {
   private static final long CLOSE_MS = 2000;

@@ -17,9 +17,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
 
-/** The machine: its clocks, threads and sockets. Any thread. */
+/** The real machine: system clocks, threads and sockets. Any thread. */
 public final class SystemPlatform implements Platform {
   private final SystemEnvironment environment = new SystemEnvironment();
   private final MeterRegistry meters;
@@ -27,9 +28,10 @@ public final class SystemPlatform implements Platform {
   private final AgentThreads threads;
 
   /**
-   * The platform of one broker of this process.
+   * Creates the thread pools of one broker.
    *
-   * @param onFailure hears that an agent threw, or a task an Error: the thread's name and what
+   * @param onFailure called with thread name and cause if an agent throws, or a task throws an
+   *     Error
    */
   public SystemPlatform(
       BrokerConfig config, MeterRegistry meters, BiConsumer<String, Throwable> onFailure) {
@@ -80,13 +82,31 @@ public final class SystemPlatform implements Platform {
   }
 
   @Override
-  public PeerNetwork links(PeerContext world, PeerInbox inbox) {
-    return new GrpcPeerLinks(world, inbox, meters);
+  public PeerNetwork links(PeerContext peerContext, PeerInbox inbox) {
+    return new GrpcPeerLinks(peerContext, inbox, meters);
   }
 
   @Override
   public void close() {
     threads.stop();
     pools.close();
+  }
+
+  /** The system's clocks and random numbers. */
+  private static final class SystemEnvironment implements ShardEnvironment {
+    @Override
+    public long nanoTime() {
+      return System.nanoTime();
+    }
+
+    @Override
+    public long wallMillis() {
+      return System.currentTimeMillis();
+    }
+
+    @Override
+    public int random(int bound) {
+      return ThreadLocalRandom.current().nextInt(bound);
+    }
   }
 }

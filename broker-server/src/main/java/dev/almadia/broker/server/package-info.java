@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The broker as a process: its parts and their life. */
+/** Assembles, starts and stops a broker. */
 @NullMarked
 package dev.almadia.broker.server;
 

@@ -64,11 +64,11 @@ class RecoveryPagesTest {
   @Test
   void whatCouldNotBeForcedIsToldFirst() {
     UnsafeRecoverRequest order = UnsafeRecoverRequest.newBuilder().setPageSize(2).build();
-    assertThat(RecoveryPages.ofOrder(order, PLAN, BYTES_MAX).getPartitionsList())
+    assertThat(RecoveryPages.ofResult(order, PLAN, BYTES_MAX).getPartitionsList())
         .extracting(RecoverPlan::getPartition)
         .containsExactly(20_000, 0);
     UnsafeRecoverRequest whole = UnsafeRecoverRequest.getDefaultInstance();
-    assertThat(RecoveryPages.ofOrder(whole, PLAN, BYTES_MAX)).isEqualTo(PLAN);
+    assertThat(RecoveryPages.ofResult(whole, PLAN, BYTES_MAX)).isEqualTo(PLAN);
   }
 
   @Test

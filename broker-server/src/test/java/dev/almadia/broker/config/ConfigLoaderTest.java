@@ -69,8 +69,8 @@ class ConfigLoaderTest {
     assertThat(config.zone()).isEqualTo("a");
     assertThat(warnings)
         .containsExactly(
-            "key kafka-listen in " + file + " is passed over: this version does not know it",
-            "key security.users in " + file + " is passed over: this version does not know it");
+            "key kafka-listen in " + file + " is ignored: this version does not know it",
+            "key security.users in " + file + " is ignored: this version does not know it");
     assertThatThrownBy(() -> ConfigLoader.load(null, with("kafka-listen", "x"), Map.of()))
         .hasMessageStartingWith("unknown key kafka-listen in command line");
   }
@@ -225,7 +225,7 @@ class ConfigLoaderTest {
         "tick-ms:\u00a050         | has a no-break space in line 2: type that line again",
         "zone: a\u200b            | has an invisible space in line 2: type that line again",
         "tick-ms:\t50             | has a tab in line 2, where YAML takes spaces only",
-        "tick-ms:50;zone: a       | lacks a space behind 'tick-ms:' in line 2",
+        "tick-ms:50;zone: a       | lacks a space after 'tick-ms:' in line 2",
         "zone: a;# b;zone: b       | has zone twice, in lines 2 and 4: delete one of them",
       })
   void whatEyesPassOverIsNamedWithItsLine(String lines, String problem) throws Exception {
@@ -251,7 +251,7 @@ class ConfigLoaderTest {
 
     assertThatThrownBy(() -> ConfigLoader.load(file, LEAST, Map.of()))
         .isInstanceOf(ConfigException.class)
-        .hasMessageStartingWith("configuration file " + file + " is no valid YAML")
+        .hasMessageStartingWith("configuration file " + file + " is not valid YAML")
         .message()
         .doesNotContain("\n");
   }

@@ -79,8 +79,8 @@ public final class Images {
   /** After a command that must not be refused. */
   public static MetadataImage apply(MetadataImage image, MetadataCommand command) {
     MetadataResult result = MetadataImages.apply(image, image.revision() + 1, command);
-    if (result.error() != null) {
-      throw new AssertionError(result.error());
+    if (result.outcome().isRefused()) {
+      throw new AssertionError(result.outcome().error());
     }
     return result.image();
   }

@@ -76,7 +76,7 @@ class NewerVersionTest {
     apply(metadata, EntryKind.DATA, new byte[0]);
     apply(groups, EntryKind.CONTROL, new byte[0]);
 
-    assertThat(metadata.resultOf(1).error()).isNotNull();
+    assertThat(metadata.resultOf(1).outcome().isRefused()).isTrue();
     assertThat(groups.resultOf(1).hasFailure()).isTrue();
   }
 

@@ -3,12 +3,28 @@ package dev.almadia.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.codec.Codecs;
 import dev.almadia.v1.Codec;
+import dev.almadia.v1.CompressedRecords;
+import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.Position;
+import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.Record;
+import dev.almadia.v1.RecordBatch;
+import dev.almadia.v1.RecordSet;
+import dev.almadia.v1.ResolveOffsetsRequest;
+import dev.almadia.v1.WriteOutcome;
 import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Large compressed batches are inflated on the read pool, so its use shows who inflates. */
 class InflatedOnceTest {

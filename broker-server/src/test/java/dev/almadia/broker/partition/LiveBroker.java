@@ -4,6 +4,7 @@ package dev.almadia.broker.partition;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
@@ -59,6 +60,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -126,7 +128,7 @@ final class LiveBroker implements BrokerContext {
     services = new DataServices(new Leaders(this, router, forwarder, limits.retryMs()), limits);
     consuming = groups == null ? null : new ConsumeSessions(this, services.reads(), groups);
     server =
-        new GrpcServers(meters, method -> null, 10_000)
+        new GrpcServers(meters, method -> Decision.ok(), 10_000)
             .startInternal(new Endpoint("127.0.0.1", 0), services.definitions(this::consume));
   }
 

@@ -3,15 +3,37 @@ package dev.almadia.broker.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
+import dev.almadia.broker.transport.grpc.DataMethods;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.broker.transport.grpc.PeerChannels;
 import dev.almadia.internal.v1.ForwardedScan;
+import dev.almadia.internal.v1.OpaqueProduceRequest;
+import dev.almadia.internal.v1.OpaqueRecordBatch;
 import dev.almadia.v1.Codec;
+import dev.almadia.v1.CompressedRecords;
+import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicCompression;
 import dev.almadia.v1.TopicConfig;
+import dev.almadia.v1.TopicServiceGrpc;
+import io.grpc.Deadline;
+import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * When a leader trusts a forwarder's scan. The batch cannot be inflated, so a leader that tries

@@ -107,7 +107,7 @@ class NewerVersionTest {
           cluster, 1, "BROKER_STARTING", "a command of kind [99] at index " + last, ADVICE);
       assertThat(cluster.broker(3).isReady()).isFalse();
       assertThatThrownBy(() -> produce(cluster.channel(3), "orders", 0, "no"))
-          .hasMessageContainingAll("Broker 3 serves nobody", ADVICE);
+          .hasMessageContainingAll("Broker 3 cannot serve clients", ADVICE);
       assertThat(produce(cluster.channel(1), "orders", 0, "yes")).isZero();
 
       cluster.kill(3);

@@ -200,7 +200,7 @@ public final class SimBroker implements BrokerWatch {
             this::beginAnew);
     running.metadata().addListener(new ImageWatcher());
     BrokerServices services = new BrokerServices(config(), running);
-    GrpcServers ports = new GrpcServers(meters, running::refusalOf, CALLS_MAX);
+    GrpcServers ports = new GrpcServers(meters, running::checkMethod, CALLS_MAX);
     List<SimServer> servers =
         List.of(
             serve(ports, process, services.forClients(), Hosts.PUBLIC),

@@ -2,7 +2,8 @@
 package dev.almadia.simulation.cluster;
 
 import dev.almadia.broker.config.Endpoint;
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.server.Platform;
 import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
@@ -183,13 +184,13 @@ final class SimPlatform implements Platform {
     if (peer == null) {
       return true;
     }
-    BrokerError refusal = peer.rules().refusalOf(own.rules().helloTo(other));
-    if (refusal != null) {
-      own.rules().refused(refusal);
+    Decision<Ok> checked = peer.rules().check(own.rules().helloTo(other));
+    if (checked.isRefused()) {
+      own.rules().refused(checked.error());
       return false;
     }
     PeerHello hello = peer.rules().helloTo(own.self());
-    if (own.rules().refusalOf(hello) != null) {
+    if (own.rules().check(hello).isRefused()) {
       return false;
     }
     own.rules().met(hello);

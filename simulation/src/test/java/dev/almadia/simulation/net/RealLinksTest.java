@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.transport.peer.GrpcPeerLinks;
+import dev.almadia.broker.transport.peer.HelloExtension;
 import dev.almadia.broker.transport.peer.HelloRules;
 import dev.almadia.broker.transport.peer.PeerContext;
-import dev.almadia.broker.transport.peer.PeerNotes;
 import dev.almadia.internal.v1.PeerHello;
 import dev.almadia.raft.core.Message;
 import dev.almadia.raft.link.GroupMessage;
@@ -29,7 +29,7 @@ class RealLinksTest {
   private static final long SECOND = 1000;
 
   /** Says and hears nothing beside who is there. */
-  private static final class Silence implements PeerNotes {
+  private static final class Silence implements HelloExtension {
     @Override
     public void addTo(PeerHello.Builder hello) {}
 

@@ -6,14 +6,14 @@ import dev.almadia.internal.v1.MetadataCommand;
 import java.util.List;
 
 /**
- * An order that was checked.
+ * A validated admin request.
  *
- * @param command to be proposed, unless only the plan was asked for
- * @param plan what will move, as far as it is known now
+ * @param command the command to propose, unless only the plan was requested
+ * @param moves the replica moves, as far as they are known now
  */
-public record AdminPlan(MetadataCommand command, List<Move> plan) {
+public record AdminPlan(MetadataCommand command, List<Move> moves) {
   /** Copies the list. */
   public AdminPlan {
-    plan = List.copyOf(plan);
+    moves = List.copyOf(moves);
   }
 }

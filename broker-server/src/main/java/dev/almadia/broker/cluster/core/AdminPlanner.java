@@ -4,6 +4,7 @@ package dev.almadia.broker.cluster.core;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerStates;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -31,21 +32,20 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Checks orders about brokers and replicas, plans them, and makes their commands. To be called on
- * the metadata leader with its newest image. Pure.
+ * Validates and plans admin requests about brokers and replicas, and creates their commands. Call
+ * it on the metadata leader with the newest image. Pure.
  */
 public final class AdminPlanner {
-  /** Replicas that one rebalance moves at most; another one goes on. */
+  /** Maximum number of replica moves in one rebalance; a further rebalance continues. */
   public static final int MOVES_MAX = 10_000;
 
   private final MetadataImage image;
   private final ClusterFacts facts;
   private final Caller caller;
 
-  /** Orders of one caller. */
+  /** Creates a planner for one caller. */
   public AdminPlanner(MetadataImage image, ClusterFacts facts, Caller caller) {
     this.image = image;
     this.facts = facts;
@@ -53,9 +53,9 @@ public final class AdminPlanner {
   }
 
   /**
-   * Who asks, and what he allows.
+   * The origin of a request.
    *
-   * @param requestedBy for people
+   * @param requestedBy the caller, for display
    * @param throttleBytesPerSecond 0 for the broker's setting
    */
   public record Caller(String requestedBy, long throttleBytesPerSecond) {}
@@ -106,18 +106,17 @@ public final class AdminPlanner {
 
   private Decision<AdminPlan> state(int brokerId, BrokerState state, OperationKind kind) {
     NavigableSet<Integer> unreachable = facts.unreachable(image.brokers().keySet());
-    BrokerError error = BrokerStates.refusalOf(image, brokerId, state, unreachable);
-    if (error != null) {
-      return Decision.refuse(error);
-    }
-    return accept(
-        command()
-            .setSetBrokerState(
-                SetBrokerState.newBuilder()
-                    .setBrokerId(brokerId)
-                    .setState(state)
-                    .setOperation(record(kind).setBrokerId(brokerId))),
-        kind == OperationKind.DECOMMISSION ? placesFor(brokerId) : List.of());
+    return BrokerStates.check(image, brokerId, state, unreachable)
+        .then(
+            ok ->
+                accept(
+                    command()
+                        .setSetBrokerState(
+                            SetBrokerState.newBuilder()
+                                .setBrokerId(brokerId)
+                                .setState(state)
+                                .setOperation(record(kind).setBrokerId(brokerId))),
+                    kind == OperationKind.DECOMMISSION ? placesFor(brokerId) : List.of()));
   }
 
   private List<Move> placesFor(int brokerId) {
@@ -149,47 +148,49 @@ public final class AdminPlanner {
     for (ReplicaMove move : moves) {
       Decision<PartitionOfTopic> found =
           TopicQueries.partition(image, move.getTopic(), move.getPartition());
-      if (found instanceof Decision.Refused<PartitionOfTopic> refused) {
-        return Decision.refuse(refused.error());
+      if (found.isRefused()) {
+        return Decision.refuse(found.error());
       }
-      PartitionOfTopic placed = ((Decision.Accepted<PartitionOfTopic>) found).value();
+      PartitionOfTopic placed = found.value();
       List<Integer> after = move.getBrokerIdsList();
-      BrokerError error = stale(placed, move);
-      if (error == null) {
-        error = TargetRules.refusalOf(image, placed, after, placed.topic().replicationFactor());
+      Decision<Ok> checked =
+          checkPlacement(placed, move)
+              .then(
+                  ok ->
+                      TargetRules.check(image, placed, after, placed.topic().replicationFactor()));
+      if (!checked.isRefused() && after.equals(placed.partition().replicas())) {
+        checked =
+            Decision.refuse(Errors.invalid("broker_ids", after.toString(), "it is there already"));
       }
-      if (error == null && after.equals(placed.partition().replicas())) {
-        error = Errors.invalid("broker_ids", after.toString(), "it is there already");
-      }
-      if (error != null) {
-        return Decision.refuse(error.with("resource", placed.resource()));
+      if (checked.isRefused()) {
+        return Decision.refuse(checked.error().with("resource", placed.resource()));
       }
       plan.add(new Move(placed.partition().groupId(), placed.partition().replicas(), after));
     }
     return start(record(OperationKind.MOVE), plan);
   }
 
-  /** The plan was made for other replicas; who of them is meant to lead does not matter. */
-  private static @Nullable BrokerError stale(PartitionOfTopic placed, ReplicaMove move) {
+  /** Refuses a move that was planned for other replicas. Their order does not matter. */
+  private static Decision<Ok> checkPlacement(PartitionOfTopic placed, ReplicaMove move) {
     List<Integer> from = move.getFromBrokerIdsList();
     List<Integer> present = placed.partition().replicas();
     return from.isEmpty() || (from.size() == present.size() && from.containsAll(present))
-        ? null
-        : ClusterErrors.placementChanged(placed.resource());
+        ? Decision.ok()
+        : Decision.refuse(ClusterErrors.placementChanged(placed.resource()));
   }
 
   /** Changes how many replicas each partition of a topic has. */
   public Decision<AdminPlan> replication(String name, int replicationFactor) {
     Decision<TopicImage> found = TopicQueries.topic(image, name);
-    if (found instanceof Decision.Refused<TopicImage> refused) {
-      return Decision.refuse(refused.error());
+    if (found.isRefused()) {
+      return Decision.refuse(found.error());
     }
-    TopicImage topic = ((Decision.Accepted<TopicImage>) found).value();
+    TopicImage topic = found.value();
     if (replicationFactor < 1) {
       return Decision.refuse(
           ClusterErrors.quorumAtRisk(
-              "The last replica cannot be removed: replication_factor must be at least 1; to be"
-                  + " rid of the data, delete the topic",
+              "The last replica cannot be removed: replication_factor must be at least 1;"
+                  + " to remove the data, delete the topic",
               "topics/" + name,
               topic.partitions().size()));
     }
@@ -272,14 +273,11 @@ public final class AdminPlanner {
     return MetadataCommand.newBuilder().setTimeMs(facts.wallMillis());
   }
 
-  /** What would be refused when it is applied is refused at once, also if only a plan is asked. */
+  /** Applies the command on trial, so that a refusal shows at once, even with validate_only. */
   private Decision<AdminPlan> accept(MetadataCommand.Builder command, List<Move> plan) {
     MetadataCommand built = command.build();
-    BrokerError throttle = CatchUpThrottles.refusalOf(caller.throttleBytesPerSecond());
-    if (throttle != null) {
-      return Decision.refuse(throttle);
-    }
-    BrokerError error = MetadataImages.apply(image, image.revision() + 1, built).error();
-    return error != null ? Decision.refuse(error) : Decision.accept(new AdminPlan(built, plan));
+    return CatchUpThrottles.check(caller.throttleBytesPerSecond())
+        .then(ok -> MetadataImages.apply(image, image.revision() + 1, built).outcome())
+        .map(ok -> new AdminPlan(built, plan));
   }
 }

@@ -14,13 +14,13 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Collects what an operation waits for, and what would help, up to a limit. One use. */
+/** Collects a bounded list of what blocks an operation, each with a hint. Single use. */
 final class Blockers {
-  /** Most that are told. */
+  /** Maximum number of blockers reported. */
   static final int MAX = 100;
 
-  /** What goes away without anybody's help. */
-  private static final Set<String> PASSING =
+  /** Codes of blockers that clear without an operator. */
+  private static final Set<String> TRANSIENT =
       Set.of(
           "LEARNER_BEHIND",
           "WAITS_FOR_TURN",
@@ -30,23 +30,23 @@ final class Blockers {
 
   private final MetadataImage image;
   private final ClusterFacts facts;
-  private final TargetPlanner wanted;
+  private final TargetPlanner planner;
   private final List<Blocker> all = new ArrayList<>();
 
   Blockers(MetadataImage image, ClusterFacts facts) {
     this.image = image;
     this.facts = facts;
-    wanted = new TargetPlanner(image, facts);
+    planner = new TargetPlanner(image, facts);
   }
 
   List<Blocker> all() {
     return all;
   }
 
-  /** One line about the first that does not go away by itself; empty if there is none. */
+  /** One line about the first blocker that is not transient; empty if there is none. */
   static String lineOf(List<Blocker> blockers) {
     List<Blocker> stuck =
-        blockers.stream().filter(one -> !PASSING.contains(one.getCode())).toList();
+        blockers.stream().filter(one -> !TRANSIENT.contains(one.getCode())).toList();
     if (stuck.isEmpty()) {
       return "";
     }
@@ -72,13 +72,14 @@ final class Blockers {
     }
   }
 
-  /** A partition that was to go on without those who are lost. */
+  /** Adds a partition that has no leader after an unsafe recovery. */
   void notRecovered(PartitionOfTopic placed) {
     add(
         placed.resource(),
         "NO_LEADER",
-        "it was to be forced and has no leader",
-        "if it stays so, run 'almadia partitions unsafe-recover' again with the same brokers");
+        "it has no leader after the unsafe recovery",
+        "if this persists, run 'almadia partitions unsafe-recover' again with the"
+            + " same brokers");
   }
 
   void leaderStays(PartitionOfTopic placed, int brokerId) {
@@ -94,7 +95,7 @@ final class Blockers {
         placed.resource(),
         "LEADER_STAYS",
         "broker " + brokerId + " still leads; " + others(placed.partition(), brokerId),
-        "it goes as soon as an active replica is connected and caught up");
+        "leadership moves as soon as an active replica is connected and caught up");
   }
 
   private String others(PartitionImage partition, int brokerId) {
@@ -119,7 +120,7 @@ final class Blockers {
             : "the metadata group has not got its new members yet",
         votes
             ? "it needs another broker that is connected to vote instead"
-            : "it goes on when a majority of the voters is connected");
+            : "it continues when a majority of the voters is connected");
   }
 
   /** A move that was not begun. */
@@ -141,9 +142,9 @@ final class Blockers {
     settled(placed);
   }
 
-  /** One that is where it was to be, and is to go on from there. */
+  /** Adds a partition that has reached its target and must move again. */
   private void settled(PartitionOfTopic placed) {
-    if (wanted.next(placed) == null) {
+    if (planner.next(placed) == null) {
       tooFewBrokers(placed);
     } else {
       waits(placed);
@@ -155,7 +156,7 @@ final class Blockers {
         placed.resource(),
         "WAITS_FOR_TURN",
         "other partitions are being copied to the same brokers",
-        "it goes on by itself");
+        "it continues automatically");
   }
 
   /** A partition that is under way, or should be. */
@@ -171,7 +172,7 @@ final class Blockers {
     }
   }
 
-  /** The same words as in the refusal of an order that would come to this. */
+  /** Uses the same words as the refusal of a request that would lead to this state. */
   private void tooFewBrokers(PartitionOfTopic placed) {
     NavigableSet<Integer> room = new TreeSet<>();
     NavigableSet<Integer> back = new TreeSet<>();
@@ -190,7 +191,7 @@ final class Blockers {
     add(
         placed.resource(),
         "NOT_ENOUGH_BROKERS",
-        "it is to have "
+        "it needs "
             + factor
             + " replicas, and only brokers "
             + room
@@ -214,7 +215,7 @@ final class Blockers {
       add(
           placed.resource(),
           "NO_LEADER",
-          "it has no leader" + (gone.isEmpty() ? "" : "; unreachable are brokers " + gone),
+          "it has no leader" + (gone.isEmpty() ? "" : "; unreachable brokers: " + gone),
           "bring back enough brokers for a majority of its replicas");
       return;
     }
@@ -227,24 +228,24 @@ final class Blockers {
         add(
             placed.resource(),
             "REPLICA_UNREACHABLE",
-            "broker " + broker + " is to hold it and is not connected",
-            "bring the broker back, decommission it, or cancel the operation; where the cluster"
-                + " chose the broker itself, it chooses another one before long, if there is one");
+            "broker " + broker + " should get a replica but is not connected",
+            "bring the broker back, decommission it, or cancel the operation; if the"
+                + " cluster chose this broker, it soon chooses another one where possible");
       } else {
         long lacks = report.lastIndex() - report.matchOf(replica);
         add(
             placed.resource(),
             "LEARNER_BEHIND",
             "the replica on broker " + broker + " lacks " + lacks + " entries",
-            "it goes on by itself; raise catch-up-rate if it does not get closer");
+            "it continues automatically; raise catch-up-rate if the lag does not shrink");
       }
       return;
     }
     add(
         placed.resource(),
         "CHANGE_UNDER_WAY",
-        "its members are being changed" + (gone.isEmpty() ? "" : "; unreachable are " + gone),
-        "it goes on when a majority of the old and of the new members is connected");
+        "its members are being changed" + (gone.isEmpty() ? "" : "; unreachable brokers: " + gone),
+        "it continues when a majority of the old and of the new members is connected");
   }
 
   /** Brokers of everything that is present. */

@@ -3,6 +3,8 @@ package dev.almadia.broker.cluster.core;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.internal.v1.AskClusterResponse;
 import dev.almadia.v1.ErrorReason;
@@ -17,14 +19,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a broker does whose disk holds no metadata: it forms a cluster with its initial brokers, or
- * joins the one that is there. Pure.
+ * Decides whether a broker without metadata on disk forms a cluster with its initial brokers or
+ * joins an existing one. Pure.
  *
- * <p>A disk that was lost looks like a new one, and its broker must never vote a second time in the
- * name of what was on it (bug class 19). So a broker forms a cluster only with the word of every
- * initial broker that it has no cluster either, or that it formed one with exactly this disk: who
- * formed keeps the incarnations of all that it formed with. Whoever has taken this broker's vote
- * had its own replica on disk before it asked, and so says that it has formed, and with whom.
+ * <p>A replaced disk looks like a new one, and its broker must never vote again as its former
+ * replica (bug class 19). A broker therefore forms a cluster only if every initial broker reports
+ * that it has no cluster, or if one formed a cluster with exactly this disk. Each founder stores
+ * the incarnations of all founders. A broker that received this broker's vote had stored its own
+ * replica before it asked, so it reports that it has formed a cluster, and with whom.
  */
 public final class BootstrapRules {
   /** What to do. */
@@ -35,7 +37,7 @@ public final class BootstrapRules {
     FORM,
     /** Register with the cluster that is there. */
     JOIN,
-    /** Nothing can come of it until somebody changes the configuration. */
+    /** The broker cannot proceed until its configuration is changed. */
     REFUSED
   }
 
@@ -47,7 +49,7 @@ public final class BootstrapRules {
    * @param through if JOIN: the answer of a broker that knows the cluster
    * @param error if WAIT or REFUSED: why, in one line
    */
-  public record Decision(
+  public record Verdict(
       Step step,
       SortedMap<Integer, String> formWith,
       @Nullable AskClusterResponse through,
@@ -67,7 +69,7 @@ public final class BootstrapRules {
   private BootstrapRules() {}
 
   /** Decides by the newest answers, one for each broker that answered. */
-  public static Decision decide(Asker asker, Collection<AskClusterResponse> answers) {
+  public static Verdict decide(Asker asker, Collection<AskClusterResponse> answers) {
     for (AskClusterResponse answer : answers) {
       String known = answer.getFormedWithMap().get(asker.brokerId());
       if (asker.incarnation().equals(known)) {
@@ -82,46 +84,49 @@ public final class BootstrapRules {
     return mayForm(asker, answers);
   }
 
-  private static Decision joinThrough(Asker asker, AskClusterResponse answer) {
-    BrokerError error = obstacleIn(asker, answer);
-    return new Decision(
-        error == null ? Step.JOIN : Step.REFUSED, Collections.emptySortedMap(), answer, error);
+  private static Verdict joinThrough(Asker asker, AskClusterResponse answer) {
+    Decision<Ok> admission = checkAdmission(asker, answer);
+    return admission.isRefused()
+        ? new Verdict(Step.REFUSED, Collections.emptySortedMap(), answer, admission.error())
+        : new Verdict(Step.JOIN, Collections.emptySortedMap(), answer, null);
   }
 
   /**
-   * What an answer says that keeps this broker out of the cluster until somebody does something,
-   * also if its disk holds metadata; null if it says no such thing.
+   * Refuses if the answer shows a problem that keeps this broker out until an operator acts. Also
+   * applies to a broker with metadata on disk.
    */
-  public static @Nullable BrokerError obstacleIn(Asker asker, AskClusterResponse answer) {
+  public static Decision<Ok> checkAdmission(Asker asker, AskClusterResponse answer) {
     if (answer.getDecommissioned()) {
-      return ClusterErrors.brokerDecommissioned(asker.brokerId());
+      return Decision.refuse(ClusterErrors.brokerDecommissioned(asker.brokerId()));
     }
     if (answer.getForgottenRound() > 0) {
-      return ClusterErrors.dataPutBack(asker.brokerId(), answer.getForgottenRound());
+      return Decision.refuse(
+          ClusterErrors.dataPutBack(asker.brokerId(), answer.getForgottenRound()));
     }
     if (asker.clusterId().isEmpty()
         || answer.getClusterId().isEmpty()
         || asker.clusterId().equals(answer.getClusterId())) {
-      return null;
+      return Decision.ok();
     }
-    return BrokerError.of(
-        ErrorReason.ERROR_REASON_WRONG_CLUSTER,
-        "The data directory belongs to cluster "
-            + asker.clusterId()
-            + ", broker "
-            + answer.getBrokerId()
-            + " to cluster "
-            + answer.getClusterId()
-            + "; correct join or initial-brokers, or give an empty data directory",
-        "cluster_id",
-        asker.clusterId(),
-        "peer_cluster_id",
-        answer.getClusterId());
+    return Decision.refuse(
+        BrokerError.of(
+            ErrorReason.ERROR_REASON_WRONG_CLUSTER,
+            "The data directory belongs to cluster "
+                + asker.clusterId()
+                + ", broker "
+                + answer.getBrokerId()
+                + " to cluster "
+                + answer.getClusterId()
+                + "; correct join or initial-brokers, or give an empty data directory",
+            "cluster_id",
+            asker.clusterId(),
+            "peer_cluster_id",
+            answer.getClusterId()));
   }
 
   /**
-   * What the others need this broker's disk for although it was put back to an older state, as the
-   * leader of the metadata says; empty if for nothing, null if that one has not said it.
+   * What the cluster still needs this rolled-back disk for, according to the metadata leader. Empty
+   * for nothing; null if the leader has not said.
    */
   public static @Nullable String neededFor(Collection<AskClusterResponse> answers) {
     for (AskClusterResponse answer : answers) {
@@ -133,7 +138,7 @@ public final class BootstrapRules {
     return null;
   }
 
-  private static Decision mayForm(Asker asker, Collection<AskClusterResponse> answers) {
+  private static Verdict mayForm(Asker asker, Collection<AskClusterResponse> answers) {
     if (asker.initialBrokers().isEmpty()) {
       return wait(asker, "none of the brokers in join has a cluster yet");
     }
@@ -177,20 +182,20 @@ public final class BootstrapRules {
     return form(with);
   }
 
-  private static Decision form(SortedMap<Integer, String> with) {
-    return new Decision(Step.FORM, Collections.unmodifiableSortedMap(with), null, null);
+  private static Verdict form(SortedMap<Integer, String> with) {
+    return new Verdict(Step.FORM, Collections.unmodifiableSortedMap(with), null, null);
   }
 
-  private static Decision refused(String why) {
-    return new Decision(
+  private static Verdict refused(String why) {
+    return new Verdict(
         Step.REFUSED,
         Collections.emptySortedMap(),
         null,
         Errors.invalid("initial-brokers", "", why));
   }
 
-  private static Decision wait(Asker asker, String why) {
-    return new Decision(
+  private static Verdict wait(Asker asker, String why) {
+    return new Verdict(
         Step.WAIT,
         Collections.emptySortedMap(),
         null,

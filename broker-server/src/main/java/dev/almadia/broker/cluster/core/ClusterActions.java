@@ -5,10 +5,11 @@ import dev.almadia.internal.v1.MetadataCommand;
 import java.util.List;
 
 /**
- * What the metadata leader is to do now.
+ * The output of one controller turn.
  *
- * @param commands to be proposed, in order; a refusal needs no answer, the next turn sees it
- * @param handOvers to be asked of the brokers that lead
+ * @param commands to propose in order; refusals can be ignored, because the next turn sees their
+ *     effect
+ * @param handOvers leader transfers to request from the current leaders
  */
 public record ClusterActions(List<MetadataCommand> commands, List<HandOver> handOvers) {
   /** Copies the lists. */
@@ -18,11 +19,11 @@ public record ClusterActions(List<MetadataCommand> commands, List<HandOver> hand
   }
 
   /**
-   * A leadership to be handed over.
+   * A leader transfer.
    *
-   * @param groupId the group
-   * @param fromBrokerId who leads it
-   * @param toBrokerId who is to
+   * @param groupId the Raft group
+   * @param fromBrokerId the current leader
+   * @param toBrokerId the new leader
    */
   public record HandOver(long groupId, int fromBrokerId, int toBrokerId) {}
 }

@@ -29,23 +29,23 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries long work on: the metadata leader calls it a few times a second. Every turn looks at the
- * image and the facts anew and asks for what is missing, so that a new leader goes on where the old
- * one stopped. It remembers only what it asked for a moment ago, not to ask twice. Pure but for
- * that memory; one thread.
+ * Drives long-running operations. The metadata leader calls it a few times a second. Each turn
+ * compares the image with the facts and requests what is missing, so a new leader continues where
+ * the old one stopped. Its only state is its recent requests, which it does not repeat at once. One
+ * thread. The controller:
  *
  * <ul>
- *   <li>Partitions move: by operations, off decommissioned brokers, to their replication factor; at
- *       most a few at a time to each broker.
- *   <li>The metadata group has enough voters that are there.
- *   <li>Consumer groups that began in a smaller cluster get as many replicas as topics usually
- *       have.
- *   <li>A decommissioned broker on which nothing is left is removed.
- *   <li>Operations end when what they are about is done.
- *   <li>Leaders leave brokers that are not to lead, and return to those that are meant to.
+ *   <li>moves replicas for operations, decommissions and replication factors, a few at a time per
+ *       broker;
+ *   <li>keeps enough reachable voters in the metadata group;
+ *   <li>raises the consumer group topic to the default replication factor once the cluster has
+ *       grown;
+ *   <li>removes a decommissioned broker once it is empty;
+ *   <li>ends completed operations;
+ *   <li>moves leaders off drained brokers and back to preferred ones.
  * </ul>
  *
- * It never removes a broker or a replica because it is gone: only orders do that.
+ * <p>It never removes a broker or replica for being down. Only an admin request does that.
  */
 public final class ClusterController {
   /** Hand-overs off draining brokers in a turn. */
@@ -55,14 +55,16 @@ public final class ClusterController {
   private static final int TARGETS_PER_TURN_MAX = 500;
 
   private final ControllerSettings settings;
+
+  /** Monotonic time of each recent request; dropped after {@code againMillis}. */
   private final NavigableMap<String, Long> askedMillis = new TreeMap<>();
 
-  /** Begins without a memory, as after each election. */
+  /** Creates a controller without recent requests, as after each election. */
   public ClusterController(ControllerSettings settings) {
     this.settings = settings;
   }
 
-  /** What is to be done now. */
+  /** Computes the next actions. */
   public ClusterActions turn(MetadataImage image, ClusterFacts facts) {
     askedMillis.values().removeIf(asked -> facts.nowMillis() - asked >= settings.againMillis());
     List<MetadataCommand> commands = new ArrayList<>();
@@ -74,7 +76,7 @@ public final class ClusterController {
     return new ClusterActions(commands, handOvers(image, facts));
   }
 
-  /** Whether this was not asked for a moment ago; then it counts as asked for now. */
+  /** Records a request, and returns false if the same one was made recently. */
   private boolean mayAsk(String what, ClusterFacts facts) {
     return askedMillis.putIfAbsent(what, facts.nowMillis()) == null;
   }
@@ -100,8 +102,8 @@ public final class ClusterController {
   }
 
   /**
-   * The topic of the consumer groups is made when somebody needs it, maybe while there is one
-   * broker alone. Once only: who has changed it since means something by it.
+   * The consumer group topic may have been created in a cluster of one. This raises its replication
+   * factor once, unless an operator has changed the topic.
    */
   private void spreadCoordinators(
       MetadataImage image, ClusterFacts facts, List<MetadataCommand> commands) {
@@ -117,8 +119,8 @@ public final class ClusterController {
     Decision<AdminPlan> order =
         new AdminPlanner(image, facts, new AdminPlanner.Caller("the cluster", 0))
             .replication(TopicNames.GROUPS, wanted);
-    if (order instanceof Decision.Accepted<AdminPlan> accepted) {
-      commands.add(accepted.value().command());
+    if (!order.isRefused()) {
+      commands.add(order.value().command());
     }
   }
 
@@ -160,7 +162,7 @@ public final class ClusterController {
     }
   }
 
-  /** Brokers that do not hold the partition yet, and are gone for long. */
+  /** Destinations that do not hold the partition yet and have been down for long. */
   private NavigableSet<Integer> gone(PartitionImage partition, ClusterFacts facts) {
     NavigableSet<Integer> gone = new TreeSet<>();
     if (!partition.isSettled() && facts.reportOf(partition.groupId()) != null) {

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What has happened in the cluster between two sights of it, one line each, for people. Pure. What
- * came and went in between is not seen; operations are, because metadata keep them for a while.
+ * Compares two snapshots of the cluster and describes each difference as a one-line event. Changes
+ * that were undone in between are missed. Operations are not, because the metadata keeps them for a
+ * while. Pure.
  */
 public final class ClusterEvents {
   private final ClusterSnapshot before;
@@ -48,10 +49,10 @@ public final class ClusterEvents {
   }
 
   /** One line for each broker and running operation. */
-  public static List<ClusterEvent> present(ClusterSnapshot sight) {
-    ClusterEvents news = new ClusterEvents(sight, sight);
-    for (BrokerImage broker : sight.image().brokers().values()) {
-      boolean isUp = sight.connected().contains(broker.brokerId());
+  public static List<ClusterEvent> present(ClusterSnapshot snapshot) {
+    ClusterEvents news = new ClusterEvents(snapshot, snapshot);
+    for (BrokerImage broker : snapshot.image().brokers().values()) {
+      boolean isUp = snapshot.connected().contains(broker.brokerId());
       String zone = broker.zone().isEmpty() ? "" : ", zone " + broker.zone();
       news.add(
           "BROKER_PRESENT",
@@ -64,7 +65,7 @@ public final class ClusterEvents {
               + (isUp ? broker.stateName() : "unreachable")
               + zone);
     }
-    for (OperationImage operation : sight.image().runningOperations()) {
+    for (OperationImage operation : snapshot.image().runningOperations()) {
       news.add("OPERATION_PRESENT", operation.name(), title(operation) + " is running");
     }
     return news.events;
@@ -176,7 +177,7 @@ public final class ClusterEvents {
       add(
           isOn ? "BALANCING_RESUMED" : "BALANCING_PAUSED",
           "cluster",
-          "leaders are " + (isOn ? "" : "not ") + "moved to the brokers that are meant to lead");
+          "leaders are " + (isOn ? "" : "not ") + "moved to their preferred brokers");
     }
     for (ForcedNote note : now.forced()) {
       if (note.index() > old.revision()) {
@@ -202,7 +203,7 @@ public final class ClusterEvents {
     int from = was == null ? LeaderTable.NONE.brokerId() : was.brokerId();
     if (is.brokerId() == 0) {
       if (from != 0) {
-        event("LEADER_LOST", resource, "broker " + from + " leads no more, term " + is.term(), 0);
+        event("LEADER_LOST", resource, "broker " + from + " no longer leads, term " + is.term(), 0);
       }
       return;
     }

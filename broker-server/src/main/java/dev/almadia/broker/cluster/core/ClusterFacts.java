@@ -9,14 +9,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the metadata leader knows of the cluster besides the metadata.
+ * The metadata leader's observations of the cluster.
  *
  * @param nowMillis monotonic time
  * @param wallMillis wall clock, milliseconds since 1970
- * @param links by broker, the metadata leader's own included; a broker that is missing counts as
- *     not connected since ever
- * @param leaders by group: broker that leads it; without an entry nobody is known to
- * @param reports by group, at least of those that are not settled and that have a leader
+ * @param links by broker, including the metadata leader; a missing broker counts as never connected
+ * @param leaders the leading broker by Raft group; missing if unknown
+ * @param reports by Raft group; at least for those that are unsettled and have a leader
  */
 public record ClusterFacts(
     long nowMillis,

@@ -10,12 +10,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a broker sees of the cluster at a moment.
+ * A broker's view of the cluster at one moment.
  *
  * @param image its metadata
- * @param leaders by group, the metadata group's too: who leads, as far as it has heard; a group of
- *     which nothing was heard is not in it
- * @param connected brokers that it is connected to, itself included
+ * @param leaders by Raft group, including the metadata group; missing if nothing is known
+ * @param connected the brokers that it is connected to, including itself
  */
 public record ClusterSnapshot(
     MetadataImage image, NavigableMap<Long, Leader> leaders, NavigableSet<Integer> connected) {

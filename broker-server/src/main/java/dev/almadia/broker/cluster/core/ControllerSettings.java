@@ -4,13 +4,13 @@ package dev.almadia.broker.cluster.core;
 /**
  * Settings of {@link ClusterController}.
  *
- * @param voterGoneMillis a voter of the metadata group that is gone for so long is replaced
- * @param newcomerGoneMillis a broker that was chosen for what leaves another one, and is gone for
- *     so long before it holds it, is passed over
- * @param leadAfterMillis a broker leads again when it has been connected for so long
- * @param movesPerBrokerMax partitions that may be on their way to a broker at a time
- * @param handOversPerTurnMax leaders balanced in a turn
- * @param againMillis what was asked for and did not happen is asked for again after so long
+ * @param voterGoneMillis downtime after which a metadata voter is replaced
+ * @param newcomerGoneMillis downtime after which the automatically chosen destination of an
+ *     unfinished move is replaced
+ * @param leadAfterMillis how long a broker must be connected before it gets its leaderships back
+ * @param movesPerBrokerMax concurrent replica moves to one broker
+ * @param handOversPerTurnMax leaders balanced in one turn
+ * @param againMillis time after which a request without effect is repeated
  */
 public record ControllerSettings(
     long voterGoneMillis,

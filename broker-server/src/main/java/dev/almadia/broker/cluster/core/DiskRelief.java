@@ -25,18 +25,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves replicas off a broker whose disk stays short, to brokers that have room: a few at a time,
- * and only as many as it takes. Each step is an operation of kind move that is about that broker,
- * so that people see it and can cancel it, and brokers of older versions carry it on. Who cancels
- * one is left alone for an hour.
+ * Moves replicas from a broker that stays low on disk space to brokers with free space. It moves a
+ * few at a time, and only as many as needed. Each step is a move operation that names the broker,
+ * so operators can see and cancel it, and older brokers can continue it. After a cancellation, that
+ * broker is skipped for an hour.
  *
- * <p>Asked on the metadata leader. Remembers only since when disks are short; one thread.
+ * <p>Runs on the metadata leader. Its only state is the time since which each disk is low. One
+ * thread.
  */
 public final class DiskRelief {
-  /** Retention and merges bring room back by themselves, and need a moment. */
+  /** How long a disk must stay low. Retention and merges may free space within this time. */
   public static final long SHORT_MILLIS = 120_000;
 
-  /** A disk has room again when so much of it is free beyond its reserve. */
+  /** A disk has enough space when a tenth of it is free beyond the reserve. */
   private static final int ROOM_PART = 10;
 
   private static final int MOVES_MAX = 4;
@@ -46,6 +47,8 @@ public final class DiskRelief {
   private static final long PAUSE_MILLIS = 30_000;
 
   private final long shortMillis;
+
+  /** By broker: monotonic milliseconds since which its disk is low. */
   private final NavigableMap<Integer, Long> shortSince = new TreeMap<>();
 
   /**
@@ -135,9 +138,9 @@ public final class DiskRelief {
     if (operation == null || disk == null || disk.roomBytes() < disk.wantedBytes()) {
       return null;
     }
-    if (Operations.cancel(image, operation.name(), wallMillis)
-        instanceof Decision.Accepted<MetadataCommand> accepted) {
-      MetadataCommand.Builder command = accepted.value().toBuilder();
+    Decision<MetadataCommand> cancel = Operations.cancel(image, operation.name(), wallMillis);
+    if (!cancel.isRefused()) {
+      MetadataCommand.Builder command = cancel.value().toBuilder();
       int done = command.getEndOperation().getDone();
       command
           .getEndOperationBuilder()
@@ -233,7 +236,7 @@ public final class DiskRelief {
         .refit(placed.partition().replicas(), placed.topic().replicationFactor(), Set.of(from));
   }
 
-  /** Replicas that nobody else moves, and that take anything. */
+  /** Non-empty replicas that no other operation moves, smallest first. */
   private static List<PartitionOfTopic> movable(
       MetadataImage image, ClusterFacts facts, int brokerId) {
     Set<Long> taken = new TreeSet<>();

@@ -6,24 +6,22 @@ import dev.almadia.internal.v1.DiskRun;
 import dev.almadia.internal.v1.DiskRuns;
 
 /**
- * Tells a disk that was put back to an older state (a backup, a snapshot) from one that only
- * stopped. The broker on it has forgotten votes that it gave and records that it confirmed, and
- * must not be counted for them; nothing on the disk itself says so. So brokers tell each other how
- * far their disks are, and remember it.
+ * Detects a disk that was rolled back to a backup or snapshot. Its broker has forgotten votes and
+ * acknowledged records and must not be counted for them, but the disk itself does not show that.
+ * Brokers therefore exchange and store their disk positions.
  *
- * <p>How far is a number of rounds, which only grows. The number alone is not enough: a broker that
- * runs on its old disk writes other rounds with the same numbers. So each start has an id, and the
- * disk knows at which round each of them began.
+ * <p>A position is a count of write rounds, which only grows. The count alone is not enough,
+ * because a broker on a rolled-back disk writes different rounds with the same numbers. Each start
+ * therefore has a run id, and the disk stores the round at which each run began.
  *
- * <pre>
- *   told in run b: 70 rounds     the disk says: a from 0, b from 50              it has 51 to 70 of b
- *                                a from 0, c from 40, or a from 0, c 40, d 90    51 to 70 are of c
- * </pre>
+ * <p>Example: a broker reported round 70 in run b. A disk with the runs "a from 0, b from 50" has
+ * rounds 51 to 70 of b. On a disk with "a from 0, c from 40", those rounds belong to c, even if "d
+ * from 90" follows.
  *
  * <p>Pure; any thread.
  */
 public final class DiskRollbackDetector {
-  /** Who was away for more starts than that is not asked. */
+  /** Runs that a disk remembers. A peer that was away for more starts cannot judge it. */
   private static final int RUNS_MAX = 64;
 
   private DiskRollbackDetector() {}
@@ -42,8 +40,8 @@ public final class DiskRollbackDetector {
   }
 
   /**
-   * Whether the disk does not hold what it was known to hold. Unknown means no: of a run from
-   * before those that it knows nothing can be said, nor of a broker of the first version.
+   * Whether the disk lacks rounds that it was known to hold. False if that cannot be decided: for a
+   * run older than those remembered, or a broker of the first version.
    */
   public static boolean hasForgotten(DiskRuns disk, DiskPosition known) {
     DiskRun writer = null;
@@ -54,8 +52,8 @@ public final class DiskRollbackDetector {
   }
 
   /**
-   * How far a disk is at least whose broker has just said this: each start writes and syncs a round
-   * before anybody is spoken to.
+   * The minimum position of a disk with these runs. Each start syncs one round before it contacts a
+   * peer.
    */
   public static DiskPosition atStart(int brokerId, String incarnation, DiskRuns disk) {
     DiskRun present = disk.getRuns(disk.getRunsCount() - 1);

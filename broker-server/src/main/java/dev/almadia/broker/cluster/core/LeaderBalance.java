@@ -8,7 +8,7 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.raft.core.config.ReplicaId;
 import org.jspecify.annotations.Nullable;
 
-/** Which leaderships should be elsewhere. Whoever is asked to hand over checks it once more. */
+/** Chooses leader transfers. The current leader checks each one again before it hands over. */
 final class LeaderBalance {
   private final MetadataImage image;
   private final ClusterFacts facts;
@@ -20,7 +20,7 @@ final class LeaderBalance {
     this.leadAfterMillis = leadAfterMillis;
   }
 
-  /** Off a broker that is not to lead, to the first replica that can; null if nobody can. */
+  /** A transfer from a drained broker to the first eligible replica; null if there is none. */
   @Nullable HandOver offBroker(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
     int leader = facts.leaderOf(partition.groupId());
@@ -36,7 +36,7 @@ final class LeaderBalance {
     return null;
   }
 
-  /** To the one that is meant to lead; null if that leads, or should not now. */
+  /** A transfer to the preferred leader; null if it already leads or is not eligible now. */
   @Nullable HandOver toPreferred(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
     int leader = facts.leaderOf(partition.groupId());

@@ -5,14 +5,14 @@ import dev.almadia.v1.Blocker;
 import java.util.List;
 
 /**
- * How far an operation is.
+ * The progress of an operation.
  *
- * @param done partitions (for a drain: leaders) that are done
- * @param total of so many
+ * @param done completed partitions; for a drain, leaders
+ * @param total all partitions or leaders concerned
  * @param doneBytes bytes copied, as far as known
- * @param totalBytes bytes to copy in all, as far as known
+ * @param totalBytes total bytes to copy, as far as known
  * @param isDone nothing is left to do
- * @param blockers what waits and why, at most {@link Blockers#MAX}
+ * @param blockers what blocks it, at most {@link Blockers#MAX}
  */
 public record OperationProgress(
     int done, int total, long doneBytes, long totalBytes, boolean isDone, List<Blocker> blockers) {

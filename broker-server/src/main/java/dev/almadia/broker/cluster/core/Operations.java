@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.core;
 
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -25,7 +24,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Operations as callers see and cancel them. Pure. */
+/** Finds, lists, describes and cancels operations. Pure. */
 public final class Operations {
   private static final String PREFIX = "operations/";
   private static final long MS_PER_SECOND = 1000;
@@ -79,9 +78,9 @@ public final class Operations {
     return shown;
   }
 
-  /** What an order would begin, without a name. */
-  public static Operation planned(AdminPlan order) {
-    MetadataCommand command = order.command();
+  /** The operation that a plan would start, without a name. */
+  public static Operation planned(AdminPlan plan) {
+    MetadataCommand command = plan.command();
     OperationRecord record =
         command.hasSetBrokerState()
             ? command.getSetBrokerState().getOperation()
@@ -90,7 +89,7 @@ public final class Operations {
         .setKind(record.getKind())
         .setResource(OperationImage.resourceOf(record.getBrokerId(), record.getTopic()))
         .setRequestedBy(record.getRequestedBy())
-        .setTotal(order.plan().size())
+        .setTotal(plan.moves().size())
         .setEtaSeconds(-1)
         .build();
   }
@@ -145,13 +144,12 @@ public final class Operations {
   }
 
   /**
-   * Cancels a running operation. A drain or decommission is taken back with its broker's state, and
-   * what has moved stays. Of moves, those under way go back and those that are done stay; with a
-   * replication factor all go back.
+   * Cancels a running operation. For a drain or decommission, the broker becomes active and moved
+   * replicas stay. Moves in progress are reverted, and completed ones stay. A change of the
+   * replication factor is reverted completely.
    */
   public static Decision<MetadataCommand> cancel(MetadataImage image, String name, long nowMs) {
-    OperationImage operation =
-        find(image, name) instanceof Decision.Accepted<OperationImage> found ? found.value() : null;
+    OperationImage operation = image.operations().get(idOf(name));
     if (operation == null || operation.state() != OperationState.OPERATION_STATE_RUNNING) {
       return Decision.refuse(ClusterErrors.operationNotFound(name));
     }
@@ -165,21 +163,20 @@ public final class Operations {
               Errors.invalid(
                   "name",
                   name,
-                  "is a " + operation.kind().apiName() + ", which cannot be taken back"));
+                  "is a " + operation.kind().apiName() + ", which cannot be cancelled"));
     };
   }
 
   private static Decision<MetadataCommand> activate(
       MetadataImage image, int brokerId, MetadataCommand.Builder command) {
     BrokerState active = BrokerState.BROKER_STATE_ACTIVE;
-    BrokerError error = BrokerStates.refusalOf(image, brokerId, active, Set.of());
-    return error != null
-        ? Decision.refuse(error)
-        : Decision.accept(
-            command
-                .setSetBrokerState(
-                    SetBrokerState.newBuilder().setBrokerId(brokerId).setState(active))
-                .build());
+    return BrokerStates.check(image, brokerId, active, Set.of())
+        .map(
+            ok ->
+                command
+                    .setSetBrokerState(
+                        SetBrokerState.newBuilder().setBrokerId(brokerId).setState(active))
+                    .build());
   }
 
   private static EndOperation cancelled(MetadataImage image, OperationImage operation) {

@@ -11,7 +11,7 @@ import dev.almadia.raft.core.config.ReplicaId;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/** Sees in image and facts how far an operation is, and what each of its partitions waits for. */
+/** Computes an operation's progress and blockers from the image and the facts. */
 final class ProgressCalculator {
   /** A replica that lacks no more than this holds the log, as far as reports can tell. */
   static final long CLOSE_ENTRIES = 1000;
@@ -135,7 +135,7 @@ final class ProgressCalculator {
     return left == 0;
   }
 
-  /** Its moves go nowhere: they name what was forced. */
+  /** The moves of a recovery only list the forced Raft groups. */
   private boolean recover() {
     for (Move move : operation.moves()) {
       total++;
@@ -155,7 +155,7 @@ final class ProgressCalculator {
         && partition.target().size() == placed.topic().replicationFactor();
   }
 
-  /** Of what has left a broker nobody knows any more how large it was; as large as the rest. */
+  /** The size of replicas that have already left is unknown; assumes the average of the rest. */
   private void guessDoneBytes() {
     if (left > 0) {
       long each = totalBytes / left;

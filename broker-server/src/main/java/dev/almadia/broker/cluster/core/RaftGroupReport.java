@@ -5,13 +5,13 @@ import dev.almadia.raft.core.config.GroupConfig;
 import java.util.List;
 
 /**
- * What the leader of a group says about it.
+ * A leader's report on its Raft group.
  *
- * @param leaderBrokerId broker that leads it
- * @param config members in effect
- * @param lastIndex last index of its log
- * @param followers what it knows of the others
- * @param logBytes size of its log; 0 if not known
+ * @param leaderBrokerId the leading broker
+ * @param config the members in effect
+ * @param lastIndex the last index of the leader's log
+ * @param followers the progress of the other replicas
+ * @param logBytes size of the log; 0 if unknown
  */
 public record RaftGroupReport(
     int leaderBrokerId,

@@ -19,15 +19,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What unsafe recovery would do and lose: for each group without a quorum, the replica with the
- * greatest last entry goes on, and with it all others that are left. Everything that was committed
- * is in the log of some member of each quorum, and what is lost with the others is what this one
- * has not got. Pure; made from what the brokers that are left say of their replicas.
+ * The plan of an unsafe recovery. In each Raft group without a quorum, the replica with the
+ * greatest last entry leads, and all other survivors stay members. Every committed entry is on some
+ * member of each quorum; entries that this replica lacks are lost. Pure; computed from the
+ * surviving brokers' reports.
  *
- * @param groups by group id; the metadata group first
- * @param confirm text that fits this plan alone
+ * @param groups by Raft group id, so the metadata group comes first
+ * @param confirm a text that confirms only this plan
  */
-public record RecoveryPlan(List<Group> groups, String confirm) {
+public record RecoveryPlan(List<RaftGroup> groups, String confirm) {
   private static final int HASH_CHARS = 12;
 
   /** Copies the list. */
@@ -44,7 +44,7 @@ public record RecoveryPlan(List<Group> groups, String confirm) {
    * @param lastIndex index of that
    * @param endOffset record offset after that
    */
-  public record Seen(
+  public record Replica(
       int replicaId, GroupConfig config, long lastTerm, long lastIndex, long endOffset) {
     int brokerId() {
       return ReplicaId.broker(replicaId);
@@ -59,9 +59,10 @@ public record RecoveryPlan(List<Group> groups, String confirm) {
    * @param voters replica ids that go on; empty if none is left
    * @param loss what may be lost, one line for people
    */
-  public record Group(long groupId, @Nullable Seen survivor, List<Integer> voters, String loss) {
+  public record RaftGroup(
+      long groupId, @Nullable Replica survivor, List<Integer> voters, String loss) {
     /** Copies the list. */
-    public Group {
+    public RaftGroup {
       voters = List.copyOf(voters);
     }
   }
@@ -73,13 +74,13 @@ public record RecoveryPlan(List<Group> groups, String confirm) {
    * @param seen by group: healthy replicas on brokers that are not lost, each of which has answered
    */
   public static RecoveryPlan of(
-      MetadataImage image, NavigableSet<Integer> lost, NavigableMap<Long, List<Seen>> seen) {
-    NavigableMap<Long, Group> groups = new TreeMap<>();
+      MetadataImage image, NavigableSet<Integer> lost, NavigableMap<Long, List<Replica>> seen) {
+    NavigableMap<Long, RaftGroup> groups = new TreeMap<>();
     for (var entry : seen.entrySet()) {
       long groupId = entry.getKey();
       boolean isKnown =
           groupId == MetadataImage.METADATA_GROUP || image.partitionOf(groupId) != null;
-      Group group = isKnown ? groupOf(groupId, entry.getValue()) : null;
+      RaftGroup group = isKnown ? groupOf(groupId, entry.getValue()) : null;
       if (group != null) {
         groups.put(groupId, group);
       }
@@ -92,19 +93,19 @@ public record RecoveryPlan(List<Group> groups, String confirm) {
             "all its records: no replica is left besides those on brokers "
                 + placed.partition().replicas()
                 + "; it stays without a leader, delete its topic";
-        groups.put(groupId, new Group(groupId, null, List.of(), loss));
+        groups.put(groupId, new RaftGroup(groupId, null, List.of(), loss));
       }
     }
     return new RecoveryPlan(List.copyOf(groups.values()), confirm(lost, groups));
   }
 
-  private static @Nullable Group groupOf(long groupId, List<Seen> seen) {
-    Seen best =
+  private static @Nullable RaftGroup groupOf(long groupId, List<Replica> seen) {
+    Replica best =
         seen.stream()
             .filter(one -> one.config().has(one.replicaId()))
             .max(
-                Comparator.comparingLong(Seen::lastTerm)
-                    .thenComparingLong(Seen::lastIndex)
+                Comparator.comparingLong(Replica::lastTerm)
+                    .thenComparingLong(Replica::lastIndex)
                     .thenComparingInt(one -> -one.replicaId()))
             .orElse(null);
     if (best == null) {
@@ -117,7 +118,7 @@ public record RecoveryPlan(List<Group> groups, String confirm) {
     }
     List<Integer> voters = new ArrayList<>(there);
     voters.removeIf(id -> !best.config().has(id));
-    return new Group(groupId, best, voters, lossOf(best, voters));
+    return new RaftGroup(groupId, best, voters, lossOf(best, voters));
   }
 
   private static boolean hasQuorum(List<Integer> members, NavigableSet<Integer> there) {
@@ -125,7 +126,7 @@ public record RecoveryPlan(List<Group> groups, String confirm) {
     return members.isEmpty() || count * 2 > members.size();
   }
 
-  private static String lossOf(Seen best, List<Integer> voters) {
+  private static String lossOf(Replica best, List<Integer> voters) {
     NavigableSet<Integer> gone = new TreeSet<>();
     for (int member : best.config().voters()) {
       if (!voters.contains(member)) {
@@ -148,10 +149,10 @@ public record RecoveryPlan(List<Group> groups, String confirm) {
   }
 
   /** Fits these brokers, these survivors and these ends of their logs, and nothing else. */
-  private static String confirm(NavigableSet<Integer> lost, NavigableMap<Long, Group> groups) {
+  private static String confirm(NavigableSet<Integer> lost, NavigableMap<Long, RaftGroup> groups) {
     StringBuilder all = new StringBuilder(lost.toString());
-    for (Group group : groups.values()) {
-      Seen survivor = group.survivor();
+    for (RaftGroup group : groups.values()) {
+      Replica survivor = group.survivor();
       all.append('|').append(group.groupId()).append(group.voters());
       if (survivor != null) {
         all.append(survivor.replicaId())

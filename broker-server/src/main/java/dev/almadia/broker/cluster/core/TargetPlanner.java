@@ -19,9 +19,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where each partition should go next, by all that was asked for together: moves of operations that
- * were not begun, replicas on brokers that are decommissioned, replication factors that changed.
- * Computed anew in each turn from image and facts, so that nothing is lost with a leader.
+ * Chooses the next placement of each partition. It combines pending moves, decommissioned brokers
+ * and changed replication factors. Each turn computes it again from image and facts, so a leader
+ * change loses nothing.
  */
 final class TargetPlanner {
   private final MetadataImage image;
@@ -71,12 +71,12 @@ final class TargetPlanner {
   }
 
   /**
-   * Another place for a partition that is on its way off a decommissioned broker, or to another
-   * replication factor, to a broker that is gone: whoever planned it chose that broker itself, and
-   * may choose another. Where somebody named the broker, and where a replica is filled again, it is
-   * waited for. Null if the partition is not on such a way, or nobody else can take it.
+   * Replaces a destination that is down, if the cluster chose it for a decommission or a new
+   * replication factor. The cluster waits for a destination that an operator named, and for a
+   * replica that is being rebuilt.
    *
-   * @param gone brokers that do not hold it yet and are gone for long
+   * @param gone destinations that lack the replica and have been down for long
+   * @return null if the partition is in no such move, or no other broker can take it
    */
   @Nullable List<Integer> instead(PartitionOfTopic placed, NavigableSet<Integer> gone) {
     PartitionImage partition = placed.partition();
@@ -100,14 +100,14 @@ final class TargetPlanner {
   }
 
   /**
-   * Brokers that the partition should have next, maybe those that it has; null if there are too few
-   * that can be counted on. What is returned counts for what is asked next.
+   * The partition's next brokers, possibly its current ones; null if too few brokers are usable.
+   * The result counts as load in later calls.
    */
   @Nullable List<Integer> next(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
     Move move = pending.get(partition.groupId());
     int factor = placed.topic().replicationFactor();
-    if (move != null && TargetRules.refusalOf(image, placed, move.after(), factor) == null) {
+    if (move != null && !TargetRules.check(image, placed, move.after(), factor).isRefused()) {
       if (!mustLeave(move.after())) {
         return move.after();
       }

@@ -14,13 +14,13 @@ import dev.almadia.v1.Upgrade;
 import java.util.List;
 
 /**
- * The upgrade of a cluster: brokers are replaced one by one by newer ones, and when all are, the
- * cluster begins to use what the new version brought. Pure.
+ * Describes and finishes a rolling upgrade. The cluster enables a version's features after all
+ * brokers run that version. Pure.
  */
 public final class Upgrades {
   private Upgrades() {}
 
-  /** How far it is. */
+  /** The state of the upgrade. */
   public static Upgrade describe(MetadataImage image) {
     int available = availableLevel(image);
     Upgrade.Builder upgrade =
@@ -40,7 +40,7 @@ public final class Upgrades {
     return upgrade.build();
   }
 
-  /** Ends it. Without any under way the command changes nothing. */
+  /** The command that finishes the upgrade. It changes nothing if none is in progress. */
   public static Decision<MetadataCommand> finish(MetadataImage image, long nowMs) {
     int available = availableLevel(image);
     String version = FeatureLevels.firstVersionOf(available);
@@ -57,7 +57,7 @@ public final class Upgrades {
             .build());
   }
 
-  /** Of a level that this software does not know it cannot say what it brings. */
+  /** Capped at the newest level that this software knows. */
   private static int availableLevel(MetadataImage image) {
     int highest =
         image.brokers().values().stream().mapToInt(BrokerImage::featureLevel).max().orElse(0);

@@ -10,9 +10,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Who should vote on metadata: three brokers, or five of five or more, in different zones as far as
- * there are. Whoever votes goes on, unless he is decommissioned, or gone for long and another one
- * is there.
+ * Chooses the metadata voters: three, or five in a cluster of five or more, spread over zones. A
+ * voter stays unless it is decommissioned, or has been down for long and a replacement is
+ * available.
  */
 final class VoterSelector {
   private final MetadataImage image;

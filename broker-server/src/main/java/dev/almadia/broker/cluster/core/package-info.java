@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How brokers come and go: who forms and joins, where replicas move, what waits and why. */
+/** Decisions about the cluster: bootstrap, replica moves, operations and their blockers. Pure. */
 @NullMarked
 package dev.almadia.broker.cluster.core;
 

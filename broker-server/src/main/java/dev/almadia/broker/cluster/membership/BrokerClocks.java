@@ -13,33 +13,33 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * What time it is: not by this broker's clock, but by those of all brokers ({@link AgreedTime}).
- * All that is appended gets this time, and all ages are judged by it, so that no single clock that
- * is wrong removes a record early or keeps all of them.
+ * Derives the cluster's time from the clocks of all brokers ({@link AgreedTime}). Appends and
+ * record ages use this time, so one wrong clock can neither expire records early nor keep them
+ * forever.
  *
- * <p>A peer tells its clock in its hello, before any message of Raft. So whoever is elected knows
- * the clocks of those who elected it, and no append waits. Later each is asked once a minute, and
- * one of the first version, which tells nothing, as soon as it is connected.
+ * <p>A peer sends its clock in its hello, before any Raft message. A new leader therefore knows its
+ * voters' clocks, and no append waits. Afterwards each peer is polled once a minute. A peer of the
+ * first version sends no clock, and is polled as soon as it connects.
  *
- * <p>Any thread. {@link #turn} is for the timer thread.
+ * <p>Any thread. The timer thread calls {@link #turn}.
  */
 public final class BrokerClocks {
-  /** How long what a peer said is good: it may have been set meanwhile, or run fast. */
+  /** How long a peer's clock reading is trusted; the clock may be set or drift. */
   private static final long FRESH_MS = TimeUnit.MINUTES.toMillis(1);
 
   /** A peer that did not answer is asked again. */
   private static final long AGAIN_MS = TimeUnit.SECONDS.toMillis(2);
 
   /**
-   * While a broker starts it knows its own clock alone for a moment. That is not remembered; by
-   * then hardly anything was appended.
+   * At startup a broker briefly knows only its own clock. Times within this period are not
+   * remembered, since hardly anything was appended.
    */
   private static final long START_MS = TimeUnit.SECONDS.toMillis(2);
 
-  /** A change of the time that is no drift. */
+  /** A larger change is a step, not drift. */
   private static final long STEP_MS = TimeUnit.MINUTES.toMillis(1);
 
-  /** Clocks that are set after a machine's start are set by then. */
+  /** Clocks that are corrected after a boot are corrected within this time. */
   private static final long STEADY_MS = TimeUnit.HOURS.toMillis(1);
 
   private final int self;
@@ -53,6 +53,7 @@ public final class BrokerClocks {
   /** By broker: when to ask for its clock, by the monotonic one. */
   private final Map<Integer, Long> askMs = new HashMap<>();
 
+  /** Monotonic time of the start, or of the last step in the agreed time. */
   private long steadySinceMs;
 
   // Replaced as a whole under the lock, read by any thread.
@@ -80,7 +81,7 @@ public final class BrokerClocks {
     return Math.floorDiv(machine.nanoTime(), 1_000_000L);
   }
 
-  /** A broker said what its clock shows. */
+  /** Records a peer's clock reading. */
   synchronized void heard(int brokerId, long clockMs) {
     long at = monotonicMs();
     offsetsMs.put(brokerId, clockMs - at);
@@ -153,7 +154,7 @@ public final class BrokerClocks {
     return at + known.floor().lowest(at, limitMs, known.time().agingOffsetMs());
   }
 
-  /** Whether the time has gone evenly for so long that a log that differs is wrong. */
+  /** Whether the time has been steady for so long that a log with a different time is wrong. */
   public boolean isSteady() {
     return now.isSteady();
   }

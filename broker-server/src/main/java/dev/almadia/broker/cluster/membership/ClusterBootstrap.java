@@ -2,9 +2,11 @@
 package dev.almadia.broker.cluster.membership;
 
 import dev.almadia.broker.cluster.core.BootstrapRules;
-import dev.almadia.broker.cluster.core.BootstrapRules.Decision;
+import dev.almadia.broker.cluster.core.BootstrapRules.Verdict;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -37,20 +39,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a broker whose disk holds no metadata into a cluster, by {@link BootstrapRules}: asks the
- * brokers that it was told of, until it may form the cluster with them or has registered with the
- * one that is there. A broker that has metadata on its disk asks too, until it hears of a leader:
- * it may have been told of no addresses but those that it once joined through, and it may have been
- * decommissioned while it was away, which its own metadata do not say.
+ * Brings a broker into a cluster according to {@link BootstrapRules}. A broker without metadata
+ * queries its seeds until it can form a cluster or has registered with one. A broker with metadata
+ * also queries until it knows a leader. It may know only the addresses through which it once
+ * joined, or it may have been decommissioned while it was down.
  *
- * <p>Timer thread; what calls bring is looked at by the next turn.
+ * <p>Timer thread. The next turn processes the responses.
  */
 public final class ClusterBootstrap implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterBootstrap.class);
   private static final long ASK_MS = 1000;
   private static final long REGISTER_MS = 3000;
 
-  /** Between questions of one that has metadata: it does not wait for the answers. */
+  /**
+   * Pause between the queries of a broker with metadata, which does not depend on the responses.
+   */
   private static final long PAUSE_NANOS = 1_000_000_000L;
 
   private final BrokerIdentity identity;
@@ -63,35 +66,56 @@ public final class ClusterBootstrap implements AutoCloseable {
   private final Consumer<Entered> onEntered;
   private final Forwarder forwarder;
 
-  /** Everybody that was ever asked; the place in it names the channel. */
+  /** All addresses ever queried. The position in this list is the key of the channel. */
   private final List<Endpoint> asked = new ArrayList<>();
 
+  /** Open channels, by position in {@link #asked}. */
   private final SortedMap<Integer, ChecksumChannel> channels = new TreeMap<>();
 
+  /** Responses to the latest query, by position in {@link #asked}. */
   // Written by ends of calls, read by the timer thread; the addresses by any.
   private final SortedMap<Integer, AskClusterResponse> answers = new ConcurrentSkipListMap<>();
+
+  /** Configured or reported addresses, by broker id. */
   private final SortedMap<Integer, Endpoint> addresses = new ConcurrentSkipListMap<>();
 
-  /** Where brokers answered when they were asked last. */
+  /** The address at which each broker last responded. */
   private final SortedMap<Integer, Endpoint> answered = new ConcurrentSkipListMap<>();
 
+  /** The leader's response to the registration; null until it succeeds. */
   private volatile @Nullable RegisterBrokerResponse registered;
+
   private volatile boolean closed;
+
+  /** The last reason why this broker was not in the cluster. */
   // Written by the timer thread and ends of calls, read by any.
-  private volatile @Nullable BrokerError problem;
+  private volatile Decision<Ok> admission = Decision.ok();
+
+  /** Whether a registration failed since the last turn. */
   // Written by ends of calls, read and taken back by the timer thread.
   private volatile boolean refused;
+
   private @Nullable String neededFor;
 
-  /** Somebody has said that the disk was put back to an older state. */
+  /** Whether a peer has reported that this disk was rolled back. */
   private boolean isPutBack;
 
+  /** Whether the first query was sent. */
   private boolean hasAsked;
+
+  /** Whether the first query has finished, with or without responses. */
   private boolean isAnswered;
 
+  /** The latest calls; no new ones start until all are done. */
   private List<CompletableFuture<?>> calls = List.of();
+
+  /** Monotonic time of the last query. */
   private long askedNanos;
+
+  /** Monotonic time at which the channels' backoff was last reset. */
   private long wokenNanos;
+
+  /** Whether the local metadata replica is open; never reset. */
   private boolean entered;
 
   /**
@@ -111,17 +135,18 @@ public final class ClusterBootstrap implements AutoCloseable {
       SortedMap<Integer, Endpoint> initialBrokers) {}
 
   /**
-   * How the broker came in.
+   * The initial state of the broker's metadata replica.
    *
-   * @param selfId its replica of the metadata group
-   * @param config what that replica knows of the group at first
+   * @param selfId its replica id
+   * @param config the members that it knows at first
    */
   public record Entered(int selfId, GroupConfig config) {}
 
   /**
-   * An entry that has not begun.
+   * Sends no query yet.
    *
-   * @param onEntered hears, once, how the broker came in; null if its disk has metadata already
+   * @param onEntered called once when the broker has formed or joined a cluster; null if its disk
+   *     already has metadata
    */
   public ClusterBootstrap(
       Parts parts,
@@ -160,25 +185,24 @@ public final class ClusterBootstrap implements AutoCloseable {
   }
 
   /**
-   * One turn.
+   * Processes responses and sends the next queries.
    *
-   * @param isMember the broker's own metadata know it as it is
-   * @param hasLeader it hears who leads the metadata: if it is a member, nothing is left to ask for
-   *     now
+   * @param isMember the local metadata has this broker's current registration
+   * @param hasLeader the broker knows the metadata leader; a member then needs no queries
    */
   public void turn(boolean isMember, boolean hasLeader) {
     if (closed) {
       return;
     }
     if (entered && isMember && hasLeader) {
-      rest();
+      pauseQueries();
       return;
     }
     if (!calls.stream().allMatch(CompletableFuture::isDone)) {
       return;
     }
     if (refused) {
-      // What the others said led to this, and is forgotten. Without it nothing can be decided.
+      // The stored responses led to a refusal. Drop them and query again before deciding.
       refused = false;
       answers.clear();
       if (!entered) {
@@ -188,29 +212,29 @@ public final class ClusterBootstrap implements AutoCloseable {
     }
     answers.values().forEach(this::noteAddresses);
     learnOfObstacles();
-    // With a disk that has forgotten something it must not come in, whoever would let it.
+    // A broker with a rolled-back disk must not join, even if some peers would accept it.
     boolean isUnderWay = !isPutBack && (entered ? !isMember && registerAgain() : step());
     if (!isUnderWay && (!entered || ticker.nanoTime() - askedNanos >= PAUSE_NANOS)) {
       ask();
     }
   }
 
-  /** Why this broker is not in the cluster, as far as it was told; null if it was told nothing. */
-  public @Nullable BrokerError problem() {
-    return problem;
+  /** Refused with the last known reason why this broker is not in the cluster, if there is one. */
+  public Decision<Ok> admission() {
+    return admission;
   }
 
   /**
-   * Whether the others were asked, and nobody who answered said that the disk was put back to an
-   * older state. Before that this broker must not do anything by what is on it. Timer thread.
+   * Whether the peers were queried and none reported a rollback of this disk. Until then the broker
+   * must not act on its stored data. Timer thread.
    */
   public boolean mayTakePart() {
     return isAnswered && !isPutBack;
   }
 
   /**
-   * If the disk was put back to an older state: what the others need it for, all the same; empty if
-   * for nothing, null if nobody has said so who knows. Timer thread.
+   * What the cluster still needs this rolled-back disk for. Empty for nothing; null if not known
+   * yet. Timer thread.
    */
   public @Nullable String neededFor() {
     return neededFor;
@@ -220,22 +244,22 @@ public final class ClusterBootstrap implements AutoCloseable {
     isAnswered = hasAsked;
     neededFor = BootstrapRules.neededFor(answers.values());
     for (AskClusterResponse answer : answers.values()) {
-      BrokerError error = BootstrapRules.obstacleIn(asker, answer);
-      if (error != null) {
-        isPutBack |= error.reason() == ErrorReason.ERROR_REASON_DATA_PUT_BACK;
-        report(error);
+      Decision<Ok> checked = BootstrapRules.checkAdmission(asker, answer);
+      if (checked.isRefused()) {
+        isPutBack |= checked.error().reason() == ErrorReason.ERROR_REASON_DATA_PUT_BACK;
+        report(checked.error());
         return;
       }
     }
   }
 
   /**
-   * Metadata know this broker by another address than it has now: nobody finds it, so it tells the
-   * leader, whom it finds through the others. Returns whether a call has begun.
+   * Registers with the leader again, because the metadata has an outdated address and no peer can
+   * reach this broker. Returns whether a call was started.
    */
   private boolean registerAgain() {
     for (AskClusterResponse answer : answers.values()) {
-      if (BootstrapRules.obstacleIn(asker, answer) == null
+      if (!BootstrapRules.checkAdmission(asker, answer).isRefused()
           && !answer.getClusterId().isEmpty()
           && register(answer)) {
         return true;
@@ -245,11 +269,11 @@ public final class ClusterBootstrap implements AutoCloseable {
   }
 
   /**
-   * Nothing is left to ask. Only for now: others may join and lead while this broker hears nothing,
-   * and it must learn of them from somebody else to let them in, because the metadata that name
-   * them come from nobody but that leader.
+   * Pauses the queries. They resume without a leader: a new broker may have joined and become
+   * leader meanwhile. This broker must learn of it from a peer to accept it, because only that
+   * leader can send the metadata that names it.
    */
-  private void rest() {
+  private void pauseQueries() {
     calls = List.of();
     answers.clear();
     refused = false;
@@ -277,17 +301,17 @@ public final class ClusterBootstrap implements AutoCloseable {
       enter(new Entered(selfId, GroupConfig.UNKNOWN));
       return false;
     }
-    Decision decision = BootstrapRules.decide(asker, answers.values());
-    BrokerError error = decision.error();
+    Verdict verdict = BootstrapRules.decide(asker, answers.values());
+    BrokerError error = verdict.error();
     if (error != null && !calls.isEmpty()) {
       report(error);
     }
     AskClusterResponse through =
-        decision.step() == BootstrapRules.Step.JOIN ? decision.through() : null;
-    if (decision.step() == BootstrapRules.Step.FORM) {
-      identity.setFormedWith(decision.formWith());
-      LOG.info("forms a cluster of brokers {}", decision.formWith().keySet());
-      List<Integer> voters = List.copyOf(decision.formWith().keySet());
+        verdict.step() == BootstrapRules.Step.JOIN ? verdict.through() : null;
+    if (verdict.step() == BootstrapRules.Step.FORM) {
+      identity.setFormedWith(verdict.formWith());
+      LOG.info("forms a cluster of brokers {}", verdict.formWith().keySet());
+      List<Integer> voters = List.copyOf(verdict.formWith().keySet());
       enter(new Entered(asker.brokerId(), GroupConfig.ofVoters(voters)));
     }
     return through != null && register(through);
@@ -355,7 +379,7 @@ public final class ClusterBootstrap implements AutoCloseable {
   private boolean register(AskClusterResponse through) {
     Endpoint leader = addressOf(through.getMetadataLeaderBrokerId());
     if (leader == null) {
-      report(waits("the cluster has no leader of its metadata at the moment"));
+      report(waits("the cluster has no metadata leader at the moment"));
       return false;
     }
     int place = placeOf(leader);
@@ -387,7 +411,7 @@ public final class ClusterBootstrap implements AutoCloseable {
       try {
         addresses.put(broker.getBrokerId(), Endpoint.parse(broker.getInternalEndpoint()));
       } catch (IllegalArgumentException e) {
-        LOG.warn("broker {} has a wrong address: {}", broker.getBrokerId(), e.getMessage());
+        LOG.warn("broker {} has an invalid address: {}", broker.getBrokerId(), e.getMessage());
       }
     }
   }
@@ -418,9 +442,9 @@ public final class ClusterBootstrap implements AutoCloseable {
 
   /** Logged when it begins or changes. */
   private synchronized void report(BrokerError error) {
-    BrokerError last = problem;
-    problem = error;
-    if (last == null || !last.message().equals(error.message())) {
+    Decision<Ok> last = admission;
+    admission = Decision.refuse(error);
+    if (!last.isRefused() || !last.error().message().equals(error.message())) {
       LOG.warn("not in the cluster: {}", error.message());
     }
   }

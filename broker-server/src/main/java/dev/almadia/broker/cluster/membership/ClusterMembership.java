@@ -26,10 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes this broker a member of the cluster, and keeps it one: the first metadata leader names the
- * cluster, each broker writes the name into its data directory, and each makes its addresses known.
- * Looks at the metadata at every turn and does what is missing, so that nothing has to be repeated
- * by those who failed. Timer thread only.
+ * Keeps this broker registered. The first metadata leader creates the cluster id; each broker
+ * stores that id in its data directory and registers its addresses. Every turn does what the
+ * metadata still lacks, so failed steps need no retry logic. Timer thread only.
  */
 public final class ClusterMembership {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
@@ -146,8 +145,8 @@ public final class ClusterMembership {
               calling = false;
               if (thrown != null) {
                 report(thrown);
-              } else if (answer instanceof MetadataResult result && result.error() != null) {
-                report(new BrokerException(result.error()));
+              } else if (answer instanceof MetadataResult result && result.outcome().isRefused()) {
+                report(new BrokerException(result.outcome().error()));
               }
             });
   }

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the metadata leader which of this broker's replicas are damaged, so that they are given up
- * where others have all of it, and filled again. A damaged replica that leads hands over first. To
- * be asked regularly: it is told until it is no more. Timer thread only.
+ * Reports damaged local replicas to the metadata leader, which has them rebuilt if other replicas
+ * hold all data. A damaged leader hands over first. Each turn repeats the report until the damage
+ * is gone. Timer thread only.
  */
 public final class DamageReports {
   private static final Logger LOG = LoggerFactory.getLogger(DamageReports.class);
@@ -44,7 +44,7 @@ public final class DamageReports {
     this.forwarder = forwarder;
   }
 
-  /** Takes replicas for damaged whose entries lie in damaged files, though nobody has read them. */
+  /** Marks replicas with entries in damaged files as damaged, even if no read has failed yet. */
   public void learn(Map<Long, Integer> harmed) {
     harmed.forEach(
         (groupId, replica) -> {
@@ -115,7 +115,7 @@ public final class DamageReports {
     }
   }
 
-  /** What comes of it is seen in the metadata. To itself too: the internal port knows the way. */
+  /** The result shows in the metadata. Also calls its own internal port if this broker leads. */
   private void tell(int leader, ReportDamageRequest request) {
     call =
         forwarder
@@ -129,7 +129,7 @@ public final class DamageReports {
                 (answer, thrown) -> {
                   if (thrown == null) {
                     LOG.warn(
-                        "damaged replicas are given up and filled again, of groups {}",
+                        "rebuilding the damaged replicas of Raft groups {}",
                         request.getReplicasList().stream().map(LostReplica::getGroupId).toList());
                   } else {
                     LOG.debug("damaged replicas are not given up yet", thrown);

@@ -8,28 +8,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What becomes of a broker whose disk was put back to an older state. It takes no part, because it
- * has forgotten what it promised. If the others have all that it held it begins anew with an empty
- * directory, and is filled by them as one that has lost its disk. Else nothing is done: its old
- * data may be the best there is, and people have to decide. Timer thread only.
+ * Handles a rollback of this broker's disk. The broker stays out of the cluster, because it has
+ * forgotten votes and acknowledgements. If other brokers hold all its data, it restarts with an
+ * empty directory and is rebuilt. Otherwise an operator must decide, because its old data may be
+ * the best copy. Timer thread only.
  */
 public final class DiskRollbackHandler {
   private static final Logger LOG = LoggerFactory.getLogger(DiskRollbackHandler.class);
 
-  private final Runnable beginAnew;
+  private final Runnable restartEmpty;
   private final int turnsMin;
+
+  /** Consecutive turns in which nothing prevented an empty restart. */
   private int spareTurns;
+
   private String lastObstacle = "";
+
+  /** Whether the restart was triggered; never reset. */
   private boolean begins;
 
   /**
-   * Nothing has happened.
+   * Creates the handler.
    *
-   * @param beginAnew ends the broker, sets aside what it holds, and lets it start again
-   * @param turnsMin in so many turns a leader that has no quorum without this broker steps down
+   * @param restartEmpty ends the broker, sets its data aside and restarts it
+   * @param turnsMin turns within which a leader steps down if it has no quorum without this broker
    */
-  public DiskRollbackHandler(Runnable beginAnew, int turnsMin) {
-    this.beginAnew = beginAnew;
+  public DiskRollbackHandler(Runnable restartEmpty, int turnsMin) {
+    this.restartEmpty = restartEmpty;
     this.turnsMin = turnsMin;
   }
 
@@ -49,7 +54,7 @@ public final class DiskRollbackHandler {
     spareTurns = obstacle.isEmpty() ? spareTurns + 1 : 0;
     if (spareTurns > turnsMin) {
       begins = true;
-      beginAnew.run();
+      restartEmpty.run();
     } else if (!obstacle.isEmpty() && !obstacle.equals(lastObstacle)) {
       lastObstacle = obstacle;
       LOG.error("{}; {}", problem.message(), obstacle);
@@ -60,13 +65,14 @@ public final class DiskRollbackHandler {
     if (!neededFor.isEmpty()) {
       return "it is kept as it is, because it is needed for "
           + neededFor
-          + ". Bring the other brokers back, and it is filled by them. Or go on with the old state,"
-          + " and lose what was written since: stop all brokers, delete almadia-peers.note in their"
-          + " data directories, and start them";
+          + ". Start the other brokers to rebuild it from them. To continue with the old"
+          + " state instead, and lose all later writes: stop all brokers, delete"
+          + " almadia-peers.note in their data directories, and start them";
     }
     if (space.freeBytes() < space.logBytes()) {
-      return "the others can fill it again, but its device has no room for that beside what is"
-          + " there: move the data directory away, and start the broker with an empty one";
+      return "the other brokers can rebuild it, but its disk has no room for both the old"
+          + " and the new data: move the data directory away, and start the broker with"
+          + " an empty one";
     }
     return "";
   }

@@ -18,29 +18,28 @@ import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Before a stop, while the broker is drained, and while its disk is full: gives each group that
- * this broker leads to another voter that can be reached. That is the first in the order of its
- * partition that is not drained itself and has what is committed, as the cluster's controller would
- * choose: two who name different successors make two candidates. Without such a one, it is the one
- * with most of the log.
+ * Transfers this broker's leaderships to other reachable voters: before a stop, during a drain, and
+ * while the disk is full. The successor is the first replica in the partition's order that is
+ * active and has all committed entries. The controller chooses the same one; different choices
+ * would cause two candidates. If there is no such replica, the one with the longest log is chosen.
  *
- * <p>A group takes no writes while it changes hands, so only a few do at a time: each is through in
- * a few milliseconds, where hundreds at once would all wait for the last. Asks again after a while,
- * because a transfer may fail. The metadata group goes last, so that it is there while the others
- * move. One thread at a time.
+ * <p>A Raft group accepts no writes during a transfer, so only a few transfers run at a time. Each
+ * then takes milliseconds, whereas hundreds at once would all wait for the last. A transfer may
+ * fail and is then repeated. The metadata group goes last, so that it stays available. One thread
+ * at a time.
  */
 public final class LeaderHandover {
   /** A transfer that takes longer has probably failed. */
   private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** Groups on their way at a time. */
-  private static final int LOT = 16;
+  /** Maximum number of concurrent transfers. */
+  private static final int TRANSFERS_MAX = 16;
 
   private final BrokerContext context;
   private final int self;
   private final IntPredicate mayLead;
 
-  /** Groups on their way to when they were asked for. */
+  /** The start time of each transfer in progress, by Raft group. */
   private final NavigableMap<Long, Long> askedNanos = new TreeMap<>();
 
   /** Whether a broker with a full disk may get a group, too. */
@@ -67,7 +66,7 @@ public final class LeaderHandover {
         .entrySet()
         .removeIf(asked -> !left.contains(asked.getKey()) || now - asked.getValue() >= ROUND_NANOS);
     for (GroupView view : led) {
-      if (askedNanos.size() >= LOT) {
+      if (askedNanos.size() >= TRANSFERS_MAX) {
         break;
       }
       boolean isTurn = view.groupId() != 0 || !partitionsLeft;
@@ -78,7 +77,7 @@ public final class LeaderHandover {
     return led.isEmpty();
   }
 
-  /** Groups that this broker leads and that somebody else could. */
+  /** Raft groups that this broker leads and that another broker could lead. */
   private List<GroupView> led() {
     return context.groups().views().stream()
         .filter(view -> view.role() == Role.LEADER)

@@ -24,9 +24,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the metadata which groups that this broker leads have got where they were to go, so that
- * the replicas that they have left are removed. Looks at every turn and tells again until the
- * metadata know: nothing is lost with a lost message. Timer thread only.
+ * Reports to the metadata leader which Raft groups led here have reached their target members, so
+ * that their old replicas are removed. Each turn repeats the report until the metadata shows it, so
+ * a lost message does no harm. Timer thread only.
  */
 public final class MoveCompletionReports {
   private static final long CALL_MS = 3000;
@@ -111,7 +111,7 @@ public final class MoveCompletionReports {
     return new MemberTarget(partition.targetRevision(), partition.target(), List.of());
   }
 
-  /** What comes of it is seen in the metadata. */
+  /** The result shows in the metadata. */
   private void tell(List<SettledGroup> settled) {
     Route route = router.routeMetadata(Hop.PROXY);
     if (route instanceof Route.Local) {

@@ -19,16 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which other brokers there are and where. Any thread.
+ * Knows the other brokers and their addresses. Any thread.
  *
- * <p>Metadata name one address for each broker. It is wrong after all brokers got new ones at once,
- * as containers do: the metadata leader that would record the new addresses is only elected when
- * the brokers find each other. So there are other sources, and whoever connects tries all:
+ * <p>The metadata has one address per broker. If all brokers get new addresses at once, as
+ * containers do, they must find each other before they can elect a leader that records them. A
+ * connection therefore tries all of these:
  *
  * <ol>
- *   <li>where a link to the broker came up, until metadata name another address than then
- *   <li>the metadata
- *   <li>what the broker or others said of it (see {@link ClusterBootstrap})
+ *   <li>the address of the last link, until the address in the metadata changes
+ *   <li>the address in the metadata
+ *   <li>the address that the broker or its peers reported (see {@link ClusterBootstrap})
  *   <li>{@code initial-brokers}
  * </ol>
  */
@@ -39,7 +39,7 @@ public final class PeerDirectory implements PeerAddresses {
   private final Supplier<MetadataImage> images;
   private final Map<Integer, Reached> reached = new ConcurrentHashMap<>();
   // Set once, when the broker starts.
-  private volatile @Nullable ClusterBootstrap entry;
+  private volatile @Nullable ClusterBootstrap bootstrap;
 
   /**
    * Where a broker was found.
@@ -53,18 +53,21 @@ public final class PeerDirectory implements PeerAddresses {
     this.images = images;
   }
 
-  /** What those that are asked tell counts from now on. */
-  public void learnFrom(ClusterBootstrap looking) {
-    entry = looking;
+  /** Also uses the addresses that the bootstrap learns, from now on. */
+  public void learnFrom(ClusterBootstrap joining) {
+    bootstrap = joining;
   }
 
   /** Brokers that may be peers before metadata say so. */
   public Set<Integer> expected() {
-    ClusterBootstrap looking = entry;
-    return looking == null ? config.initialBrokers().keySet() : looking.known();
+    ClusterBootstrap joining = bootstrap;
+    return joining == null ? config.initialBrokers().keySet() : joining.known();
   }
 
-  /** Those to keep links to; as long as metadata do not know this broker, all it was told of. */
+  /**
+   * The brokers to keep links to. Until this broker is registered, includes all that it has heard
+   * of.
+   */
   public Set<Integer> wanted() {
     Set<Integer> known = images.get().brokers().keySet();
     Set<Integer> wanted = new TreeSet<>(known);
@@ -91,11 +94,11 @@ public final class PeerDirectory implements PeerAddresses {
       try {
         addresses.add(Endpoint.parse(recorded));
       } catch (IllegalArgumentException e) {
-        LOG.warn("broker {} has a wrong address: {}", brokerId, e.getMessage());
+        LOG.warn("broker {} has an invalid address: {}", brokerId, e.getMessage());
       }
     }
-    ClusterBootstrap looking = entry;
-    Endpoint heard = looking == null ? null : looking.addressOf(brokerId);
+    ClusterBootstrap joining = bootstrap;
+    Endpoint heard = joining == null ? null : joining.addressOf(brokerId);
     if (heard != null) {
       addresses.add(heard);
     }

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers how far the disks of other brokers were, so that one that was put back to an older
- * state is noticed ({@link DiskRollbackDetector}); and keeps what this broker's disk has to say of
- * itself. Both are small files beside the store. A damaged one counts as none. Any thread.
+ * Stores the disk positions of other brokers and the runs of this broker's disk, for {@link
+ * DiskRollbackDetector}. Both are small files beside the store. A damaged file counts as missing.
+ * Any thread.
  */
 public final class PeerDiskPositions {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDiskPositions.class);
@@ -40,7 +40,7 @@ public final class PeerDiskPositions {
   private final DiskRuns runs;
   private final Map<Integer, DiskPosition> known = new ConcurrentHashMap<>();
 
-  /** Of the write that is to begin when the present one has ended; null if none is wanted. */
+  /** Completes with the write that follows the current one; null if none is pending. */
   private @Nullable CompletableFuture<Void> next;
 
   private boolean isWriting;
@@ -79,7 +79,7 @@ public final class PeerDiskPositions {
     } catch (InvalidProtocolBufferException e) {
       LOG.debug("not a note", e);
     }
-    LOG.warn("what this broker noted as '{}' is damaged, and is not used", name);
+    LOG.warn("ignoring the damaged note file '{}'", name);
     return none;
   }
 
@@ -97,12 +97,12 @@ public final class PeerDiskPositions {
     return (int) crc.getValue();
   }
 
-  /** What this broker's disk knows of itself. */
+  /** The runs of this broker's disk. */
   public DiskRuns runs() {
     return runs;
   }
 
-  /** How far this broker's disk is: all up to there is on stable storage. */
+  /** This disk's last synced round. */
   DiskPosition position() {
     DiskRun run = runs.getRuns(runs.getRunsCount() - 1);
     return DiskPosition.newBuilder()
@@ -128,7 +128,7 @@ public final class PeerDiskPositions {
         : 0;
   }
 
-  /** Remembers it; done when it is on stable storage. */
+  /** Stores a peer's position; completes when it is synced. */
   public CompletableFuture<Void> remember(DiskPosition told) {
     known.merge(told.getBrokerId(), told, DiskRollbackDetector::newest);
     return keep();

@@ -4,8 +4,10 @@ package dev.almadia.broker.cluster.membership;
 import dev.almadia.broker.cluster.core.DiskRollbackDetector;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.transport.grpc.Forwarder;
-import dev.almadia.broker.transport.peer.PeerNotes;
+import dev.almadia.broker.transport.peer.HelloExtension;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.DiskPosition;
 import dev.almadia.internal.v1.GetBrokerStatusRequest;
@@ -17,15 +19,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
- * What brokers tell each other beside their work: what their clocks show, and how far their disks
- * are. Both in the hello, before any message of Raft, and then about once a second as far as there
- * is news. Any thread; {@link #turn} is for the timer thread.
+ * Exchanges clock readings and disk positions with peers. Both travel in the hello, before any Raft
+ * message, and then about once a second if there is news. Any thread; the timer thread calls {@link
+ * #turn}.
  */
-public final class PeerExchange implements PeerNotes {
-  /** A clock that is told late is told wrongly by as much. */
+public final class PeerExchange implements HelloExtension {
+  /** Short, because a clock reading is wrong by as much as it is delayed. */
   private static final long CLOCK_CALL_MS = 500;
 
   private static final long DISK_CALL_MS = 3000;
@@ -36,22 +37,22 @@ public final class PeerExchange implements PeerNotes {
   private final Deadline.Ticker ticker;
   private final Runnable onPutBack;
 
-  /** Brokers that can remember how far a disk is. */
+  /** Peers whose version can store disk positions. */
   private final Set<Integer> remembering = ConcurrentHashMap.newKeySet();
 
-  /** Brokers that were refused for what their disks have forgotten. */
+  /** Peers that were refused because their disks were rolled back. */
   private final Set<Integer> putBack = ConcurrentHashMap.newKeySet();
 
-  /** By connected broker: the last round of this one's disk that it remembers. */
+  /** By connected peer: the last round of this disk that the peer has stored. */
   private final Map<Integer, Long> toldRounds = new ConcurrentHashMap<>();
 
   // Set once, by whoever hears of it first, read by any.
-  private volatile @Nullable BrokerError ownProblem;
+  private volatile Decision<Ok> ownDisk = Decision.ok();
 
   /**
-   * Has told nothing yet.
+   * Creates the exchange.
    *
-   * @param onPutBack hears, once, that this broker's disk was put back, and is to end its links
+   * @param onPutBack called once if this broker's disk was rolled back; must close the links
    */
   public PeerExchange(
       BrokerClocks clocks,
@@ -91,18 +92,18 @@ public final class PeerExchange implements PeerNotes {
   }
 
   @Override
-  public @Nullable BrokerError refusalOf(PeerHello hello) {
-    BrokerError own = ownProblem;
-    if (own != null) {
+  public Decision<Ok> check(PeerHello hello) {
+    Decision<Ok> own = ownDisk;
+    if (own.isRefused()) {
       return own;
     }
     int brokerId = hello.getBrokerId();
     long round = disks.forgottenRound(brokerId, hello.getIncarnation(), hello.getDiskRuns());
     if (round == 0) {
-      return null;
+      return Decision.ok();
     }
     putBack.add(brokerId);
-    return ClusterErrors.dataPutBack(brokerId, round);
+    return Decision.refuse(ClusterErrors.dataPutBack(brokerId, round));
   }
 
   /** Whether a broker was refused because its disk was put back, and has not come with another. */
@@ -115,22 +116,19 @@ public final class PeerExchange implements PeerNotes {
     String self = String.valueOf(disks.position().getBrokerId());
     if (refusal.reason() == ErrorReason.ERROR_REASON_DATA_PUT_BACK
         && self.equals(refusal.metadata().get("broker_id"))
-        && ownProblem == null) {
-      ownProblem = refusal;
-      // Those who remember less have let it in.
+        && !ownDisk.isRefused()) {
+      ownDisk = Decision.refuse(refusal);
+      // Peers without the later position may already have accepted this broker.
       onPutBack.run();
     }
   }
 
-  /**
-   * Why this broker is nobody's peer: its disk was put back to an older state, as another one says
-   * that remembers more; null if it was not.
-   */
-  public @Nullable BrokerError ownProblem() {
-    return ownProblem;
+  /** Refuses if a peer has reported that this broker's disk was rolled back. */
+  public Decision<Ok> checkOwnDisk() {
+    return ownDisk;
   }
 
-  /** Tells what is new, and asks for what was heard long ago. */
+  /** Sends a new disk position, and polls clocks whose readings are stale. */
   public void turn(Set<Integer> connected) {
     clocks.turn(connected).forEach(this::askClock);
     toldRounds.keySet().retainAll(connected);

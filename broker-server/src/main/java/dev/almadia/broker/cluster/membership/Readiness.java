@@ -3,6 +3,8 @@ package dev.almadia.broker.cluster.membership;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.routing.BrokerIdentity;
@@ -13,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether this broker may serve: it is a member of the cluster, has metadata as new as its disk
- * asks for and can follow them, does not stop, and was not decommissioned. Any thread.
+ * Decides whether this broker may serve clients. It must be a member, have replayed its metadata
+ * and understand it, and be neither stopping nor decommissioned. Any thread.
  */
 public final class Readiness {
   private static final String PRODUCER_METHODS = "almadia.v1.ProducerService/";
@@ -31,84 +33,91 @@ public final class Readiness {
   }
 
   /**
-   * What it goes by.
+   * The inputs of the decision.
    *
-   * @param image own metadata
-   * @param isCaughtUp whether they are as new as the disk asks for
-   * @param isRegistered whether they know this broker as it is
-   * @param problem why this broker is not in the cluster, as far as it was told; null if nothing
+   * @param image the local metadata
+   * @param isCaughtUp whether the metadata is replayed and names the current disk
+   * @param isRegistered whether the metadata has this broker's current registration
+   * @param admission refused with the known reason why this broker is not in the cluster
    * @param isStopping whether a stop has begun
-   * @param diskRefusal why writes are refused; null if they are not
-   * @param newerMetadata why the metadata cannot be followed any more; null if they can
+   * @param checkDisk refused while the disk is full
+   * @param newerMetadata why the metadata needs a newer version; null if it does not
    */
   public record Parts(
       Supplier<MetadataImage> image,
       BooleanSupplier isCaughtUp,
       BooleanSupplier isRegistered,
-      Supplier<@Nullable BrokerError> problem,
+      Supplier<Decision<Ok>> admission,
       BooleanSupplier isStopping,
-      Supplier<@Nullable BrokerError> diskRefusal,
+      Supplier<Decision<Ok>> checkDisk,
       Supplier<@Nullable String> newerMetadata) {}
 
-  /** Why this broker serves no client at the moment; null if it does. */
-  public @Nullable BrokerError refusal() {
+  /** Checks whether this broker may serve clients now. */
+  public Decision<Ok> check() {
     if (parts.isStopping().getAsBoolean()) {
-      return Errors.stopping(self);
+      return Decision.refuse(Errors.stopping(self));
     }
     if (isGivenUp()) {
-      return ClusterErrors.brokerDecommissioned(self);
+      return Decision.refuse(ClusterErrors.brokerDecommissioned(self));
     }
     String newer = parts.newerMetadata().get();
     if (newer != null) {
-      return BrokerError.of(
-              ErrorReason.ERROR_REASON_BROKER_STARTING,
-              "Broker " + self + " serves nobody: " + newer,
-              "broker_id",
-              self)
-          .retryAfter(Errors.RETRY_AFTER_MS);
+      return Decision.refuse(
+          BrokerError.of(
+                  ErrorReason.ERROR_REASON_BROKER_STARTING,
+                  "Broker " + self + " cannot serve clients: " + newer,
+                  "broker_id",
+                  self)
+              .retryAfter(Errors.RETRY_AFTER_MS));
     }
-    return knowsCluster() && !isPutBack() ? null : starting(parts.problem().get());
+    return knowsCluster() && !isPutBack()
+        ? Decision.ok()
+        : Decision.refuse(starting(parts.admission().get()));
   }
 
-  /** Why a method of the public API is refused at the moment; null if it is not. */
-  public @Nullable BrokerError refusalOf(String method) {
-    BrokerError refusal = refusal();
-    if (refusal != null) {
-      boolean isStarting = refusal.reason() == ErrorReason.ERROR_REASON_BROKER_STARTING;
-      return isStarting && method.startsWith(CLUSTER_METHODS) ? null : refusal;
+  /** Checks whether a method of the public API may be called now. */
+  public Decision<Ok> checkMethod(String method) {
+    Decision<Ok> serving = check();
+    if (serving.isRefused()) {
+      boolean isStarting = serving.error().reason() == ErrorReason.ERROR_REASON_BROKER_STARTING;
+      return isStarting && method.startsWith(CLUSTER_METHODS) ? Decision.ok() : serving;
     }
-    return method.startsWith(PRODUCER_METHODS) ? parts.diskRefusal().get() : null;
+    return method.startsWith(PRODUCER_METHODS) ? parts.checkDisk().get() : Decision.ok();
   }
 
-  /** With what keeps it out, so that whoever started it wrongly need not look for its log. */
-  private BrokerError starting(@Nullable BrokerError problem) {
+  /** Includes the cause, so that an operator need not look for the broker's log. */
+  private BrokerError starting(Decision<Ok> admission) {
     String why =
-        problem == null
-            ? " has just started and does not know the cluster yet"
-            : " is not in the cluster: " + problem.message();
+        admission.isRefused()
+            ? " is not in the cluster: " + admission.error().message()
+            : " has just started and does not know the cluster yet";
     BrokerError error =
         BrokerError.of(
                 ErrorReason.ERROR_REASON_BROKER_STARTING, "Broker " + self + why, "broker_id", self)
             .retryAfter(Errors.RETRY_AFTER_MS);
-    return problem == null ? error : error.with("problem", Statuses.nameOf(problem));
+    return admission.isRefused()
+        ? error.with("problem", Statuses.nameOf(admission.error()))
+        : error;
   }
 
   /** Whether the broker is a member of the cluster and may serve. */
   public boolean isReady() {
-    return parts.isRegistered().getAsBoolean() && refusal() == null;
+    return parts.isRegistered().getAsBoolean() && !check().isRefused();
   }
 
-  /** By its own metadata, if they have got so far, or by the word of the others. */
+  /** Whether this disk was given up, according to the local metadata or a peer. */
   private boolean isGivenUp() {
-    BrokerError problem = parts.problem().get();
-    return (problem != null && problem.reason() == ErrorReason.ERROR_REASON_BROKER_DECOMMISSIONED)
+    Decision<Ok> admission = parts.admission().get();
+    return (admission.isRefused()
+            && admission.error().reason() == ErrorReason.ERROR_REASON_BROKER_DECOMMISSIONED)
         || parts.image().get().wasGivenUp(self, identity.incarnation());
   }
 
-  /** Its disk has forgotten what it promised: nothing on it counts. */
+  /** Whether this disk was rolled back, so that its data cannot be trusted. */
   private boolean isPutBack() {
-    BrokerError problem = parts.problem().get();
-    return problem != null && problem.reason() == ErrorReason.ERROR_REASON_DATA_PUT_BACK;
+    Decision<Ok> admission = parts.admission().get();
+    return admission.isRefused()
+        && admission.error().reason() == ErrorReason.ERROR_REASON_DATA_PUT_BACK;
   }
 
   /** Whether metadata are as new as they can be known to be. */

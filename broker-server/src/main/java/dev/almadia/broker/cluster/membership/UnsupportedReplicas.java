@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicas here that only a newer version can run. They stand still, and the broker goes on with
- * all others; without the metadata it serves nobody, as it does not know any more what the cluster
- * wants of it.
+ * Reports local replicas that need a newer version. They are paused while the other replicas keep
+ * running. If the metadata replica is among them, the broker serves no clients, because it no
+ * longer knows its assignments.
  */
 public final class UnsupportedReplicas {
   private static final Logger LOG = LoggerFactory.getLogger(UnsupportedReplicas.class);
@@ -34,7 +34,7 @@ public final class UnsupportedReplicas {
   public @Nullable String metadataProblem() {
     MetadataImage image = context.image();
     if (image.featureLevel() > FeatureLevels.NEWEST) {
-      return "the cluster uses what this version does not know, "
+      return "the cluster uses features that this version lacks, "
           + NewerVersions.advice(image.featureVersion(), Version.current());
     }
     return context.groups().isNewer(MetadataImage.METADATA_GROUP)
@@ -42,17 +42,17 @@ public final class UnsupportedReplicas {
         : null;
   }
 
-  /** Says once of each which version it needs. One thread. */
+  /** Logs once per replica which version it needs. One thread. */
   public void turn(List<Long> partitions) {
     String problem = metadataProblem();
     if (problem != null && told.add(MetadataImage.METADATA_GROUP)) {
-      LOG.error("this broker serves nobody any more: {}", problem);
+      LOG.error("this broker no longer serves clients: {}", problem);
     }
     for (long groupId : partitions) {
       PartitionOfTopic placed = context.image().partitionOf(groupId);
       if (placed != null && told.add(groupId)) {
         LOG.error(
-            "the replica of {} stands still, nothing of it is lost: {}",
+            "the replica of {} is paused, and its data is intact: {}",
             placed.resource(),
             ReplicaProblems.of(context, groupId));
       }

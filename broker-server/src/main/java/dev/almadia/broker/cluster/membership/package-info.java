@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * This broker's part in its cluster: how it joins, what it tells the others, and when it may serve.
- */
+/** This broker's membership: joining, reports to other brokers, and readiness. */
 @NullMarked
 package dev.almadia.broker.cluster.membership;
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
@@ -69,9 +68,9 @@ public final class MemberOptions {
   }
 
   private static Decision<Ok> check(ConsumeOpen open) {
-    BrokerError badGroup = TopicNames.refusalOf("open.group", open.getGroup());
-    if (badGroup != null) {
-      return Decision.refuse(badGroup);
+    Decision<Ok> name = TopicNames.check("open.group", open.getGroup());
+    if (name.isRefused()) {
+      return name;
     }
     return Stream.of(
             checkText("open.member_id", open.getMemberId()),
@@ -117,9 +116,9 @@ public final class MemberOptions {
               "open.topics", topics.size() + " topics", "must be at most " + TOPICS_MAX));
     }
     for (String topic : topics) {
-      BrokerError badName = TopicNames.refusalOf("open.topics", topic);
-      if (badName != null) {
-        return Decision.refuse(badName);
+      Decision<Ok> name = TopicNames.check("open.topics", topic);
+      if (name.isRefused()) {
+        return name;
       }
     }
     return glob.isEmpty() || TopicNames.isValid(glob.replace('*', 'x').replace('?', 'x'))

@@ -3,6 +3,8 @@ package dev.almadia.broker.metadata.core;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.internal.v1.BrokerRegistration;
@@ -19,26 +21,26 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
-/** What commands about brokers do. */
+/** Applies the metadata commands about brokers. */
 final class BrokerChanges {
   private static final String ID_RULE = "must be from 1 to " + ReplicaId.BROKER_ID_MAX;
 
   private BrokerChanges() {}
 
-  /** Names the cluster, and says who formed it. A second name is passed over. */
-  static @Nullable BrokerError init(ImageEdit edit, InitCluster command) {
+  /** Sets the cluster id and the founders. A second such command is ignored. */
+  static Decision<Ok> init(ImageEdit edit, InitCluster command) {
     if (!edit.before().clusterId().isEmpty()) {
-      return null;
+      return Decision.ok();
     }
     NavigableMap<Integer, String> formedWith = new TreeMap<>(command.getFormedWithMap());
     List<Integer> voters = List.copyOf(formedWith.keySet());
     if (command.getClusterId().isEmpty()) {
-      return Errors.invalid("cluster_id", "", "must not be empty");
+      return Decision.refuse(Errors.invalid("cluster_id", "", "must not be empty"));
     }
     if (!voters.stream().allMatch(BrokerChanges::isBrokerId)) {
-      return Errors.invalid("formed_with", voters.toString(), "broker ids " + ID_RULE);
+      return Decision.refuse(
+          Errors.invalid("formed_with", voters.toString(), "broker ids " + ID_RULE));
     }
     edit.setClusterId(command.getClusterId());
     edit.setFeatureLevel(command.getFeatureLevel(), command.getFeatureVersion());
@@ -50,34 +52,33 @@ final class BrokerChanges {
       edit.setMetadataGroup(group);
       followAll(edit);
     }
-    return null;
+    return Decision.ok();
   }
 
   /**
-   * Makes a broker known. One that comes with another incarnation has lost its disk: whatever it
-   * held is another replica from now on, which must be filled before it counts. That the broker
-   * with the old disk does not run any more is for the proposer to check. One that comes with a
-   * disk that was given up is refused: its replicas are other members by now, which that disk does
-   * not hold. That may also be the call of a process that has died since, and comes late; were it
-   * let in, the disk of the living one would count as lost.
+   * Registers a broker. A new incarnation means a lost disk: each of its replicas gets a new life
+   * and must catch up before it counts. The proposer checks that the old broker is down. A disk
+   * that was given up is refused, because its replicas are no longer members. Such a request may
+   * also arrive late from a dead process; accepting it would mark the live broker's disk as lost.
    */
-  static @Nullable BrokerError register(ImageEdit edit, BrokerRegistration command) {
+  static Decision<Ok> register(ImageEdit edit, BrokerRegistration command) {
     int id = command.getBrokerId();
     if (!isBrokerId(id)) {
-      return Errors.invalid("broker_id", String.valueOf(id), ID_RULE);
+      return Decision.refuse(Errors.invalid("broker_id", String.valueOf(id), ID_RULE));
     }
     if (edit.before().wasGivenUp(id, command.getIncarnation())) {
-      return ClusterErrors.brokerDecommissioned(id);
+      return Decision.refuse(ClusterErrors.brokerDecommissioned(id));
     }
     if (command.getFeatureLevel() < edit.before().featureLevel()) {
-      return ClusterErrors.versionTooOld(List.of(id), edit.before().featureVersion());
+      return Decision.refuse(
+          ClusterErrors.versionTooOld(List.of(id), edit.before().featureVersion()));
     }
     BrokerImage known = edit.before().brokers().get(id);
     boolean lostDisk = known != null && !known.incarnation().equals(command.getIncarnation());
     if (known != null && lostDisk) {
-      BrokerError error = loseDisk(edit, id);
-      if (error != null) {
-        return error;
+      Decision<Ok> outcome = loseDisk(edit, id);
+      if (outcome.isRefused()) {
+        return outcome;
       }
       edit.giveUpDisk(id, known.incarnation());
     }
@@ -87,7 +88,7 @@ final class BrokerChanges {
     }
     edit.setMetadataGroup(edit.metadataGroup().met(id, command.getIncarnation(), edit.index()));
     if (known == null && edit.metadataGroup().members().hasNoLifeLeft(List.of(id))) {
-      return noLifeLeft(id);
+      return Decision.refuse(noLifeLeft(id));
     }
     edit.brokers()
         .put(
@@ -103,32 +104,32 @@ final class BrokerChanges {
                 known == null ? BrokerState.BROKER_STATE_ACTIVE : known.state(),
                 command.getFeatureLevel()));
     followAll(edit);
-    return null;
+    return Decision.ok();
   }
 
-  /** Raises what the cluster uses, if all brokers know it. A level that it has is passed over. */
-  static @Nullable BrokerError raiseFeatureLevel(ImageEdit edit, RaiseFeatureLevel command) {
+  /** Raises the feature level if all brokers support it. A level already reached is ignored. */
+  static Decision<Ok> raiseFeatureLevel(ImageEdit edit, RaiseFeatureLevel command) {
     MetadataImage image = edit.before();
     if (command.getLevel() <= image.featureLevel()) {
-      return null;
+      return Decision.ok();
     }
     List<Integer> behind = image.brokersBelow(command.getLevel());
     if (!behind.isEmpty()) {
-      return ClusterErrors.versionTooOld(behind, command.getVersion());
+      return Decision.refuse(ClusterErrors.versionTooOld(behind, command.getVersion()));
     }
     edit.setFeatureLevel(command.getLevel(), command.getVersion());
-    return null;
+    return Decision.ok();
   }
 
   private static boolean isBrokerId(int id) {
     return id >= 1 && id <= ReplicaId.BROKER_ID_MAX;
   }
 
-  private static @Nullable BrokerError loseDisk(ImageEdit edit, int id) {
+  private static Decision<Ok> loseDisk(ImageEdit edit, int id) {
     int replicas = replicasOn(edit.before(), id);
-    BrokerError error = loseReplicas(edit, id);
-    if (error != null) {
-      return error;
+    Decision<Ok> outcome = loseReplicas(edit, id);
+    if (outcome.isRefused()) {
+      return outcome;
     }
     OperationChanges.endOfBroker(
         edit, id, OperationKind.RESEED, "the disk was lost again; a new operation goes on");
@@ -141,8 +142,8 @@ final class BrokerChanges {
         replicas);
   }
 
-  /** Whatever the broker held is another replica from now on. */
-  static @Nullable BrokerError loseReplicas(ImageEdit edit, int id) {
+  /** Gives each replica on the broker a new life. */
+  static Decision<Ok> loseReplicas(ImageEdit edit, int id) {
     for (PartitionOfTopic before : edit.before().partitionsByGroup().values()) {
       // As this command has left it: it may have lost another broker's replica before.
       PartitionOfTopic placed = edit.partitionOf(before.partition().groupId());
@@ -151,18 +152,18 @@ final class BrokerChanges {
       }
       PartitionImage partition = placed.partition();
       if (partition.members().hasNoLifeLeft(List.of(id))) {
-        return noLifeLeft(id);
+        return Decision.refuse(noLifeLeft(id));
       }
       edit.putPartition(
           placed.topic().name(), partition.with(partition.members().lose(id), edit.index()));
     }
     MetadataGroupImage group = edit.metadataGroup();
     if (group.members().hasNoLifeLeft(List.of(id))) {
-      return noLifeLeft(id);
+      return Decision.refuse(noLifeLeft(id));
     }
     edit.setMetadataGroup(
         group.with(group.members().lose(id), group.voters().size(), edit.index()));
-    return null;
+    return Decision.ok();
   }
 
   private static BrokerError noLifeLeft(int id) {
@@ -184,17 +185,17 @@ final class BrokerChanges {
         group.with(group.members().retarget(members), group.voters().size(), edit.index()));
   }
 
-  /** Changes what a broker is to do. What was asked before and does not fit any more ends. */
-  static @Nullable BrokerError setState(ImageEdit edit, SetBrokerState command) {
+  /** Changes a broker's state, and cancels its running drain or decommission. */
+  static Decision<Ok> setState(ImageEdit edit, SetBrokerState command) {
     int id = command.getBrokerId();
     BrokerState state = command.getState();
-    BrokerError error = BrokerStates.refusalOf(edit.before(), id, state, Set.of());
+    Decision<Ok> checked = BrokerStates.check(edit.before(), id, state, Set.of());
     BrokerImage known = edit.before().brokers().get(id);
-    if (error != null || known == null) {
-      return error;
+    if (checked.isRefused() || known == null) {
+      return checked;
     }
     if (known.state() == state) {
-      return null;
+      return Decision.ok();
     }
     edit.brokers().put(id, known.withState(state));
     OperationChanges.endOfBroker(
@@ -203,7 +204,7 @@ final class BrokerChanges {
         edit, id, OperationKind.DECOMMISSION, "broker " + id + " is " + nameOf(edit, id) + " now");
     return command.hasOperation()
         ? OperationChanges.begin(edit, command.getOperation(), replicasOn(edit.before(), id))
-        : null;
+        : Decision.ok();
   }
 
   private static String nameOf(ImageEdit edit, int id) {
@@ -219,11 +220,11 @@ final class BrokerChanges {
   }
 
   /** Forgets a broker that holds nothing any more. If it comes back, it is another member. */
-  static @Nullable BrokerError remove(ImageEdit edit, int id) {
+  static Decision<Ok> remove(ImageEdit edit, int id) {
     MetadataImage image = edit.before();
     BrokerImage known = image.brokers().get(id);
     if (known == null) {
-      return ClusterErrors.brokerNotFound(id, image.brokers().keySet());
+      return Decision.refuse(ClusterErrors.brokerNotFound(id, image.brokers().keySet()));
     }
     int held =
         (int)
@@ -232,20 +233,21 @@ final class BrokerChanges {
                 .count();
     MetadataGroupImage group = image.metadataGroup();
     if (held > 0 || group.votes(id) || !known.isDecommissioning()) {
-      return BrokerError.of(
-          ErrorReason.ERROR_REASON_QUORUM_AT_RISK,
-          "Broker "
-              + id
-              + " cannot be removed: it is "
-              + known.stateName()
-              + (group.votes(id) ? ", votes on metadata" : "")
-              + " and holds "
-              + held
-              + " replicas",
-          "resource",
-          "brokers/" + id,
-          "affected",
-          held);
+      return Decision.refuse(
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_QUORUM_AT_RISK,
+              "Broker "
+                  + id
+                  + " cannot be removed: it is "
+                  + known.stateName()
+                  + (group.votes(id) ? ", votes on metadata" : "")
+                  + " and holds "
+                  + held
+                  + " replicas",
+              "resource",
+              "brokers/" + id,
+              "affected",
+              held));
     }
     edit.brokers().remove(id);
     edit.giveUpDisk(id, known.incarnation());
@@ -254,6 +256,6 @@ final class BrokerChanges {
       edit.setMetadataGroup(
           group.with(group.members().forget(id), group.voters().size(), edit.index()));
     }
-    return null;
+    return Decision.ok();
   }
 }

@@ -3,6 +3,8 @@ package dev.almadia.broker.metadata.core;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.v1.BrokerState;
@@ -11,53 +13,54 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
- * When a broker may become active, draining or decommissioning. Whoever drains a broker means to
- * stop it, so that at most a minority of any group may be drained or unreachable by that order;
- * whoever decommissions one wants its replicas on others, so that there must be others. Asked when
- * the order comes and when it is applied, and so frozen: what is to be stricter belongs to {@code
- * AdminPlanner}. Pure.
+ * Validates changes between active, draining and decommissioning. A drain prepares a stop, so it
+ * may leave at most a minority of any Raft group drained or unreachable. A decommission needs other
+ * brokers that can take the replicas. These rules also run when a command is applied, so they are
+ * frozen; stricter ones belong in {@code AdminPlanner}. Pure.
  */
 public final class BrokerStates {
   private BrokerStates() {}
 
   /**
-   * Why the broker may not get this state; null if it may, also if it has it.
+   * Checks whether the broker may get this state. Its current state is always allowed.
    *
-   * @param unreachable brokers that cannot be counted on now; empty if that is not known
+   * @param unreachable brokers that are down; empty if unknown
    */
-  public static @Nullable BrokerError refusalOf(
+  public static Decision<Ok> check(
       MetadataImage image, int brokerId, BrokerState wanted, Set<Integer> unreachable) {
     BrokerImage broker = image.brokers().get(brokerId);
     if (broker == null) {
-      return ClusterErrors.brokerNotFound(brokerId, image.brokers().keySet());
+      return Decision.refuse(ClusterErrors.brokerNotFound(brokerId, image.brokers().keySet()));
     }
     if (broker.state() == wanted) {
-      return null;
+      return Decision.ok();
     }
     return switch (wanted) {
-      case BROKER_STATE_ACTIVE -> null;
+      case BROKER_STATE_ACTIVE -> Decision.ok();
       case BROKER_STATE_DRAINING ->
           broker.isDecommissioning()
-              ? ClusterErrors.brokerDraining(brokerId, broker.stateName())
-              : drainRefusal(image, brokerId, unreachable);
-      case BROKER_STATE_DECOMMISSIONING -> decommissionRefusal(image, brokerId, unreachable);
+              ? Decision.refuse(ClusterErrors.brokerDraining(brokerId, broker.stateName()))
+              : checkDrain(image, brokerId, unreachable);
+      case BROKER_STATE_DECOMMISSIONING -> checkDecommission(image, brokerId, unreachable);
       case BROKER_STATE_UNSPECIFIED, UNRECOGNIZED ->
-          Errors.invalid("state", wanted.name(), "must be active, draining or decommissioning");
+          Decision.refuse(
+              Errors.invalid(
+                  "state", wanted.name(), "must be active, draining or decommissioning"));
     };
   }
 
-  private static @Nullable BrokerError drainRefusal(
+  private static Decision<Ok> checkDrain(
       MetadataImage image, int brokerId, Set<Integer> unreachable) {
     if (othersThatServe(image, brokerId, unreachable).isEmpty()) {
-      return ClusterErrors.quorumAtRisk(
-          "Broker "
-              + brokerId
-              + " cannot be drained: no other active broker could lead; add one, or undrain one",
-          "cluster",
-          image.partitionsByGroup().size());
+      return Decision.refuse(
+          ClusterErrors.quorumAtRisk(
+              "Broker "
+                  + brokerId
+                  + " cannot be drained: no other active broker could lead; add one, or undrain one",
+              "cluster",
+              image.partitionsByGroup().size()));
     }
     Set<Integer> stopped = new TreeSet<>(unreachable);
     image.brokers().values().stream()
@@ -77,23 +80,24 @@ public final class BrokerStates {
       affected++;
     }
     return affected == 0
-        ? null
-        : ClusterErrors.quorumAtRisk(
-            "Broker "
-                + brokerId
-                + " cannot be drained while "
-                + stopped
-                + " are drained or unreachable: "
-                + first
-                + (affected > 1 ? " and " + (affected - 1) + " more" : "")
-                + " would be left without a majority",
-            "brokers/" + brokerId,
-            affected);
+        ? Decision.ok()
+        : Decision.refuse(
+            ClusterErrors.quorumAtRisk(
+                "Broker "
+                    + brokerId
+                    + " cannot be drained while "
+                    + stopped
+                    + " are drained or unreachable: "
+                    + first
+                    + (affected > 1 ? " and " + (affected - 1) + " more" : "")
+                    + " would be left without a majority",
+                "brokers/" + brokerId,
+                affected));
   }
 
   /**
-   * Whether this broker is one too many, besides others that are stopped. If no other is, nobody
-   * can do better: a group of two stops with either of them.
+   * Whether stopping this broker as well loses the majority. The first stopped member is always
+   * allowed: a Raft group of two loses its majority with either one.
    */
   private static boolean losesMajority(
       List<Integer> members, int brokerId, Collection<Integer> stopped) {
@@ -107,22 +111,26 @@ public final class BrokerStates {
     return down > 0 && (members.size() - down - 1) * 2 <= members.size();
   }
 
-  private static @Nullable BrokerError decommissionRefusal(
+  private static Decision<Ok> checkDecommission(
       MetadataImage image, int brokerId, Set<Integer> unreachable) {
     Set<Integer> takers = othersThatServe(image, brokerId, unreachable);
     if (takers.isEmpty()) {
-      return notEnough(
-          image,
-          brokerId,
-          "nothing else is active and reachable; add a broker with --join",
-          List.of(1, 0, "", image.partitionsByGroup().size()));
+      return Decision.refuse(
+          notEnough(
+              image,
+              brokerId,
+              "nothing else is active and reachable; add a broker with --join",
+              List.of(1, 0, "", image.partitionsByGroup().size())));
     }
-    BrokerError noRoom = noRoom(image, brokerId, takers);
-    return noRoom != null ? noRoom : noVoters(image, brokerId, unreachable);
+    return checkCapacity(image, brokerId, takers)
+        .then(ok -> checkMetadataQuorum(image, brokerId, unreachable));
   }
 
-  /** A partition that has nowhere to go: named is the topic with the most replicas. */
-  private static @Nullable BrokerError noRoom(
+  /**
+   * Refuses if a replica has no destination, and names the topic with the highest replication
+   * factor.
+   */
+  private static Decision<Ok> checkCapacity(
       MetadataImage image, int brokerId, Set<Integer> takers) {
     int affected = 0;
     int roomOfWorst = 0;
@@ -148,29 +156,30 @@ public final class BrokerStates {
       }
     }
     if (worst == null) {
-      return null;
+      return Decision.ok();
     }
     int missing = worst.replicationFactor() - roomOfWorst;
-    return notEnough(
-        image,
-        brokerId,
-        "topic '"
-            + worst.name()
-            + "' has replication factor "
-            + worst.replicationFactor()
-            + " and only "
-            + roomOfWorst
-            + " other brokers can hold its replicas ("
-            + affected
-            + " partitions in all wait for this); add "
-            + missing
-            + (missing == 1 ? " broker" : " brokers")
-            + " with --join, or run 'almadia topics alter "
-            + worst.name()
-            + " --replication-factor "
-            + roomOfWorst
-            + "'",
-        List.of(worst.replicationFactor(), roomOfWorst, worst.name(), affected));
+    return Decision.refuse(
+        notEnough(
+            image,
+            brokerId,
+            "topic '"
+                + worst.name()
+                + "' has replication factor "
+                + worst.replicationFactor()
+                + " and only "
+                + roomOfWorst
+                + " other brokers can hold its replicas ("
+                + affected
+                + " partitions in all wait for this); add "
+                + missing
+                + (missing == 1 ? " broker" : " brokers")
+                + " with --join, or run 'almadia topics alter "
+                + worst.name()
+                + " --replication-factor "
+                + roomOfWorst
+                + "'",
+            List.of(worst.replicationFactor(), roomOfWorst, worst.name(), affected)));
   }
 
   private static BrokerError notEnough(
@@ -195,12 +204,12 @@ public final class BrokerStates {
         numbers.get(3));
   }
 
-  /** Whether those who stay could still decide about metadata. */
-  private static @Nullable BrokerError noVoters(
+  /** Refuses if the remaining brokers would have no metadata quorum. */
+  private static Decision<Ok> checkMetadataQuorum(
       MetadataImage image, int brokerId, Set<Integer> unreachable) {
     List<Integer> voters = image.metadataGroup().voterBrokers();
     if (!voters.contains(brokerId)) {
-      return null;
+      return Decision.ok();
     }
     int reachable = 0;
     int stay = 0;
@@ -212,18 +221,19 @@ public final class BrokerStates {
     }
     int wanted = MetadataVoters.countFor(stay);
     return reachable * 2 > wanted
-        ? null
-        : ClusterErrors.quorumAtRisk(
-            "Broker "
-                + brokerId
-                + " cannot be decommissioned: it votes on metadata, and of the "
-                + stay
-                + " others only "
-                + reachable
-                + " can be reached, no majority; bring back "
-                + unreachable,
-            "metadata",
-            1);
+        ? Decision.ok()
+        : Decision.refuse(
+            ClusterErrors.quorumAtRisk(
+                "Broker "
+                    + brokerId
+                    + " cannot be decommissioned: it votes on metadata, and of the "
+                    + stay
+                    + " others only "
+                    + reachable
+                    + " can be reached, no majority; bring back "
+                    + unreachable,
+                "metadata",
+                1));
   }
 
   /** Other active brokers that can be counted on. */

@@ -2,11 +2,11 @@
 package dev.almadia.broker.metadata.core;
 
 /**
- * A line in the record of what was forced.
+ * A line in the audit trail of unsafe recoveries.
  *
  * @param index metadata index of the line
- * @param timeMs when, milliseconds since 1970
- * @param groupId group that was forced; -1 for the whole order
- * @param message one line for people
+ * @param timeMs milliseconds since 1970
+ * @param groupId the forced Raft group; -1 for the whole recovery
+ * @param message one line for operators
  */
 public record ForcedNote(long index, long timeMs, long groupId, String message) {}

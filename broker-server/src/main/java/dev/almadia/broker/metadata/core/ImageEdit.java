@@ -11,9 +11,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An image that is being changed by one command. Maps are copied only if the command touches them;
- * a copy of a sorted map is linear, about 0.2 ms for 10,000 partitions. Thrown away if the command
- * is refused.
+ * Builds the next image while one command is applied. It copies only the maps that the command
+ * changes; a copy is linear, about 0.2 ms for 10,000 partitions. It is discarded if the command is
+ * refused.
  */
 final class ImageEdit {
   private final MetadataImage before;

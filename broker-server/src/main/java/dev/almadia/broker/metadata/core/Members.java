@@ -12,14 +12,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicas that a group should have and those that it is leaving behind, and the rules by which
- * brokers are given lives. A life is never given twice for a broker: whoever held a replica and
- * lost or destroyed it is another member when it comes back, so that nobody answers for entries
- * that it no longer holds (bug class 19).
+ * The target and leaving replicas of a Raft group. A replica id is a broker id and a life, which
+ * counts that broker's replicas in the Raft group. A life is never reused. A broker that lost or
+ * destroyed its replica returns as a new member, so it never vouches for entries that it no longer
+ * has (bug class 19).
  *
- * @param target replica ids that the group should have, in order of preference to lead
- * @param leaving replica ids that still exist, or may, and go when the group has left them
- * @param lives by broker: lives below this are over, whether they are in leaving or not
+ * @param target replica ids that the Raft group should have, in order of leader preference
+ * @param leaving replica ids that may still exist; destroyed once the Raft group has removed them
+ * @param lives by broker: all lower lives have ended, whether or not they are in leaving
  */
 record Members(List<Integer> target, List<Integer> leaving, NavigableMap<Integer, Integer> lives) {
   /** Members of a new group: each broker's first life. */
@@ -33,8 +33,8 @@ record Members(List<Integer> target, List<Integer> leaving, NavigableMap<Integer
   }
 
   /**
-   * With replicas on exactly these brokers. A broker keeps the replica that it has; one whose
-   * replica is leaving takes that one back, as nothing of it was lost; others get a new life.
+   * Sets the target to these brokers. A broker keeps its current replica. It takes back a leaving
+   * one, which has lost nothing. Other brokers get a new life.
    */
   Members retarget(List<Integer> brokerIds) {
     List<Integer> wanted = new ArrayList<>(brokerIds.size());
@@ -48,7 +48,7 @@ record Members(List<Integer> target, List<Integer> leaving, NavigableMap<Integer
     return new Members(wanted, List.copyOf(gone), lives);
   }
 
-  /** After the broker's disk was lost: what it held is another replica from now on. */
+  /** Replaces the broker's replica with a new life, after its disk was lost. */
   Members lose(int brokerId) {
     if (target.stream().noneMatch(id -> ReplicaId.broker(id) == brokerId)
         && leaving.stream().noneMatch(id -> ReplicaId.broker(id) == brokerId)) {
@@ -70,7 +70,7 @@ record Members(List<Integer> target, List<Integer> leaving, NavigableMap<Integer
     return new Members(wanted, gone, over);
   }
 
-  /** Without the broker, whose replicas are over: if it comes back, it is another member. */
+  /** Removes the broker and ends its lives. It can return only as a new member. */
   Members forget(int brokerId) {
     NavigableMap<Integer, Integer> over = new TreeMap<>(lives);
     over.put(brokerId, nextLife(brokerId));
@@ -85,7 +85,7 @@ record Members(List<Integer> target, List<Integer> leaving, NavigableMap<Integer
     return new Members(wanted, gone, over);
   }
 
-  /** After the group has left what it was leaving. */
+  /** Drops the leaving replicas, after the Raft group has removed them. */
   Members settle() {
     NavigableMap<Integer, Integer> over = new TreeMap<>(lives);
     for (int replica : leaving) {

@@ -9,17 +9,17 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Who holds the metadata: group 0 as it should be. Every broker is a member, so that each holds the
- * whole image; a few vote. Without voters the cluster was not formed yet, or by a version that did
- * not manage this group: then it has whoever it was formed with.
+ * The target members of the metadata group (Raft group 0). Every broker is a member and holds the
+ * whole image; a few vote. If there are no voters, the cluster is not formed yet, or was formed by
+ * a version that did not manage the members. Its founders are the members then.
  *
- * @param voters replica ids that should vote, in the order of their choice
- * @param learners replica ids that should follow without a vote, by broker
+ * @param voters replica ids that should vote, in the order in which they were chosen
+ * @param learners replica ids that should follow without a vote, ordered by broker
  * @param leaving replica ids that may still be members and should not be
- * @param lives by broker: lives below this are over
- * @param formedWith incarnations of those who formed the cluster and were not heard of since
- * @param targetRevision metadata index at which voters or learners changed last
- * @param isSettled whether the group has, by its own report, exactly these members
+ * @param lives by broker: all lower lives have ended
+ * @param formedWith incarnations of the founders that have not registered yet
+ * @param targetRevision metadata index of the last change of voters or learners
+ * @param isSettled whether the leader has reported exactly these members
  */
 public record MetadataGroupImage(
     List<Integer> voters,
@@ -61,10 +61,7 @@ public record MetadataGroupImage(
         true);
   }
 
-  /**
-   * After a broker was heard of. One that formed the cluster and comes with another incarnation has
-   * lost what it formed it with, though nobody knew it yet.
-   */
+  /** Records a registration. A founder with a different incarnation has lost its original disk. */
   MetadataGroupImage met(int brokerId, String incarnation, long index) {
     String formed = formedWith.get(brokerId);
     if (formed == null) {
@@ -116,7 +113,7 @@ public record MetadataGroupImage(
     return new Members(target, leaving, lives);
   }
 
-  /** With members of which the first so many vote. */
+  /** A copy with these members, of which the first {@code voterCount} vote. */
   MetadataGroupImage with(Members members, int voterCount, long index) {
     List<Integer> votes = members.target().subList(0, voterCount);
     List<Integer> follow = members.target().subList(voterCount, members.target().size());
@@ -131,7 +128,7 @@ public record MetadataGroupImage(
         same && isSettled);
   }
 
-  /** With nothing left behind. */
+  /** A settled copy, without leaving replicas. */
   MetadataGroupImage settled() {
     Members members = members().settle();
     return new MetadataGroupImage(

@@ -7,23 +7,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's metadata at one index of group 0. Immutable; brokers at the same revision hold
- * equal images.
+ * The cluster's metadata at one index of the metadata log. Immutable; brokers at the same revision
+ * hold equal images.
  *
- * @param revision metadata index that it reflects
- * @param clusterId identity of the cluster, empty while it forms
+ * @param revision the last metadata index applied
+ * @param clusterId identity of the cluster; empty while it forms
  * @param brokers by id
  * @param topics by name
- * @param partitionsByGroup where each partition group belongs
- * @param nextGroupId group id for the next partition; ids are never used twice
- * @param metadataGroup who holds the metadata
- * @param operations by id: those that run, and the last ones that ended
+ * @param partitionsByGroup partitions by Raft group id
+ * @param nextGroupId Raft group id for the next partition; ids are never reused
+ * @param metadataGroup the members of the metadata group
+ * @param operations by id: all running ones and the most recently ended
  * @param leaderBalancing whether leaders are balanced in the background
- * @param forced the last lines of the record of what was forced, the oldest first
- * @param givenUp by broker: incarnations of the disks that it lost or was removed with, the oldest
- *     first; the newest {@link #GIVEN_UP_MAX} of them
- * @param featureLevel what all brokers know, and the cluster therefore uses; never falls
- * @param featureVersion first version that has this level; empty for level 0
+ * @param forced the latest notes on unsafe recoveries, oldest first
+ * @param givenUp by broker: incarnations of its last {@link #GIVEN_UP_MAX} lost or decommissioned
+ *     disks, oldest first
+ * @param featureLevel the level that the cluster uses and all brokers support; never decreases
+ * @param featureVersion the first version with this level; empty for level 0
  */
 public record MetadataImage(
     long revision,
@@ -39,16 +39,19 @@ public record MetadataImage(
     NavigableMap<Integer, List<String>> givenUp,
     int featureLevel,
     String featureVersion) {
-  /** The group that holds the metadata itself. */
+  /** Id of the Raft group that holds the metadata. */
   public static final long METADATA_GROUP = 0;
 
   /** Disks of a broker that are remembered as given up. */
   public static final int GIVEN_UP_MAX = 8;
 
-  /** The first of the groups that keep the consumer groups, which are partitions of a topic. */
+  /**
+   * Id of the first Raft group that stores consumer groups. These are partitions of an internal
+   * topic.
+   */
   public static final long FIRST_COORDINATOR_GROUP = 16;
 
-  /** Groups below are the metadata group and coordinators. */
+  /** Lower Raft group ids belong to the metadata group and the coordinators. */
   public static final long FIRST_PARTITION_GROUP = 1024;
 
   /** Metadata of a cluster that has just begun. */
@@ -76,7 +79,7 @@ public record MetadataImage(
     }
   }
 
-  /** Whether a group keeps consumer groups, and no records. */
+  /** Whether a Raft group stores consumer groups instead of records. */
   public static boolean isCoordinator(long groupId) {
     return groupId >= FIRST_COORDINATOR_GROUP && groupId < FIRST_PARTITION_GROUP;
   }
@@ -98,8 +101,8 @@ public record MetadataImage(
   }
 
   /**
-   * Whether the broker was decommissioned with this disk, or has come with another one since: what
-   * is on it are replicas that are no members any more, and it must never come back with it.
+   * Whether this disk was decommissioned or replaced. Its replicas are no longer members, so the
+   * broker must never return with it.
    */
   public boolean wasGivenUp(int brokerId, String incarnation) {
     return givenUp.getOrDefault(brokerId, List.of()).contains(incarnation);

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.internal.v1.MetadataCommand;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Applies metadata commands. A pure function of image, index and command: every broker applies the
- * same entries and holds the same image. Whoever proposes checks first; the checks here are for
- * what may have changed between check and apply, and they decide.
+ * Applies metadata commands as a pure function of image, index and command, so that every broker
+ * holds the same image. The proposer validates first. The checks here catch changes between
+ * proposal and apply, and are final.
  */
 public final class MetadataImages {
   private MetadataImages() {}
@@ -21,12 +21,13 @@ public final class MetadataImages {
    */
   public static MetadataResult apply(MetadataImage image, long index, MetadataCommand command) {
     ImageEdit edit = new ImageEdit(image, index, command.getTimeMs());
-    BrokerError error = refusalOrChange(edit, command);
-    return new MetadataResult(error, error == null ? edit.build() : atRevision(image, index));
+    Decision<Ok> outcome = change(edit, command);
+    return new MetadataResult(
+        outcome, outcome.isRefused() ? atRevision(image, index) : edit.build());
   }
 
-  /** Changes the image, or says why not; then what it changed so far does not count. */
-  private static @Nullable BrokerError refusalOrChange(ImageEdit edit, MetadataCommand command) {
+  /** Applies the command to the edit. After a refusal, the edit must be discarded. */
+  private static Decision<Ok> change(ImageEdit edit, MetadataCommand command) {
     return switch (command.getCommandCase()) {
       case INIT_CLUSTER -> BrokerChanges.init(edit, command.getInitCluster());
       case REGISTER_BROKER -> BrokerChanges.register(edit, command.getRegisterBroker());
@@ -48,7 +49,8 @@ public final class MetadataImages {
       case START_RECOVERY -> RecoveryChanges.start(edit, command.getStartRecovery());
       case RAISE_FEATURE_LEVEL ->
           BrokerChanges.raiseFeatureLevel(edit, command.getRaiseFeatureLevel());
-      case COMMAND_NOT_SET -> Errors.invalid("command", "", "is not known to this version");
+      case COMMAND_NOT_SET ->
+          Decision.refuse(Errors.invalid("command", "", "is not known to this version"));
     };
   }
 

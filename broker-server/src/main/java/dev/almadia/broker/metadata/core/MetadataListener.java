@@ -3,7 +3,7 @@ package dev.almadia.broker.metadata.core;
 
 import dev.almadia.raft.shard.GroupView;
 
-/** Hears what happens to the metadata. On the shard thread of group 0; must not block or throw. */
+/** Observes metadata changes on the shard thread of the metadata group. Must not block or throw. */
 public interface MetadataListener {
   /**
    * A command changed the image.

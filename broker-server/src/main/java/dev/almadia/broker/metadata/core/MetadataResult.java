@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.core.BrokerError;
-import org.jspecify.annotations.Nullable;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 
 /**
- * What applying a metadata command gave; the same on every broker.
+ * The result of applying a metadata command; the same on every broker.
  *
- * @param error null if the command changed the image, else why it did not
+ * @param outcome whether the command was accepted
  * @param image the image after the command
  */
-public record MetadataResult(@Nullable BrokerError error, MetadataImage image) {}
+public record MetadataResult(Decision<Ok> outcome, MetadataImage image) {}

@@ -2,7 +2,8 @@
 package dev.almadia.broker.metadata.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.NewerFields;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -18,20 +19,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Group 0's state machine: turns committed entries into images. Shard thread only, except {@link
- * #image()}, which any thread may call, and {@link #addListener}, which is for the time before the
- * group is opened.
+ * The state machine of the metadata group: turns committed entries into images. Shard thread only.
+ * Any thread may call {@link #image()}, and {@link #addListener} is called before the Raft group
+ * opens.
  *
- * <p>A proposal learns its result with {@link #resultOf} in its {@code onCommitted}. Refusals are
- * kept by index for the last {@link #REFUSALS_KEPT} commands; more cannot be applied between a
- * command and the call, as a shard has fewer proposals in flight. The images in between are not
- * kept: each may be megabytes.
+ * <p>A proposer calls {@link #resultOf} in its {@code onCommitted}. The last {@link #REFUSALS_KEPT}
+ * refusals are kept by index. That is enough, because a shard has fewer proposals in flight.
+ * Intermediate images are not kept, because each may take megabytes.
  */
 public final class MetadataStateMachine implements StateMachine {
   /** How many refusals are kept. */
   static final int REFUSALS_KEPT = 4096;
 
-  private final Map<Long, BrokerError> refusals = new LinkedHashMap<>();
+  /** The latest refusals by log index, oldest first. */
+  private final Map<Long, Decision<Ok>> refusals = new LinkedHashMap<>();
+
   private final List<MetadataListener> listeners = new ArrayList<>();
   // Written by the shard thread only; volatile because any thread reads the newest image.
   private volatile MetadataImage image = MetadataImage.EMPTY;
@@ -47,14 +49,14 @@ public final class MetadataStateMachine implements StateMachine {
   }
 
   /**
-   * What the command at this index gave: its refusal, or none, with the newest image, which holds
-   * the command's effect and possibly that of later ones.
+   * The outcome of the command at this index, with the newest image. That image may include later
+   * commands.
    */
   public MetadataResult resultOf(long index) {
-    return new MetadataResult(refusals.get(index), image);
+    return new MetadataResult(refusals.getOrDefault(index, Decision.ok()), image);
   }
 
-  /** The log of the metadata is small and is never cut. */
+  /** The metadata log is small and is never trimmed. */
   @Override
   public boolean keepsLog() {
     return true;
@@ -84,8 +86,8 @@ public final class MetadataStateMachine implements StateMachine {
     }
     MetadataResult result = applyCommand(before, entry);
     image = result.image();
-    if (result.error() != null) {
-      keepRefusal(entry.index(), result.error());
+    if (result.outcome().isRefused()) {
+      keepRefusal(entry.index(), result.outcome());
       return;
     }
     for (MetadataListener listener : listeners) {
@@ -101,17 +103,17 @@ public final class MetadataStateMachine implements StateMachine {
   }
 
   /**
-   * The entry's checksum was verified, so bytes that are no command were proposed that way. They
-   * are refused, on every broker alike; to stop would stop the whole cluster for good.
+   * Every broker refuses a payload that does not parse. Its checksum was verified, so it was
+   * proposed that way, and halting would stop the whole cluster permanently.
    *
-   * @throws NewerVersionException if it is a command of a newer version: to refuse it would give
-   *     this broker another image than those that know it
+   * @throws NewerVersionException for a command of a newer version; refusing it would make this
+   *     image differ from those of newer brokers
    */
   private static MetadataResult applyCommand(MetadataImage before, Entry entry) {
     MetadataCommand command = parse(entry.payload());
     if (command == null) {
       return new MetadataResult(
-          Errors.invalid("command", "", "must be a serialized MetadataCommand"),
+          Decision.refuse(Errors.invalid("command", "", "must be a serialized MetadataCommand")),
           MetadataImages.atRevision(before, entry.index()));
     }
     if (command.getCommandCase() == MetadataCommand.CommandCase.COMMAND_NOT_SET) {
@@ -128,8 +130,8 @@ public final class MetadataStateMachine implements StateMachine {
     }
   }
 
-  private void keepRefusal(long index, BrokerError error) {
-    refusals.put(index, error);
+  private void keepRefusal(long index, Decision<Ok> refusal) {
+    refusals.put(index, refusal);
     if (refusals.size() > REFUSALS_KEPT) {
       refusals.remove(refusals.keySet().iterator().next());
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-/** How many brokers vote on metadata. */
+/** The number of metadata voters for a cluster size. */
 public final class MetadataVoters {
   /** Voters of a usual cluster: one may fail. */
   public static final int FEW = 3;

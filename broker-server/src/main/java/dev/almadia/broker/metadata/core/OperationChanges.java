@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -19,9 +20,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
-/** What commands about operations, settings and the record of force do. */
+/** Applies the metadata commands about operations, cluster settings and recovery notes. */
 final class OperationChanges {
   /** Ended operations that are kept. */
   static final int ENDED_MAX = 100;
@@ -32,36 +32,38 @@ final class OperationChanges {
   /** Groups that one operation may move; more take another one. */
   static final int MOVES_MAX = 10_000;
 
-  /** Lines of force that are kept. */
+  /** Recovery notes that are kept. */
   static final int FORCED_MAX = 100;
 
   private OperationChanges() {}
 
   /** Begins an operation by itself. One that changes a replication factor changes the topic's. */
-  static @Nullable BrokerError start(ImageEdit edit, OperationRecord command) {
+  static Decision<Ok> start(ImageEdit edit, OperationRecord command) {
     OperationKind kind = OperationKind.of(command.getKind());
     if (kind == null) {
-      return Errors.invalid("kind", command.getKind(), "must be the kind of an operation");
+      return Decision.refuse(
+          Errors.invalid("kind", command.getKind(), "must be the kind of an operation"));
     }
-    BrokerError error =
+    Decision<Ok> outcome =
         kind == OperationKind.REPLICATION
-            ? topicRefusal(edit.before(), command)
-            : movesRefusal(edit.before(), command, 0);
-    if (error != null) {
-      return error;
+            ? checkReplication(edit.before(), command)
+            : checkMoves(edit.before(), command, 0);
+    if (outcome.isRefused()) {
+      return outcome;
     }
-    error = begin(edit, command, command.getMovesCount());
-    if (error == null && kind == OperationKind.REPLICATION) {
+    outcome = begin(edit, command, command.getMovesCount());
+    if (!outcome.isRefused() && kind == OperationKind.REPLICATION) {
       setFactor(edit, command.getTopic(), command.getReplicationFactor());
     }
-    return error;
+    return outcome;
   }
 
   /** Writes down an operation that was checked. */
-  static @Nullable BrokerError begin(ImageEdit edit, OperationRecord command, int total) {
+  static Decision<Ok> begin(ImageEdit edit, OperationRecord command, int total) {
     OperationKind kind = OperationKind.of(command.getKind());
     if (kind == null) {
-      return Errors.invalid("kind", command.getKind(), "must be the kind of an operation");
+      return Decision.refuse(
+          Errors.invalid("kind", command.getKind(), "must be the kind of an operation"));
     }
     TopicImage topic = edit.before().topic(command.getTopic());
     TreeMap<Long, Move> moves = new TreeMap<>();
@@ -91,13 +93,13 @@ final class OperationChanges {
                 "",
                 command.getRequestedBy(),
                 command.getThrottleBytesPerSecond()));
-    return null;
+    return Decision.ok();
   }
 
-  private static @Nullable BrokerError topicRefusal(MetadataImage image, OperationRecord command) {
+  private static Decision<Ok> checkReplication(MetadataImage image, OperationRecord command) {
     TopicImage topic = image.topic(command.getTopic());
     if (topic == null) {
-      return TopicErrors.notFound(command.getTopic());
+      return Decision.refuse(TopicErrors.notFound(command.getTopic()));
     }
     int factor = command.getReplicationFactor();
     Set<Long> moved = new TreeSet<>();
@@ -105,28 +107,29 @@ final class OperationChanges {
     Set<Long> groups = new TreeSet<>();
     topic.partitions().forEach(partition -> groups.add(partition.groupId()));
     if (factor < 1 || !moved.equals(groups)) {
-      return Errors.invalid(
-          "replication_factor",
-          String.valueOf(factor),
-          "must be at least 1, with a move for each partition of the topic and for no other");
+      return Decision.refuse(
+          Errors.invalid(
+              "replication_factor",
+              String.valueOf(factor),
+              "must be at least 1, with a move for each partition of the topic and for no other"));
     }
-    return movesRefusal(image, command, factor);
+    return checkMoves(image, command, factor);
   }
 
   /**
-   * Why these moves cannot be made; null if they can.
+   * Checks whether these moves can be made.
    *
-   * @param factor replicas that each partition is to have; 0 for those of its topic
+   * @param factor the replication factor to reach; 0 for the topic's
    */
-  private static @Nullable BrokerError movesRefusal(
-      MetadataImage image, OperationRecord command, int factor) {
+  private static Decision<Ok> checkMoves(MetadataImage image, OperationRecord command, int factor) {
     if (command.getMovesCount() > MOVES_MAX) {
-      return Errors.invalid(
-          "moves", String.valueOf(command.getMovesCount()), "must be at most " + MOVES_MAX);
+      return Decision.refuse(
+          Errors.invalid(
+              "moves", String.valueOf(command.getMovesCount()), "must be at most " + MOVES_MAX));
     }
     List<OperationImage> running = image.runningOperations();
     if (running.size() >= RUNNING_MAX) {
-      return Errors.throttled("list of running operations", RUNNING_MAX);
+      return Decision.refuse(Errors.throttled("list of running operations", RUNNING_MAX));
     }
     TreeMap<Long, String> taken = new TreeMap<>();
     for (OperationImage operation : running) {
@@ -139,27 +142,30 @@ final class OperationChanges {
       PartitionOfTopic placed = image.partitionOf(move.getGroupId());
       String other = taken.get(move.getGroupId());
       if (placed != null && other != null) {
-        return ClusterErrors.operationInProgress(placed.resource(), other);
+        return Decision.refuse(ClusterErrors.operationInProgress(placed.resource(), other));
       }
       if (placed == null || !seen.add(move.getGroupId())) {
-        return Errors.invalid(
-            "moves", String.valueOf(move.getGroupId()), "must name groups of partitions, once");
+        return Decision.refuse(
+            Errors.invalid(
+                "moves",
+                String.valueOf(move.getGroupId()),
+                "must name groups of partitions, once"));
       }
-      BrokerError error = moveRefusal(image, placed, move, factor);
-      if (error != null) {
-        return error;
+      Decision<Ok> checked = checkMove(image, placed, move, factor);
+      if (checked.isRefused()) {
+        return checked;
       }
     }
-    return null;
+    return Decision.ok();
   }
 
-  private static @Nullable BrokerError moveRefusal(
+  private static Decision<Ok> checkMove(
       MetadataImage image, PartitionOfTopic placed, GroupTarget move, int factor) {
     if (move.getExpectedBrokerIdsCount() > 0
         && !move.getExpectedBrokerIdsList().equals(placed.partition().replicas())) {
-      return ClusterErrors.placementChanged(placed.resource());
+      return Decision.refuse(ClusterErrors.placementChanged(placed.resource()));
     }
-    return TargetRules.refusalOf(
+    return TargetRules.check(
         image,
         placed,
         move.getBrokerIdsList(),
@@ -177,21 +183,23 @@ final class OperationChanges {
    * Ends an operation. Groups that are to go back do, unless something else has become of them in
    * the meantime; then they stay where they are.
    */
-  static @Nullable BrokerError end(ImageEdit edit, EndOperation command) {
+  static Decision<Ok> end(ImageEdit edit, EndOperation command) {
     OperationImage operation = edit.before().operations().get(command.getOperationId());
     if (operation == null || !operation.isRunning()) {
-      return ClusterErrors.operationNotFound("operations/" + command.getOperationId());
+      return Decision.refuse(
+          ClusterErrors.operationNotFound("operations/" + command.getOperationId()));
     }
     OperationState state = stateOf(command.getEnd());
     if (state == OperationState.OPERATION_STATE_UNSPECIFIED) {
-      return Errors.invalid("end", command.getEnd().name(), "must say how it ended");
+      return Decision.refuse(
+          Errors.invalid("end", command.getEnd().name(), "must say how it ended"));
     }
     if (state != OperationState.OPERATION_STATE_DONE && operation.replicationFactorBefore() > 0) {
       setFactor(edit, operation.topic(), operation.replicationFactorBefore());
     }
     for (GroupTarget back : command.getBackList()) {
       PartitionOfTopic placed = edit.partitionOf(back.getGroupId());
-      if (placed != null && TargetChanges.refusalOf(edit.before(), placed, back) == null) {
+      if (placed != null && !TargetChanges.check(edit.before(), placed, back).isRefused()) {
         TargetChanges.put(edit, placed, back.getBrokerIdsList());
       }
     }
@@ -200,7 +208,7 @@ final class OperationChanges {
             operation.id(),
             operation.ended(state, command.getDone(), command.getMessage(), edit.timeMs()));
     forgetOld(edit);
-    return null;
+    return Decision.ok();
   }
 
   private static OperationState stateOf(OperationEnd end) {
@@ -253,18 +261,18 @@ final class OperationChanges {
     }
   }
 
-  static @Nullable BrokerError config(ImageEdit edit, SetClusterConfig command) {
+  static Decision<Ok> config(ImageEdit edit, SetClusterConfig command) {
     if (command.hasLeaderBalancing()) {
       edit.setLeaderBalancing(command.getLeaderBalancing());
     }
-    return null;
+    return Decision.ok();
   }
 
-  static @Nullable BrokerError note(ImageEdit edit, NoteForced command) {
+  static Decision<Ok> note(ImageEdit edit, NoteForced command) {
     List<ForcedNote> notes = new ArrayList<>(edit.before().forced());
     notes.add(
         new ForcedNote(edit.index(), edit.timeMs(), command.getGroupId(), command.getMessage()));
     edit.setForced(notes.subList(Math.max(0, notes.size() - FORCED_MAX), notes.size()));
-    return null;
+    return Decision.ok();
   }
 }

@@ -5,22 +5,24 @@ import dev.almadia.v1.OperationState;
 import java.util.List;
 
 /**
- * Long work as metadata keep it. Progress is not kept: it is seen in what groups look like.
+ * A long-running operation in the metadata. Progress is not stored; it is derived from the state of
+ * the Raft groups.
  *
  * @param id metadata index at which it began
  * @param kind what it does
- * @param brokerId broker that it is about; 0 if none
- * @param topic topic that it is about; empty if none
- * @param moves groups that it moves, by group; empty when it has ended
- * @param total partitions (for a drain: none) that it is about, counted when it began
- * @param done of these, how many were done when it ended; 0 while it runs
- * @param replicationFactorBefore of the topic, if it changes that; else 0
- * @param state how far it is
- * @param startTimeMs when it began, milliseconds since 1970
- * @param endTimeMs when it ended, milliseconds since 1970; 0 while it runs
- * @param message one line for people
- * @param requestedBy who asked for it, for people
- * @param throttleBytesPerSecond what it may copy per broker; 0 for the broker's setting
+ * @param brokerId the broker concerned; 0 if none
+ * @param topic the topic concerned; empty if none
+ * @param moves its moves, ordered by Raft group; empty after its end
+ * @param total partitions concerned (for a drain: none), counted at its start
+ * @param done partitions completed at its end; 0 while it runs
+ * @param replicationFactorBefore the topic's previous factor if the operation changes it; otherwise
+ *     0
+ * @param state running, or how it ended
+ * @param startTimeMs milliseconds since 1970
+ * @param endTimeMs milliseconds since 1970; 0 while it runs
+ * @param message one line for operators
+ * @param requestedBy the caller, for display
+ * @param throttleBytesPerSecond copy rate per broker; 0 for the broker's setting
  */
 public record OperationImage(
     long id,

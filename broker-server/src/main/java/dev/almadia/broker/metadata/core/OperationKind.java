@@ -4,7 +4,7 @@ package dev.almadia.broker.metadata.core;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What long work does. */
+/** The kinds of long-running operations. */
 public enum OperationKind {
   /** Moves leaders off a broker. */
   DRAIN,

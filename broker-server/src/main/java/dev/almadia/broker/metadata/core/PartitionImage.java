@@ -10,19 +10,19 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A partition as metadata knows it. Members are replica ids ({@link ReplicaId}), so that a replica
- * that was removed or lost with its disk is never taken for the one that follows it.
+ * A partition in the metadata. Members are replica ids ({@link ReplicaId}), so a removed or lost
+ * replica is never confused with its successor on the same broker.
  *
  * @param partition number, from 0
  * @param groupId its Raft group, from {@link MetadataImage#FIRST_PARTITION_GROUP}
- * @param target replica ids that the group should have; the first is meant to lead
- * @param leaving replica ids that still exist, or may, and go when the group has left them
- * @param lives by broker: lives below this are over; brokers on their first life are not in it
- * @param createdWith broker ids that the group was created with; their first lives are its first
- *     configuration, which is in no entry of its log
- * @param targetRevision metadata index at which the target was set; what a group reports must be
- *     about this one. Another order of the same replicas is no other target
- * @param isSettled whether the group has, by its own report, exactly its target
+ * @param target replica ids that the Raft group should have; the first is the preferred leader
+ * @param leaving replica ids that may still exist; destroyed once the Raft group has removed them
+ * @param lives by broker: all lower lives have ended; brokers in their first life are missing
+ * @param createdWith the original broker ids; their first lives are the first configuration, which
+ *     no log entry contains
+ * @param targetRevision metadata index at which the target was set; a leader's report must match
+ *     it. Reordering the replicas does not change it
+ * @param isSettled whether the leader has reported exactly the target members
  */
 public record PartitionImage(
     int partition,
@@ -70,8 +70,8 @@ public record PartitionImage(
   }
 
   /**
-   * The replica that this broker should run, 0 for none: the one that it should have, or the newest
-   * that is leaving and not lost, because the group may need its vote until it has left.
+   * The replica that this broker should run; 0 for none. That is its target replica, or else its
+   * newest leaving replica that is not lost, whose vote may still be needed.
    */
   public int replicaOn(int brokerId) {
     for (int replica : target) {
@@ -122,7 +122,7 @@ public record PartitionImage(
         isSame && isSettled);
   }
 
-  /** With nothing left behind. */
+  /** A settled copy, without leaving replicas. */
   PartitionImage settled() {
     Members members = members().settle();
     return new PartitionImage(

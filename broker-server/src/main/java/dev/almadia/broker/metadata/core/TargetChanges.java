@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.internal.v1.GroupTarget;
@@ -16,21 +17,21 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What commands about the members of groups do. */
+/** Applies the metadata commands about the members of Raft groups. */
 final class TargetChanges {
   private TargetChanges() {}
 
   /** Sets the targets, all or none. */
-  static @Nullable BrokerError set(ImageEdit edit, List<GroupTarget> targets) {
+  static Decision<Ok> set(ImageEdit edit, List<GroupTarget> targets) {
     for (GroupTarget target : targets) {
       PartitionOfTopic placed = edit.partitionOf(target.getGroupId());
-      BrokerError error = refusalOf(edit.before(), placed, target);
-      if (error != null || placed == null) {
-        return error;
+      Decision<Ok> checked = check(edit.before(), placed, target);
+      if (checked.isRefused() || placed == null) {
+        return checked;
       }
       put(edit, placed, target.getBrokerIdsList());
     }
-    return null;
+    return Decision.ok();
   }
 
   /** Sets a target that was checked. */
@@ -41,27 +42,28 @@ final class TargetChanges {
         partition.with(partition.members().retarget(brokerIds), edit.index()));
   }
 
-  /** Why a group may not get this target; null if it may. */
-  static @Nullable BrokerError refusalOf(
+  /** Checks whether a Raft group may get this target. */
+  static Decision<Ok> check(
       MetadataImage image, @Nullable PartitionOfTopic placed, GroupTarget target) {
     if (placed == null) {
-      return Errors.invalid(
-          "group_id", String.valueOf(target.getGroupId()), "must be the group of a partition");
+      return Decision.refuse(
+          Errors.invalid(
+              "group_id", String.valueOf(target.getGroupId()), "must be the group of a partition"));
     }
     List<Integer> present = placed.partition().replicas();
     if (target.getExpectedBrokerIdsCount() > 0
         && !target.getExpectedBrokerIdsList().equals(present)) {
-      return ClusterErrors.placementChanged(placed.resource());
+      return Decision.refuse(ClusterErrors.placementChanged(placed.resource()));
     }
-    return TargetRules.refusalOf(
+    return TargetRules.check(
         image, placed, target.getBrokerIdsList(), placed.topic().replicationFactor());
   }
 
   /**
-   * Gives these replicas their next life, if they are still wanted as they are. One that votes is
-   * taken out of the target instead: when the group has left it, it has too few, and gets another.
+   * Gives these replicas their next life, if they are still in the target. A voting replica is
+   * removed from the target instead; the Raft group then has too few replicas and gets a new one.
    */
-  static @Nullable BrokerError lose(ImageEdit edit, List<LostReplica> replicas) {
+  static Decision<Ok> lose(ImageEdit edit, List<LostReplica> replicas) {
     for (LostReplica lost : replicas) {
       PartitionOfTopic placed = edit.partitionOf(lost.getGroupId());
       int broker = ReplicaId.broker(lost.getReplicaId());
@@ -71,7 +73,7 @@ final class TargetChanges {
         lose(edit, placed, broker, lost.getIsVoting());
       }
     }
-    return null;
+    return Decision.ok();
   }
 
   private static void lose(ImageEdit edit, PartitionOfTopic placed, int broker, boolean isVoting) {
@@ -87,11 +89,11 @@ final class TargetChanges {
   }
 
   /**
-   * Empties leaving of groups that have their target. A report about an older target says nothing,
-   * even if it names the same members: the group may have been elsewhere in between, and a replica
-   * that it left again would be destroyed while it still counts.
+   * Settles Raft groups that have reached their target. A report on an older target is ignored even
+   * if it names the same members. The members may have changed in between, and a replica would be
+   * destroyed while it still counts.
    */
-  static @Nullable BrokerError settle(ImageEdit edit, List<SettledGroup> groups) {
+  static Decision<Ok> settle(ImageEdit edit, List<SettledGroup> groups) {
     for (SettledGroup settled : groups) {
       if (settled.getGroupId() == MetadataImage.METADATA_GROUP) {
         settleMetadata(edit, settled);
@@ -109,7 +111,7 @@ final class TargetChanges {
         edit.putPartition(placed.topic().name(), partition.settled());
       }
     }
-    return null;
+    return Decision.ok();
   }
 
   private static void settleMetadata(ImageEdit edit, SettledGroup settled) {
@@ -127,18 +129,19 @@ final class TargetChanges {
   }
 
   /** Chooses who votes on metadata; all others follow. */
-  static @Nullable BrokerError setVoters(ImageEdit edit, List<Integer> ids) {
+  static Decision<Ok> setVoters(ImageEdit edit, List<Integer> ids) {
     MetadataImage image = edit.before();
     if (ids.isEmpty() || new HashSet<>(ids).size() != ids.size()) {
-      return Errors.invalid("broker_ids", ids.toString(), "must be different brokers, at least 1");
+      return Decision.refuse(
+          Errors.invalid("broker_ids", ids.toString(), "must be different brokers, at least 1"));
     }
     for (int id : ids) {
       BrokerImage broker = image.brokers().get(id);
       if (broker == null) {
-        return ClusterErrors.brokerNotFound(id, image.brokers().keySet());
+        return Decision.refuse(ClusterErrors.brokerNotFound(id, image.brokers().keySet()));
       }
       if (broker.isDecommissioning()) {
-        return ClusterErrors.brokerDraining(id, broker.stateName());
+        return Decision.refuse(ClusterErrors.brokerDraining(id, broker.stateName()));
       }
     }
     MetadataGroupImage group = edit.metadataGroup();
@@ -147,9 +150,10 @@ final class TargetChanges {
     ids.forEach(learners::remove);
     members.addAll(learners);
     if (group.members().hasNoLifeLeft(members)) {
-      return Errors.invalid("broker_ids", ids.toString(), "a broker has used up its lives");
+      return Decision.refuse(
+          Errors.invalid("broker_ids", ids.toString(), "a broker has used up its lives"));
     }
     edit.setMetadataGroup(group.with(group.members().retarget(members), ids.size(), edit.index()));
-    return null;
+    return Decision.ok();
   }
 }

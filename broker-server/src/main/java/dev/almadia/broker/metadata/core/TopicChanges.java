@@ -3,6 +3,8 @@ package dev.almadia.broker.metadata.core;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
@@ -17,21 +19,20 @@ import dev.almadia.v1.Topic;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
-/** What commands about topics do. */
+/** Applies the metadata commands about topics. */
 final class TopicChanges {
-  /** Ids of groups are kept free for so many. */
+  /** The number of Raft group ids reserved for coordinators. */
   private static final int COORDINATORS_MAX =
       (int) (MetadataImage.FIRST_PARTITION_GROUP - MetadataImage.FIRST_COORDINATOR_GROUP);
 
   private TopicChanges() {}
 
-  static @Nullable BrokerError create(ImageEdit edit, CreateTopic create) {
+  static Decision<Ok> create(ImageEdit edit, CreateTopic create) {
     MetadataImage image = edit.before();
-    BrokerError error = refusalOf(image, create);
-    if (error != null) {
-      return error;
+    Decision<Ok> checked = check(image, create);
+    if (checked.isRefused()) {
+      return checked;
     }
     Topic topic = create.getTopic();
     List<PartitionImage> partitions = new ArrayList<>(create.getAssignmentsCount());
@@ -57,66 +58,73 @@ final class TopicChanges {
             edit.index(),
             edit.index(),
             edit.timeMs()));
-    return null;
+    return Decision.ok();
   }
 
-  private static @Nullable BrokerError refusalOf(MetadataImage image, CreateTopic create) {
+  private static Decision<Ok> check(MetadataImage image, CreateTopic create) {
     Topic topic = create.getTopic();
     boolean isInternal = FrozenTopics.isInternal(topic.getTopic());
     if (!isInternal && !FrozenTopics.isName(topic.getTopic())) {
-      return Errors.invalid("topic.topic", topic.getTopic(), "is no name of a topic");
+      return Decision.refuse(
+          Errors.invalid("topic.topic", topic.getTopic(), "is no name of a topic"));
     }
     if (image.topic(topic.getTopic()) != null) {
-      return TopicErrors.exists(topic.getTopic());
+      return Decision.refuse(TopicErrors.exists(topic.getTopic()));
     }
     int count = create.getAssignmentsCount();
     if (count < 1 || count != topic.getPartitions()) {
-      return Errors.invalid(
-          "assignments", String.valueOf(count), "there must be one for each partition");
+      return Decision.refuse(
+          Errors.invalid(
+              "assignments", String.valueOf(count), "there must be one for each partition"));
     }
     if (isInternal && count > COORDINATORS_MAX) {
-      return Errors.invalid(
-          "assignments",
-          String.valueOf(count),
-          "must be at most " + COORDINATORS_MAX + " for this topic");
+      return Decision.refuse(
+          Errors.invalid(
+              "assignments",
+              String.valueOf(count),
+              "must be at most " + COORDINATORS_MAX + " for this topic"));
     }
     int current = image.partitionsByGroup().size();
     if (count > FrozenLimits.PARTITIONS_OF_CLUSTER_MAX - current) {
-      return TopicErrors.partitionLimit(count, current, FrozenLimits.PARTITIONS_OF_CLUSTER_MAX);
+      return Decision.refuse(
+          TopicErrors.partitionLimit(count, current, FrozenLimits.PARTITIONS_OF_CLUSTER_MAX));
     }
     for (Assignment assignment : create.getAssignmentsList()) {
-      BrokerError error = refusalOf(image, assignment, topic.getReplicationFactor());
-      if (error != null) {
-        return error;
+      Decision<Ok> checked = check(image, assignment, topic.getReplicationFactor());
+      if (checked.isRefused()) {
+        return checked;
       }
     }
-    return null;
+    return Decision.ok();
   }
 
-  private static @Nullable BrokerError refusalOf(
+  private static Decision<Ok> check(
       MetadataImage image, Assignment assignment, int replicationFactor) {
     List<Integer> ids = assignment.getBrokerIdsList();
     if (ids.size() != replicationFactor
         || ids.isEmpty()
         || new HashSet<>(ids).size() != ids.size()
         || !image.brokers().keySet().containsAll(ids)) {
-      return Errors.invalid(
-          "assignments", ids.toString(), "must name replication_factor different known brokers");
+      return Decision.refuse(
+          Errors.invalid(
+              "assignments",
+              ids.toString(),
+              "must name replication_factor different known brokers"));
     }
     for (int id : ids) {
       BrokerImage broker = image.brokers().get(id);
       if (broker != null && !broker.isActive()) {
-        return ClusterErrors.brokerDraining(id, broker.stateName());
+        return Decision.refuse(ClusterErrors.brokerDraining(id, broker.stateName()));
       }
     }
-    return null;
+    return Decision.ok();
   }
 
-  static @Nullable BrokerError update(ImageEdit edit, UpdateTopic command) {
+  static Decision<Ok> update(ImageEdit edit, UpdateTopic command) {
     TopicImage old = edit.before().topic(command.getTopic());
-    BrokerError error = refusalOf(edit.before(), command.getTopic(), command.getExpectedRevision());
-    if (old == null || error != null) {
-      return error;
+    Decision<Ok> checked = check(edit.before(), command.getTopic(), command.getExpectedRevision());
+    if (old == null || checked.isRefused()) {
+      return checked;
     }
     edit.putTopic(
         new TopicImage(
@@ -129,36 +137,39 @@ final class TopicChanges {
             edit.index(),
             edit.index(),
             old.createTimeMs()));
-    return null;
+    return Decision.ok();
   }
 
-  static @Nullable BrokerError delete(ImageEdit edit, DeleteTopic command) {
+  static Decision<Ok> delete(ImageEdit edit, DeleteTopic command) {
     TopicImage old = edit.before().topic(command.getTopic());
-    BrokerError error = refusalOf(edit.before(), command.getTopic(), command.getExpectedRevision());
+    Decision<Ok> checked = check(edit.before(), command.getTopic(), command.getExpectedRevision());
     if (old != null && FrozenTopics.isInternal(old.name())) {
-      return Errors.invalid("topic", old.name(), "is the brokers' own topic");
+      return Decision.refuse(Errors.invalid("topic", old.name(), "is the brokers' own topic"));
     }
-    if (old != null && error == null) {
+    if (old != null && !checked.isRefused()) {
       edit.removeTopic(old);
     }
-    return error;
+    return checked;
   }
 
-  private static @Nullable BrokerError refusalOf(
-      MetadataImage image, String name, long expectedRevision) {
+  private static Decision<Ok> check(MetadataImage image, String name, long expectedRevision) {
     TopicImage topic = image.topic(name);
     if (topic == null) {
-      return TopicErrors.notFound(name);
+      return Decision.refuse(TopicErrors.notFound(name));
     }
     if (expectedRevision != 0 && expectedRevision != topic.revision()) {
-      return BrokerError.of(
-          ErrorReason.ERROR_REASON_ETAG_MISMATCH,
-          "Topic '" + SafeText.of(name) + "' has changed since; its etag is " + topic.revision(),
-          "topic",
-          SafeText.of(name),
-          "etag",
-          topic.revision());
+      return Decision.refuse(
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_ETAG_MISMATCH,
+              "Topic '"
+                  + SafeText.of(name)
+                  + "' has changed since; its etag is "
+                  + topic.revision(),
+              "topic",
+              SafeText.of(name),
+              "etag",
+              topic.revision()));
     }
-    return null;
+    return Decision.ok();
   }
 }

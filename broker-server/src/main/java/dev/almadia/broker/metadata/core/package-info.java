@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The cluster's metadata: image, commands, and what applying one does. All of it is frozen, as
- * {@link dev.almadia.broker.metadata.core.frozen} says: each start applies the commands of all
- * versions before. Pure.
+ * The metadata image and the commands that change it. Applying a command is frozen (see {@link
+ * dev.almadia.broker.metadata.core.frozen}), because each start replays the commands of all earlier
+ * versions. Pure.
  */
 @NullMarked
 package dev.almadia.broker.metadata.core;

@@ -2,6 +2,8 @@
 package dev.almadia.broker.routing.core;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -142,7 +144,7 @@ public final class Router {
   }
 
   private static BrokerError unknownTopic(MetadataImage image, String topic) {
-    BrokerError badName = TopicNames.refusalOf("topic", topic);
-    return badName != null ? badName : TopicNames.notFound(image, topic);
+    Decision<Ok> nameCheck = TopicNames.check("topic", topic);
+    return nameCheck.isRefused() ? nameCheck.error() : TopicNames.notFound(image, topic);
   }
 }

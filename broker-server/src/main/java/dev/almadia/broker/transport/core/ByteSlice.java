@@ -4,11 +4,11 @@ package dev.almadia.broker.transport.core;
 import java.util.zip.CRC32C;
 
 /**
- * A part of an array that nobody changes any more; shared, not copied.
+ * A range of an array that is no longer modified; shared, not copied.
  *
  * @param array the array
- * @param offset where the part begins
- * @param length its bytes
+ * @param offset index of the first byte
+ * @param length number of bytes
  */
 @SuppressWarnings("ArrayRecordComponent") // equality of slices is never asked for
 public record ByteSlice(byte[] array, int offset, int length) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.core;
 
-/** How far a call may still travel. */
+/** Whether a call may be forwarded to another broker. */
 public enum Hop {
   /** A client's call: may be forwarded to the leader. */
   PROXY,

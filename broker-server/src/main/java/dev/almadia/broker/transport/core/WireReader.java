@@ -2,22 +2,22 @@
 package dev.almadia.broker.transport.core;
 
 /**
- * Walks over serialized protobuf fields. Never reads outside its range, never allocates; at the
- * first byte that some parser refuses it stops and says what is wrong. One thread.
+ * Reads serialized protobuf fields. It never reads outside its range and never allocates. It stops
+ * with a problem at the first byte that any official parser would refuse. One thread.
  *
- * <p>What a client sends is read strictly, because readers in all languages get the same bytes. So
- * it takes what every official parser takes, and each limit is that of the strictest one:
+ * <p>Client input is read strictly, because consumers in all languages get the same bytes. Each
+ * limit is that of the strictest parser:
  *
  * <ul>
  *   <li>tags and lengths of at most 5 bytes (C++, Python and others with upb);
  *   <li>field numbers from 1 to 2^29 - 1, lengths below 2 GiB;
  *   <li>numbers of at most 64 bits (Go refuses more, others cut them off);
- *   <li>no groups (PHP);
- *   <li>names in UTF-8 by the book.
+ *   <li>no protobuf groups (PHP);
+ *   <li>names in strictly valid UTF-8.
  * </ul>
  *
- * <p>Earlier versions took tags and lengths of up to 10 bytes. What they have stored is read as it
- * is.
+ * <p>Earlier versions accepted tags and lengths of up to 10 bytes. The data that they stored stays
+ * readable.
  */
 public final class WireReader {
   public static final int VARINT = 0;

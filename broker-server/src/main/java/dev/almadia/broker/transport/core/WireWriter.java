@@ -11,9 +11,9 @@ public final class WireWriter {
   private int at;
 
   /**
-   * Nothing is written.
+   * Creates an empty writer.
    *
-   * @param bytes how much is expected
+   * @param bytes the expected size
    */
   public WireWriter(int bytes) {
     out = new byte[bytes];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What travels, as bytes: slices, protobuf fields, and how far a call may go. Pure. */
+/** Wire-level building blocks: byte slices, protobuf fields and forwarding hops. Pure. */
 @NullMarked
 package dev.almadia.broker.transport.core;
 

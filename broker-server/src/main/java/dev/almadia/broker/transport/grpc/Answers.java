@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends calls. Any thread: the end may come on a shard, so nothing is thrown there, whatever became
- * of the connection.
+ * Completes gRPC calls. Any thread. It never throws, whatever the state of the connection, because
+ * it may run on a shard thread.
  */
 public final class Answers {
   private static final Logger LOG = LoggerFactory.getLogger(Answers.class);
@@ -46,10 +46,10 @@ public final class Answers {
     if (decision instanceof Decision.Accepted<T> accepted) {
       return accepted.value();
     }
-    throw new BrokerException(((Decision.Refused<T>) decision).error());
+    throw new BrokerException(decision.error());
   }
 
-  /** Runs a step on the call of somebody who may be gone. */
+  /** Runs a step on a call whose client may have disconnected. */
   public static void quietly(Runnable step) {
     try {
       step.run();

@@ -8,7 +8,7 @@ import dev.almadia.broker.transport.core.ByteSlice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Between protobuf's byte strings and slices of arrays, without a copy. Any thread. */
+/** Converts between protobuf byte strings and array slices without copying. Any thread. */
 public final class ByteSlices {
   private ByteSlices() {}
 

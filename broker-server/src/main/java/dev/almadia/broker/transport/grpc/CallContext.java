@@ -15,17 +15,17 @@ import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a call says beside its message, and who makes it. Immutable; handlers ask for it before they
- * return, and pass it on.
+ * The caller and headers of a call. Immutable. A handler reads it before it returns, and passes it
+ * on.
  *
- * @param hop how far the call may still travel
+ * @param hop whether the call may be forwarded
  * @param isChecksummed whether it came over the internal port with verified message checksums
- * @param requestedBy who makes it, for people: what its software calls itself, and where it is;
- *     empty outside of calls
- * @param clientBytesMax largest message that the client takes, 0 if it did not say
- * @param topicId the topic that is meant (a name is used again), 0 for the one of that name
- * @param caller the connection that it came on, or {@link #BROKERS}
- * @param context the call's context: ends with it, and ends what was started in it
+ * @param requestedBy the caller's user agent and address, for display; empty outside of calls
+ * @param clientBytesMax largest message that the client accepts; 0 if unspecified
+ * @param topicId the intended topic, since names can be reused; 0 for the current topic of that
+ *     name
+ * @param caller the call's connection, or {@link #BROKERS}
+ * @param context the gRPC context; it ends with the call and cancels work started in it
  */
 public record CallContext(
     Hop hop,
@@ -35,7 +35,7 @@ public record CallContext(
     long topicId,
     Object caller,
     Context context) {
-  /** Who makes the calls that other brokers pass on, and those of this broker itself. */
+  /** The caller of forwarded calls and of this broker's own calls. */
   public static final Object BROKERS = new Object();
 
   private static final Metadata.Key<String> ROUTING =
@@ -53,7 +53,10 @@ public record CallContext(
   private static final int DIGITS_MAX = 9;
   private static final long NO_TOPIC = -1;
 
-  /** Of the call whose handler runs on this thread; outside of calls one of this broker. */
+  /**
+   * The context of the call whose handler runs on this thread; outside of calls, that of the
+   * broker.
+   */
   public static CallContext current() {
     Context context = Context.current();
     CallContext call = KEY.get(context);
@@ -65,13 +68,13 @@ public record CallContext(
     return new CallContext(Hop.PROXY, false, "", 0, topicId, BROKERS, context);
   }
 
-  /** The same, about this topic and no other by its name. */
+  /** A copy that is bound to this topic id. */
   public CallContext about(long wantedTopicId) {
     return new CallContext(
         hop, isChecksummed, requestedBy, clientBytesMax, wantedTopicId, caller, context);
   }
 
-  /** The same, with what is started in it ending with this context. */
+  /** A copy whose work is cancelled with the given context. */
   public CallContext in(Context shorter) {
     return new CallContext(
         hop, isChecksummed, requestedBy, clientBytesMax, topicId, caller, shorter);
@@ -88,8 +91,8 @@ public record CallContext(
   }
 
   /**
-   * Keeps it where handlers find it. Only the internal port believes the marks of forwarded calls:
-   * a client could set them too.
+   * Attaches the context to each call. Only the internal port trusts forwarding headers, because a
+   * client could set them too.
    */
   public static final class Interceptor implements ServerInterceptor {
     private final boolean isInternal;
@@ -139,8 +142,8 @@ public record CallContext(
   }
 
   /**
-   * Bits may have flipped in it: then it is the id of no topic. Nothing may fail before the
-   * checksum of the message, which counts the headers in, tells the sender to send it again.
+   * A corrupted header yields an id that no topic has. Parsing must not fail: the message checksum
+   * covers the headers and makes the sender retry.
    */
   private static long topicIdOf(String text) {
     try {

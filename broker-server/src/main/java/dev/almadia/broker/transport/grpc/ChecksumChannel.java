@@ -15,12 +15,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A channel to another broker on which all that is said has a {@link MessageChecksum}. Any thread.
+ * A channel to another broker that protects every message with a {@link MessageChecksum}. Any
+ * thread.
  *
- * <p>A call of which something was damaged fails with a {@link DamagedMessageException} as the
- * cause. The connection is spoiled then, and so are all that follow: HTTP/2 remembers headers, so a
- * flipped bit in one of them comes back with every later call. Whoever keeps the channel replaces
- * it.
+ * <p>A corrupted call fails with a {@link DamagedMessageException} as its cause. The channel is
+ * then spoiled, and its owner must replace it: HTTP/2 caches headers, so a corrupted header would
+ * recur in every later call.
  */
 public final class ChecksumChannel extends ManagedChannel {
   private static final int NUMBER_RADIX = 36;
@@ -196,7 +196,7 @@ public final class ChecksumChannel extends ManagedChannel {
           : DamagedMessageException.answer();
     }
 
-    /** Brokers say more when they fail: what arrived there was no call as gRPC makes it. */
+    /** Whether gRPC itself failed the call. A broker's own failures carry more detail. */
     private static boolean isOfTransport(Status status) {
       return status.getCode() == Status.Code.INTERNAL || status.getCode() == Status.Code.UNKNOWN;
     }

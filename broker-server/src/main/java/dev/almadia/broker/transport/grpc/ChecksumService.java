@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A service as other brokers call it: if a call comes over a {@link ChecksumChannel}, each of its
- * messages must have its {@link MessageChecksum}, and so have the answers. A damaged request never
- * reaches the handler, and the caller hears that nothing was done. Any thread.
+ * The server side of {@link ChecksumChannel}: verifies the {@link MessageChecksum} of each request
+ * and adds one to each response. A corrupted request never reaches the handler, and the caller
+ * learns that it was not applied. Any thread.
  */
 final class ChecksumService {
   /** In the trailers of a call that failed because its request was damaged. */

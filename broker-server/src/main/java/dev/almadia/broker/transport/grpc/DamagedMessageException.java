@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
-/** A message between brokers is not the one that was sent: bits changed on its way. */
+/** A message between brokers was corrupted in transit. */
 final class DamagedMessageException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -12,12 +12,12 @@ final class DamagedMessageException extends RuntimeException {
     this.isRequest = isRequest;
   }
 
-  /** The other broker did nothing with it. */
+  /** A corrupted request, which was not applied. */
   static DamagedMessageException request() {
     return new DamagedMessageException(true, "the request was damaged on its way");
   }
 
-  /** The other broker did what it was asked for, or did not: nobody here knows. */
+  /** A corrupted response; the outcome of the request is unknown. */
   static DamagedMessageException answer() {
     return new DamagedMessageException(false, "the answer was damaged on its way");
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
+import com.google.protobuf.Message;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueProduceRequest;
@@ -26,16 +27,19 @@ import dev.almadia.v1.SubscribeRequest;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 
-/** The public methods as this broker sees them: same names and bytes, records not decoded. */
+/**
+ * Descriptors of the public data methods that leave records undecoded. Names and wire format are
+ * unchanged.
+ */
 public final class DataMethods {
   public static final MethodDescriptor<OpaqueProduceRequest, ProduceResponse> PRODUCE =
-      OpaqueMarshaller.twin(
+      opaque(
           ProducerServiceGrpc.getProduceMethod(),
           OpaqueProduceRequest.getDefaultInstance(),
           ProduceResponse.getDefaultInstance());
   public static final MethodDescriptor<OpaqueProduceStreamRequest, ProduceStreamResponse>
       PRODUCE_STREAM =
-          OpaqueMarshaller.twin(
+          opaque(
               ProducerServiceGrpc.getProduceStreamMethod(),
               OpaqueProduceStreamRequest.getDefaultInstance(),
               ProduceStreamResponse.getDefaultInstance());
@@ -48,17 +52,17 @@ public final class DataMethods {
   public static final MethodDescriptor<ListProducersRequest, ListProducersResponse> LIST_PRODUCERS =
       ProducerServiceGrpc.getListProducersMethod();
   public static final MethodDescriptor<FetchRequest, OpaqueFetchResponse> FETCH =
-      OpaqueMarshaller.twin(
+      opaque(
           ConsumerServiceGrpc.getFetchMethod(),
           FetchRequest.getDefaultInstance(),
           OpaqueFetchResponse.getDefaultInstance());
   public static final MethodDescriptor<SubscribeRequest, OpaqueSubscribeResponse> SUBSCRIBE =
-      OpaqueMarshaller.twin(
+      opaque(
           ConsumerServiceGrpc.getSubscribeMethod(),
           SubscribeRequest.getDefaultInstance(),
           OpaqueSubscribeResponse.getDefaultInstance());
   public static final MethodDescriptor<ConsumeRequest, OpaqueConsumeResponse> CONSUME =
-      OpaqueMarshaller.twin(
+      opaque(
           ConsumerServiceGrpc.getConsumeMethod(),
           ConsumeRequest.getDefaultInstance(),
           OpaqueConsumeResponse.getDefaultInstance());
@@ -88,6 +92,16 @@ public final class DataMethods {
         .addMethod(SUBSCRIBE)
         .addMethod(CONSUME)
         .addMethod(RESOLVE)
+        .build();
+  }
+
+  /**
+   * The public method with messages whose records are not decoded. Name, bytes on the wire and
+   * schema stay the same, so reflection shows typed records.
+   */
+  private static <Q extends Message, R extends Message> MethodDescriptor<Q, R> opaque(
+      MethodDescriptor<?, ?> method, Q request, R response) {
+    return method.toBuilder(new SharingMarshaller<>(request), new SharingMarshaller<>(response))
         .build();
   }
 }

@@ -3,7 +3,8 @@ package dev.almadia.broker.transport.grpc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -20,26 +21,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns whatever a parser, an interceptor or a handler failed with into a status that a client can
- * use, and refuses the public calls while the broker may not take them. What is wrong with the
- * request is told to its sender only. What nobody expected becomes INTERNAL with an incident id;
- * its stack trace goes to the log, once in a while if it comes again and again, and never to a
- * client.
+ * Converts failures of parsers, interceptors and handlers into statuses, and refuses public calls
+ * while the broker may not serve them. An invalid request is reported only to its sender. An
+ * unexpected exception becomes INTERNAL with an incident id. Its stack trace goes to the log,
+ * rate-limited, and never to a client.
  */
 final class ErrorInterceptor implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(ErrorInterceptor.class);
   private static final String PUBLIC_API = "almadia.v1.";
 
-  private final Function<String, @Nullable BrokerError> refusal;
+  private final Function<String, Decision<Ok>> admission;
   private final IncidentLog incidents = new IncidentLog(LOG);
 
   /**
    * An interceptor.
    *
-   * @param refusal why calls of a method of the public API are refused now; null if they are not
+   * @param admission checks whether a method of the public API may be called now
    */
-  ErrorInterceptor(Function<String, @Nullable BrokerError> refusal) {
-    this.refusal = refusal;
+  ErrorInterceptor(Function<String, Decision<Ok>> admission) {
+    this.admission = admission;
   }
 
   @Override
@@ -49,9 +49,8 @@ final class ErrorInterceptor implements ServerInterceptor {
     ServerCall.Listener<Q> listener;
     try {
       String method = call.getMethodDescriptor().getFullMethodName();
-      BrokerError refused = method.startsWith(PUBLIC_API) ? refusal.apply(method) : null;
-      if (refused != null) {
-        throw new BrokerException(refused);
+      if (method.startsWith(PUBLIC_API)) {
+        admission.apply(method).require();
       }
       listener = next.startCall(mapping, headers);
     } catch (RuntimeException e) {
@@ -125,7 +124,7 @@ final class ErrorInterceptor implements ServerInterceptor {
           String.valueOf(name()),
           isText
               ? "a name or another text in it is not valid UTF-8"
-              : "it is no message of this method: " + why.getMessage());
+              : "it is not a valid request for this method: " + why.getMessage());
     }
 
     private @Nullable String name() {

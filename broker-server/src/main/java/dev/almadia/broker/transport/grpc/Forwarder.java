@@ -18,16 +18,15 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a unary call on to another broker's internal port, one hop. The call is marked, so that the
- * other broker never forwards it again. Any thread may call; nothing blocks.
+ * Forwards a unary call to another broker's internal port. A header keeps that broker from
+ * forwarding it again. Any thread; nothing blocks.
  *
- * <p>Outcome of a write whose connection broke: if not even its headers were written, it was
- * certainly not applied, and the caller may try the next leader; else nobody knows
- * (OUTCOME_UNKNOWN). An error that carries a reason is passed on as it is.
+ * <p>If the connection breaks before a write's headers were sent, the write was not applied and the
+ * caller may try the next leader. After that, the result is OUTCOME_UNKNOWN. An error with a reason
+ * is passed on unchanged.
  *
- * <p>What bits did that flipped on the way is no concern of the caller. A request that arrived
- * damaged did nothing, so it is sent again. If the answer was damaged, the call is sent again where
- * that does no harm; else its outcome is unknown.
+ * <p>A request that was corrupted in transit had no effect and is resent. After a corrupted
+ * response, the call is resent if that is safe; otherwise its outcome is unknown.
  */
 public final class Forwarder {
   /** Marks a call that another broker forwarded; the value is that broker's id. */
@@ -56,13 +55,11 @@ public final class Forwarder {
 
   /** Whether a call changes something. */
   public enum Effect {
-    /** Nothing: it may be repeated. */
+    /** A read, which may be repeated. */
     READ,
-    /**
-     * Something, and only once however often it comes; a lost answer leaves its outcome unknown.
-     */
+    /** An idempotent write. A lost response leaves its outcome unknown. */
     WRITE_ONCE,
-    /** Something: a lost answer leaves its outcome unknown. */
+    /** A write that must not be repeated. A lost response leaves its outcome unknown. */
     WRITE
   }
 
@@ -134,7 +131,7 @@ public final class Forwarder {
     private final CompletableFuture<R> answer = new CompletableFuture<>();
     private int resends;
 
-    /** It may have been done already, by the first one whose answer was damaged. */
+    /** Whether an earlier attempt with a corrupted response may have been applied. */
     private boolean inDoubt;
 
     private Sending(
@@ -219,9 +216,7 @@ public final class Forwarder {
     }
   }
 
-  /**
-   * Why a broker says that a call failed; null if nobody says so, or not in a way that is sound.
-   */
+  /** The error that the other broker sent; null if there is none or it is unreadable. */
   private static @Nullable BrokerError reasonOf(Status status, Metadata trailers) {
     try {
       return Statuses.errorOf(status.asRuntimeException(trailers));
@@ -257,7 +252,9 @@ public final class Forwarder {
   private static BrokerError outcomeUnknown(int brokerId) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
-        "No whole answer of broker " + brokerId + " arrived; the write may have been applied",
+        "No complete response from broker "
+            + brokerId
+            + " arrived; the write may have been applied",
         "broker_id",
         brokerId);
   }

@@ -3,7 +3,8 @@ package dev.almadia.broker.transport.grpc;
 
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.config.Setting;
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.metrics.Metric;
 import io.grpc.Server;
@@ -20,11 +21,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The two gRPC ports. Handlers run on the event loops and never block: a hand-over to a pool costs
- * three times the work of a small call. Every bound that gRPC leaves open by default is set.
+ * Opens the public and the internal gRPC port. Handlers run on the event loops and never block,
+ * because switching to a pool costs three times the work of a small call. Every limit that gRPC
+ * leaves unbounded by default is set.
  */
 public final class GrpcServers {
   /** Largest message on the public port: the largest batch and its wrapping. */
@@ -65,21 +66,19 @@ public final class GrpcServers {
   private static final int RESETS_WINDOW_SECONDS = 10;
 
   private final MeterRegistry meters;
-  private final Function<String, @Nullable BrokerError> refusal;
+  private final Function<String, Decision<Ok>> admission;
   private final int callsPerConnectionMax;
 
   /**
    * Makes servers.
    *
-   * @param refusal why calls of a method of the public API are refused now; null if they are not
+   * @param admission checks whether a method of the public API may be called now
    * @param callsPerConnectionMax calls at once on one connection of a client
    */
   public GrpcServers(
-      MeterRegistry meters,
-      Function<String, @Nullable BrokerError> refusal,
-      int callsPerConnectionMax) {
+      MeterRegistry meters, Function<String, Decision<Ok>> admission, int callsPerConnectionMax) {
     this.meters = meters;
-    this.refusal = refusal;
+    this.admission = admission;
     this.callsPerConnectionMax = callsPerConnectionMax;
   }
 
@@ -128,19 +127,19 @@ public final class GrpcServers {
     return start(builder, endpoint, Setting.INTERNAL_LISTEN);
   }
 
-  /** A service as it stands on the internal port: all that is said has checksums. */
+  /** Wraps a service with the interceptors and checksums of the internal port. */
   public ServerServiceDefinition forBrokers(ServerServiceDefinition service) {
     return ChecksumService.around(
         ServerInterceptors.intercept(service, interceptors(true)),
         Metric.DAMAGED_MESSAGES.counter(meters)::increment);
   }
 
-  /** What stands before each service of a port; the last one is the outermost. */
+  /** The interceptors of a port; the last one is the outermost. */
   public List<ServerInterceptor> interceptors(boolean internal) {
     return List.of(
         new CallContext.Interceptor(internal),
-        new ErrorInterceptor(refusal),
-        new CallInterceptor(meters, internal ? INTERNAL : PUBLIC));
+        new ErrorInterceptor(admission),
+        new CallMetricsInterceptor(meters, internal ? INTERNAL : PUBLIC));
   }
 
   private static NettyServerBuilder builder(Endpoint endpoint) {

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * gRPC's health service, for the broker as a whole and for each service. Who asks gets the state of
- * that moment; who watches hears of a change with the next {@link #refresh}. Any thread.
+ * The gRPC health service, for the whole broker and for each service. A check returns the current
+ * state. A watcher sees a change at the next {@link #refresh}. Any thread.
  */
 public final class HealthService {
   private final HealthStatusManager statuses = new HealthStatusManager();

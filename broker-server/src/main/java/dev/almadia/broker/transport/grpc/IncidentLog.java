@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Logs what nobody expected, each fault as an incident with an id that callers are told. The same
- * fault may come with each of thousands of requests a second: it is logged once in a while, and
- * those in between are counted and told the same id. Any thread.
+ * Logs unexpected exceptions as incidents, each with an id that the caller receives. One fault may
+ * hit thousands of requests a second, so it is logged only at intervals. Repeats in between are
+ * counted and share the id. Any thread.
  */
 final class IncidentLog {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -13,8 +13,8 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * Lets requests be parsed inside of the interceptors. gRPC parses them before, and answers what its
- * parser throws with a status without a reason, and a stack trace in the log for each request.
+ * Parses requests inside the interceptors. By default gRPC parses them earlier, answers a parse
+ * error without a reason, and logs a stack trace for each one.
  */
 final class LateParsing {
   private LateParsing() {}

@@ -18,21 +18,20 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts all that brokers say to each other in one call under checksums, because TCP's own lets
- * flipped bits pass on virtual links. Each message ends with one more field, the CRC32C of
+ * Checksums the messages of a call between brokers, because TCP's checksum misses flipped bits on
+ * virtual links. Each message ends with an extra field, the CRC32C of:
  *
  * <ul>
- *   <li>the method and the number of the call, so that bytes that stray to another call are found;
- *   <li>what the broker behind the call says in its headers (requests only);
- *   <li>all bytes of the message before that field.
+ *   <li>the method and the call number, which exposes bytes delivered to the wrong call;
+ *   <li>the calling broker's headers (requests only);
+ *   <li>all preceding bytes of the message.
  * </ul>
  *
- * <p>No message has a field of that number, so a broker that knows nothing of checksums passes over
- * it. Who makes them says so in its headers, and only then are they looked for. The deadline is
- * left out: gRPC makes it when it sends, and a wrong one only ends or prolongs a wait.
+ * <p>No schema uses the field number, so older brokers skip it. A sender announces checksums in its
+ * headers, and only then does the receiver expect them. The deadline is not covered: gRPC sets it
+ * when it sends, and a wrong one only shortens or prolongs a wait.
  *
- * <p>Messages are not copied for it: the checksum is made of the bytes as they pass. Immutable; any
- * thread.
+ * <p>The checksum is computed while the bytes stream, without a copy. Immutable; any thread.
  */
 final class MessageChecksum {
   /** Number of the field. Two bytes as a tag, and far above what any message will ever need. */
@@ -82,12 +81,12 @@ final class MessageChecksum {
     return headers.containsKey(MARK) || headers.containsKey(OTHER_MARK);
   }
 
-  /** Whether only half of it is left of what the other side says. */
+  /** Whether only one of the two announcements arrived intact. */
   static boolean isHalfAnnounced(Metadata headers) {
     return headers.containsKey(MARK) != headers.containsKey(OTHER_MARK);
   }
 
-  /** Of the messages that a call brings. */
+  /** The checksum for a call's requests. */
   static MessageChecksum ofRequests(String method, Metadata headers) {
     return new MessageChecksum(
         "request\n"
@@ -103,12 +102,12 @@ final class MessageChecksum {
             + '\n');
   }
 
-  /** Of the messages that it is answered with. */
+  /** The checksum for a call's responses. */
   static MessageChecksum ofAnswers(String method, @Nullable String call) {
     return new MessageChecksum("answer\n" + method + '\n' + call + '\n');
   }
 
-  /** Of a failure: what stands for it, as text. */
+  /** The checksum of a failure, as text. */
   String ofFailure(Status status, Metadata trailers) {
     CRC32C crc = begin();
     crc.update(status.getCode().value());

@@ -3,14 +3,12 @@ package dev.almadia.broker.transport.grpc;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
-import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.topics.PageRules;
 import java.util.List;
 
 /**
- * Counts what is on a page: clients in most languages refuse messages above 4 MiB. One thread at a
- * time.
+ * Limits the bytes on a page, because clients in most languages refuse messages above 4 MiB. One
+ * thread at a time.
  */
 public final class PageBytes {
   /** For what stands beside the items: the token of the next page. */
@@ -20,7 +18,7 @@ public final class PageBytes {
   private long bytes;
 
   /**
-   * Nothing on the page.
+   * Starts an empty page.
    *
    * @param messageBytesMax largest message that is sent
    */
@@ -30,10 +28,7 @@ public final class PageBytes {
 
   /** Refuses a size that no page can have. */
   public static void checkSize(int pageSize) {
-    BrokerError refusal = PageRules.refusalOf(pageSize);
-    if (refusal != null) {
-      throw new BrokerException(refusal);
-    }
+    PageRules.check(pageSize).require();
   }
 
   /**

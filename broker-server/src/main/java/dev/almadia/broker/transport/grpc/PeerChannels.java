@@ -13,8 +13,8 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One channel to each other broker's internal port, for forwarded calls; apart from the channels of
- * Raft, so that users' data cannot delay it. As many as there are brokers. Any thread.
+ * Keeps one channel per peer for forwarded calls. They are separate from Raft's channels, so that
+ * client data cannot delay Raft. Any thread.
  */
 public final class PeerChannels implements AutoCloseable {
   private static final long PING_SECONDS = 10;
@@ -77,8 +77,8 @@ public final class PeerChannels implements AutoCloseable {
   }
 
   /**
-   * Ends all calls to a broker at once: nothing is heard of it, and the network would take many
-   * seconds to say so. The next call gets a new connection.
+   * Cancels all calls to a silent broker; the network would take many seconds to fail them. The
+   * next call opens a new connection.
    */
   public void end(int brokerId) {
     Known known = channels.remove(brokerId);

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Methods whose messages are the bytes that travel, for who has to see those. Each is made once,
- * because transports keep what they make of a method. Any thread.
+ * Method descriptors whose messages are raw bytes. Each is created once, because transports cache
+ * data per descriptor. Any thread.
  */
 final class RawMethods {
   private static final Marshaller<InputStream> BYTES =

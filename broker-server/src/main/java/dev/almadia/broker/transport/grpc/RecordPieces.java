@@ -14,13 +14,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that come in several pieces. A message may have an embedded message more than once; then
- * they are merged. For the broker records are bytes, of which a parser keeps the last ones only.
- * But to merge two messages is to put their bytes one after the other: that is what this does,
- * before a request is parsed. Of a request in one piece it only reads a few tags.
+ * Joins records that arrive in several pieces, before a request is parsed. Protobuf merges an
+ * embedded message that occurs more than once. The broker reads records as a bytes field, however,
+ * of which a parser keeps only the last occurrence. Concatenating the pieces is equivalent to
+ * merging them. For a request in one piece, this reads only a few tags.
  *
- * <p>Reads as protobuf does, and keeps to its rules for what excludes each other (oneof): whatever
- * comes last counts, and what came before it is forgotten.
+ * <p>It follows protobuf's rule for a oneof: the last member wins, and earlier ones are dropped.
  */
 final class RecordPieces {
   private static final int RECORDS_TAG = bytesTag(OpaqueRecordBatch.RECORDS_FIELD_NUMBER);

@@ -18,8 +18,8 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Between the broker's errors and what travels: a gRPC status with {@link ErrorInfo}, or a {@link
- * Failure} inside an answer. Code and retry class stand beside each reason in errors.proto. Any
+ * Converts broker errors to and from their wire forms: a gRPC status with {@link ErrorInfo}, or a
+ * {@link Failure} in a response. errors.proto defines each reason's code and retry class. Any
  * thread.
  */
 public final class Statuses {
@@ -72,7 +72,7 @@ public final class Statuses {
         failure.getReason(), failure.getCode(), failure.getMessage(), failure.getMetadataMap(), 0);
   }
 
-  /** What a future's exception is about. */
+  /** The cause inside a future's exception. */
   public static Throwable unwrap(Throwable thrown) {
     Throwable cause = thrown;
     while (cause.getCause() != null

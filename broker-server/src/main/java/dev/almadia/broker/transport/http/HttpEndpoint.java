@@ -19,9 +19,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Metrics and health for machines. Apart from gRPC, with two threads of its own, so that it answers
- * when gRPC is saturated; further requests wait in a short queue, and beyond that are closed. So
- * are those that do not arrive, and answers that are not read, in time: each holds a thread.
+ * Serves metrics and health over HTTP. It has two threads of its own, so it responds even when gRPC
+ * is saturated. Further requests wait in a short queue, and are closed when that is full. Slow
+ * requests and unread responses are closed too, because each holds a thread.
  */
 public final class HttpEndpoint implements AutoCloseable {
   private static final int THREADS = 2;

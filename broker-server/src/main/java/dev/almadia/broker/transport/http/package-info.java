@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Metrics and health for machines. */
+/** The HTTP port for metrics and health checks. */
 @NullMarked
 package dev.almadia.broker.transport.http;
 

@@ -16,9 +16,9 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Reads what a data stream brings, so that each payload goes from the transport's buffers into an
- * array of its own, which the entry then keeps: protobuf would copy it three times on its way.
- * Writes as gRPC does. Any thread.
+ * Parses a data stream so that each payload is copied once, from the transport's buffers into the
+ * array that its entry keeps. Protobuf's parser would copy it three times. Serialization is
+ * unchanged. Any thread.
  */
 final class DataMarshaller implements Marshaller<DataRequest> {
   private static final int HELLO_TAG = bytesTag(DataRequest.HELLO_FIELD_NUMBER);

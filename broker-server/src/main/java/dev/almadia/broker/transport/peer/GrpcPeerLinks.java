@@ -3,6 +3,8 @@ package dev.almadia.broker.transport.peer;
 
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -26,13 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Links to all other brokers: each opens a control and a data stream to each other one, so a pair
- * has four. Streams carry one way; answers travel on the receiver's own streams. Any thread.
+ * The Raft links to all other brokers. Each broker opens a control stream and a data stream to each
+ * peer, so a pair has four. Streams are one-way; responses travel on the responder's own streams.
+ * Any thread.
  */
 public final class GrpcPeerLinks implements PeerNetwork {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcPeerLinks.class);
 
-  private final PeerContext world;
+  private final PeerContext peerContext;
   private final PeerInbox inbox;
   private final MeterRegistry meters;
   private final Function<Endpoint, ManagedChannel> channels;
@@ -58,13 +61,13 @@ public final class GrpcPeerLinks implements PeerNetwork {
 
     Peer(GrpcPeerLinks links, int brokerId) {
       state = new PeerState(brokerId, links.inbox);
-      outbound = new OutboundPeer(brokerId, links.world, state, links::channelTo);
+      outbound = new OutboundPeer(brokerId, links.peerContext, state, links::channelTo);
     }
   }
 
   /** Links that bring what arrives to the inbox; nothing is connected yet. */
-  public GrpcPeerLinks(PeerContext world, PeerInbox inbox, MeterRegistry meters) {
-    this(world, inbox, meters, OutboundPeer::nettyChannel);
+  public GrpcPeerLinks(PeerContext peerContext, PeerInbox inbox, MeterRegistry meters) {
+    this(peerContext, inbox, meters, OutboundPeer::nettyChannel);
   }
 
   /**
@@ -73,11 +76,11 @@ public final class GrpcPeerLinks implements PeerNetwork {
    * @param channels makes a new channel to an address; it is shut down with its link
    */
   public GrpcPeerLinks(
-      PeerContext world,
+      PeerContext peerContext,
       PeerInbox inbox,
       MeterRegistry meters,
       Function<Endpoint, ManagedChannel> channels) {
-    this.world = world;
+    this.peerContext = peerContext;
     this.channels = channels;
     this.inbox = inbox;
     this.meters = meters;
@@ -96,7 +99,7 @@ public final class GrpcPeerLinks implements PeerNetwork {
   @Override
   public void connectTo(Collection<Integer> brokerIds) {
     for (int brokerId : brokerIds) {
-      if (brokerId != world.self() && !closed) {
+      if (brokerId != peerContext.self() && !closed) {
         Peer ignored = peer(brokerId);
       }
     }
@@ -108,10 +111,10 @@ public final class GrpcPeerLinks implements PeerNetwork {
       peer.outbound.recheck();
       for (PeerServer.InboundStream stream : peer.inbound.values()) {
         PeerHello hello = stream.hello();
-        BrokerError refusal = hello == null ? null : rules().refusalOf(hello);
-        if (hello != null && refusal != null) {
-          refused(hello.getBrokerId(), refusal);
-          stream.end(Statuses.toException(refusal).getStatus());
+        Decision<Ok> checked = hello == null ? Decision.ok() : rules().check(hello);
+        if (hello != null && checked.isRefused()) {
+          refused(hello.getBrokerId(), checked.error());
+          stream.end(Statuses.toException(checked.error()).getStatus());
         }
       }
     }
@@ -159,11 +162,11 @@ public final class GrpcPeerLinks implements PeerNetwork {
   }
 
   HelloRules rules() {
-    return world.rules();
+    return peerContext.rules();
   }
 
   int self() {
-    return world.self();
+    return peerContext.self();
   }
 
   void received(int from, PeerBatch batch) {

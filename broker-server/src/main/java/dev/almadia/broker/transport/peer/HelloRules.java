@@ -3,6 +3,8 @@ package dev.almadia.broker.transport.peer;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
@@ -11,12 +13,12 @@ import dev.almadia.v1.ErrorReason;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Who may be a peer. Both sides of a stream check, and established links are checked again when the
- * metadata change: after a restart of all brokers the metadata come later than the first hello, and
- * a broker that lost its disk must not get to vote in between for longer than that. Any thread.
+ * Decides from its hello whether a broker may be a peer. Both ends of a stream check it, and check
+ * again when the metadata changes. After a restart of all brokers, the first hello precedes the
+ * metadata, and a broker that lost its disk must stop voting as soon as the metadata shows it. Any
+ * thread.
  */
 public final class HelloRules {
   /** Version of the protocol. */
@@ -27,7 +29,7 @@ public final class HelloRules {
   private final Supplier<String> clusterId;
   private final Supplier<MetadataImage> images;
   private final Supplier<Set<Integer>> expected;
-  private final PeerNotes notes;
+  private final HelloExtension extension;
 
   /**
    * Who a broker is.
@@ -42,13 +44,16 @@ public final class HelloRules {
    * @param expected brokers that are expected before metadata know any
    */
   public HelloRules(
-      Self self, Supplier<MetadataImage> images, Supplier<Set<Integer>> expected, PeerNotes notes) {
+      Self self,
+      Supplier<MetadataImage> images,
+      Supplier<Set<Integer>> expected,
+      HelloExtension extension) {
     this.self = self.brokerId();
     this.incarnation = self.incarnation();
     this.clusterId = self.clusterId();
     this.images = images;
     this.expected = expected;
-    this.notes = notes;
+    this.extension = extension;
   }
 
   /** This broker's own hello. */
@@ -62,72 +67,76 @@ public final class HelloRules {
             .setToBrokerId(brokerId)
             .setMetadataRevision(images.get().revision())
             .setFeatureLevel(FeatureLevels.NEWEST);
-    notes.addTo(hello);
+    extension.addTo(hello);
     return hello.build();
   }
 
   /** The sender of this hello, which has just come, is a peer from now on. */
   public void met(PeerHello hello) {
-    notes.met(hello);
+    extension.met(hello);
   }
 
   /** A peer has refused the hello of this broker. */
   public void refused(BrokerError refusal) {
-    notes.refused(refusal);
+    extension.refused(refusal);
   }
 
-  /** Why the sender of this hello may not be a peer; null if it may. */
-  public @Nullable BrokerError refusalOf(PeerHello hello) {
+  /** Checks whether the sender of this hello may be a peer. */
+  public Decision<Ok> check(PeerHello hello) {
     int peer = hello.getBrokerId();
     if (hello.getProtocol() != PROTOCOL) {
-      return refusal("speaks version " + hello.getProtocol() + " of the protocol", peer);
+      return Decision.refuse(
+          refusal("speaks version " + hello.getProtocol() + " of the protocol", peer));
     }
     if (hello.getToBrokerId() != self) {
-      return refusal("looks for broker " + hello.getToBrokerId() + ", this is " + self, peer);
+      return Decision.refuse(
+          refusal("looks for broker " + hello.getToBrokerId() + ", this is " + self, peer));
     }
     String own = clusterId.get();
     if (!own.isEmpty() && !hello.getClusterId().isEmpty() && !own.equals(hello.getClusterId())) {
-      return BrokerError.of(
-          ErrorReason.ERROR_REASON_WRONG_CLUSTER,
-          "Broker "
-              + peer
-              + " belongs to cluster "
-              + hello.getClusterId()
-              + ", broker "
-              + self
-              + " to cluster "
-              + own
-              + "; correct initial-brokers or data of the one that is wrong",
-          "cluster_id",
-          own,
-          "peer_cluster_id",
-          hello.getClusterId());
+      return Decision.refuse(
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_WRONG_CLUSTER,
+              "Broker "
+                  + peer
+                  + " belongs to cluster "
+                  + hello.getClusterId()
+                  + ", broker "
+                  + self
+                  + " to cluster "
+                  + own
+                  + "; correct initial-brokers or data of the one that is wrong",
+              "cluster_id",
+              own,
+              "peer_cluster_id",
+              hello.getClusterId()));
     }
     MetadataImage image = images.get();
     if (image.wasGivenUp(peer, hello.getIncarnation())) {
-      return ClusterErrors.brokerDecommissioned(peer);
+      return Decision.refuse(ClusterErrors.brokerDecommissioned(peer));
     }
     if (hello.getFeatureLevel() < image.featureLevel()) {
-      return ClusterErrors.versionTooOld(List.of(peer), image.featureVersion());
+      return Decision.refuse(ClusterErrors.versionTooOld(List.of(peer), image.featureVersion()));
     }
     BrokerImage known = image.brokers().get(peer);
     if (peer == self || (known == null && !expected.get().contains(peer))) {
-      return refusal("is not a broker of this cluster", peer);
+      return Decision.refuse(refusal("is not a broker of this cluster", peer));
     }
-    // Who knows less cannot judge: it may still have to read that the peer's disk was replaced, and
-    // the peer may be the leader that it has to read it from.
+    // A broker with older metadata cannot judge. It may not have read yet that the peer's disk was
+    // replaced, and the peer may be the leader that must send it that entry.
     boolean knowsEnough = image.revision() >= hello.getMetadataRevision();
     if (known != null && knowsEnough && !known.incarnation().equals(hello.getIncarnation())) {
-      return BrokerError.of(
-          ErrorReason.ERROR_REASON_WRONG_INCARNATION,
-          "Broker "
-              + peer
-              + " is known with another data directory: it took the place of this one; stop this"
-              + " broker",
-          "broker_id",
-          peer);
+      return Decision.refuse(
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_WRONG_INCARNATION,
+              "Broker "
+                  + peer
+                  + " is known with another data directory: it took the place of this one; stop this"
+                  + " broker",
+              "broker_id",
+              peer));
     }
-    return notes.refusalOf(hello);
+    return extension.check(hello);
   }
 
   private static BrokerError refusal(String why, int peer) {

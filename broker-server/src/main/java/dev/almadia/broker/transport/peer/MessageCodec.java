@@ -25,7 +25,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** One Raft message as protobuf and back; heartbeats travel in columns instead. Pure. */
+/**
+ * Converts Raft messages to and from protobuf, except heartbeats, which are encoded in columns.
+ * Pure.
+ */
 final class MessageCodec {
   private MessageCodec() {}
 
@@ -111,7 +114,7 @@ final class MessageCodec {
     };
   }
 
-  /** A reset wipes a log, so nothing of it is believed that is not as it must be. */
+  /** Validates strictly, because a reset wipes a log. */
   private static Message reset(int from, int to, long term, ResetLog reset) {
     byte[] config = reset.getConfig().toByteArray();
     byte[] state = reset.getCheckpoint().toByteArray();
@@ -127,7 +130,7 @@ final class MessageCodec {
             && reset.getCheckpointTerm() <= term
             && reset.getCrc32C() == checksum(config, state);
     if (!isSound) {
-      throw new IllegalArgumentException("a reset that cannot be, to " + reset.getStartIndex());
+      throw new IllegalArgumentException("an invalid reset, to " + reset.getStartIndex());
     }
     LogStart start =
         new LogStart(

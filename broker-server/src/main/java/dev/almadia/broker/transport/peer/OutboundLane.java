@@ -10,12 +10,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * One stream to a peer, from its start to its end; a new stream is a new lane, so that frames meant
- * for the old one are never sent on it. Any thread may offer.
+ * One outbound stream to a peer. Each new stream gets a new lane, so frames for the old stream are
+ * never sent on it. Any thread may offer frames.
  *
- * <p>A gRPC call may be used by one thread at a time. Whoever offers takes the turn if nobody has
- * it, and sends as long as the transport is ready; whoever comes meanwhile leaves its frame in the
- * queue and goes. What waits is bounded in bytes.
+ * <p>Only one thread at a time may use a gRPC call. The first offering thread sends while the
+ * transport is ready; other threads queue their frames and return. The queue is bounded in bytes.
  *
  * @param <Q> type of the stream's messages
  */

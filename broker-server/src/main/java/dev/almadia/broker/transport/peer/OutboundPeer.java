@@ -3,6 +3,8 @@ package dev.almadia.broker.transport.peer;
 
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.ControlRequest;
@@ -29,13 +31,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Our two streams to one peer. Keeps trying: after an end it connects again, 50 ms later at first
- * and 1 s at most, each time with a new channel, because a channel's own back-off grows to minutes
- * and its state would let calls fail that a new connection could serve. Where several addresses are
- * known, each failure leads to the next one.
+ * Maintains the two outbound streams to one peer. It reconnects with a backoff from 50 ms to 1 s,
+ * and tries the next known address after each failure. Each attempt uses a new channel: a channel's
+ * own backoff grows to minutes, and would fail calls that a new connection could serve.
  *
- * <p>Life of an attempt: channel, both streams with a hello, both answers checked, up; whatever
- * ends one stream ends the attempt. All of it runs on the timer thread, but {@link #send}.
+ * <p>An attempt opens a channel, sends a hello on both streams and checks both responses. It ends
+ * when either stream ends. Everything except {@link #send} runs on the timer thread.
  */
 final class OutboundPeer {
   private static final long BACKOFF_MIN_MS = 50;
@@ -54,14 +55,14 @@ final class OutboundPeer {
   private static final int READY_BYTES = 1 << 20;
 
   private final int brokerId;
-  private final PeerContext world;
+  private final PeerContext peerContext;
   private final Function<Endpoint, ManagedChannel> channels;
   private final PeerState state;
-  private final PeerProblems problems;
+  private final PeerProblemLog problems;
   private final ScheduledExecutorService timers;
   private long backoffMs = BACKOFF_MIN_MS;
 
-  /** Attempts that did not come up since the last one that did. */
+  /** Failed attempts since the last successful one. */
   private int failures;
 
   private boolean closed;
@@ -75,15 +76,15 @@ final class OutboundPeer {
    */
   OutboundPeer(
       int brokerId,
-      PeerContext world,
+      PeerContext peerContext,
       PeerState state,
       Function<Endpoint, ManagedChannel> channels) {
     this.brokerId = brokerId;
     this.channels = channels;
-    this.world = world;
+    this.peerContext = peerContext;
     this.state = state;
-    this.timers = world.timers();
-    this.problems = new PeerProblems(brokerId, world.nanoTime());
+    this.timers = peerContext.timers();
+    this.problems = new PeerProblemLog(brokerId, peerContext.nanoTime());
   }
 
   /** A channel over the machine's own network. */
@@ -142,9 +143,9 @@ final class OutboundPeer {
         () -> {
           Attempt attempt = current;
           PeerHello hello = attempt == null ? null : attempt.hello;
-          BrokerError refusal = hello == null ? null : world.rules().refusalOf(hello);
-          if (attempt != null && refusal != null) {
-            ended(attempt, Statuses.toException(refusal).getStatus());
+          Decision<Ok> checked = hello == null ? Decision.ok() : peerContext.rules().check(hello);
+          if (attempt != null && checked.isRefused()) {
+            ended(attempt, Statuses.toException(checked.error()).getStatus());
           }
         },
         0);
@@ -164,7 +165,7 @@ final class OutboundPeer {
   }
 
   private void attempt() {
-    List<Endpoint> addresses = world.addresses().of(brokerId);
+    List<Endpoint> addresses = peerContext.addresses().of(brokerId);
     if (closed || current != null || addresses.isEmpty()) {
       return;
     }
@@ -203,24 +204,24 @@ final class OutboundPeer {
     if (current != attempt) {
       return;
     }
-    BrokerError refusal = world.rules().refusalOf(hello);
-    if (refusal != null || hello.getBrokerId() != brokerId) {
+    Decision<Ok> checked = peerContext.rules().check(hello);
+    if (checked.isRefused() || hello.getBrokerId() != brokerId) {
       Status status =
-          refusal != null
-              ? Statuses.toException(refusal).getStatus()
+          checked.isRefused()
+              ? Statuses.toException(checked.error()).getStatus()
               : Status.FAILED_PRECONDITION.withDescription(
                   "the address is that of broker " + hello.getBrokerId());
       ended(attempt, status);
       return;
     }
-    world.rules().met(hello);
+    peerContext.rules().met(hello);
     attempt.hello = hello;
     lane.opened();
     if (attempt.isUp()) {
       backoffMs = BACKOFF_MIN_MS;
       failures = 0;
       problems.solved(attempt.address);
-      world.addresses().reached(brokerId, attempt.address);
+      peerContext.addresses().reached(brokerId, attempt.address);
       state.set(PeerState.Part.OUTBOUND, true);
     }
   }
@@ -240,7 +241,7 @@ final class OutboundPeer {
 
   /** One try, from its channel to its end. */
   private final class Attempt {
-    private final long startNanos = world.nanoTime().getAsLong();
+    private final long startNanos = peerContext.nanoTime().getAsLong();
     private final Endpoint address;
     private final ManagedChannel channel;
     private final ClientCall<ControlRequest, ControlResponse> controlCall;
@@ -258,12 +259,12 @@ final class OutboundPeer {
           new OutboundLane<>(
               controlCall,
               frame -> ControlRequest.newBuilder().setFrame(frame).build(),
-              world.queueBytesMax());
+              peerContext.queueBytesMax());
       data =
           new OutboundLane<>(
               dataCall,
               frame -> DataRequest.newBuilder().setFrame(frame).build(),
-              world.queueBytesMax());
+              peerContext.queueBytesMax());
     }
 
     private <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method) {
@@ -271,7 +272,7 @@ final class OutboundPeer {
     }
 
     void begin() {
-      PeerHello own = world.rules().helloTo(brokerId);
+      PeerHello own = peerContext.rules().helloTo(brokerId);
       begin(
           controlCall,
           control,
@@ -303,7 +304,7 @@ final class OutboundPeer {
               }
               BrokerError refusal = Statuses.errorOf(status.asRuntimeException(trailers));
               if (refusal != null) {
-                world.rules().refused(refusal);
+                peerContext.rules().refused(refusal);
               }
               later(() -> ended(Attempt.this, status), 0);
             }
@@ -314,7 +315,7 @@ final class OutboundPeer {
     }
 
     long ageNanos() {
-      return world.nanoTime().getAsLong() - startNanos;
+      return peerContext.nanoTime().getAsLong() - startNanos;
     }
 
     boolean isUp() {

@@ -4,7 +4,7 @@ package dev.almadia.broker.transport.peer;
 import dev.almadia.broker.config.Endpoint;
 import java.util.List;
 
-/** Where the internal ports of the other brokers are. Any thread. */
+/** The internal addresses of the other brokers. Any thread. */
 public interface PeerAddresses {
   /** Addresses at which a broker may be, the likeliest first; empty if none is known. */
   List<Endpoint> of(int brokerId);

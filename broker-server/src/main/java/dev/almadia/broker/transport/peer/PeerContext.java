@@ -5,14 +5,14 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 
 /**
- * What links need from the broker.
+ * The dependencies of the links.
  *
- * @param self this broker
- * @param rules who may be a peer
- * @param addresses where the others are
- * @param timers one thread; all of a link's state belongs to it
+ * @param self this broker's id
+ * @param rules decides who may be a peer
+ * @param addresses the addresses of the other brokers
+ * @param timers the single thread that owns all link state
  * @param nanoTime monotonic clock
- * @param queueBytesMax what may wait on each stream
+ * @param queueBytesMax maximum bytes queued per stream
  */
 public record PeerContext(
     int self,

@@ -13,28 +13,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which other brokers are heard. Any thread, but {@link #turn}, which the timer thread calls.
+ * Detects silent brokers. Any thread; the timer thread calls {@link #turn}.
  *
- * <p>The connections to a broker that is cut off or frozen stand for many seconds, and calls that
- * are sent there wait as long. Raft notices after an election timeout, but only where a replica
- * follows a leader. So here every batch of the links counts as a sign of life, and who has nothing
- * to say sends an empty one: then silence means something between any two brokers.
+ * <p>Connections to a partitioned or frozen broker stay open for many seconds, and calls to it wait
+ * as long. Raft notices after an election timeout, but only between a follower and its leader. Here
+ * every batch on a link counts as a heartbeat, and an idle broker sends empty batches. Silence is
+ * therefore meaningful between any two brokers.
  *
- * <p>Silence is counted in turns, not in time: a process that stood still itself has missed the
- * turns too, and suspects nobody.
+ * <p>Silence is counted in turns, not in time. A process that was paused itself has missed the
+ * turns too, and suspects no peer.
  *
- * <pre>
- *   1 | 2 3   1 hears neither: it is cut off, and calls that need another broker fail there at once
- *             2 and 3 hear each other: calls to 1 end, and go to the next leader
- * </pre>
+ * <p>Example: broker 1 is separated from 2 and 3. It is cut off, and at once fails calls that need
+ * another broker. Brokers 2 and 3 cancel their calls to 1 and send them to the next leader.
  */
 public final class PeerFailureDetector {
   private static final Logger LOG = LoggerFactory.getLogger(PeerFailureDetector.class);
 
-  /** After so many turns without a word to a broker one is sent. */
+  /** Idle turns after which an empty batch is sent. */
   private static final int QUIET_TURNS = 2;
 
-  /** A busy machine is silent for moments, however hasty its elections are. */
+  /** A lower bound, because a busy machine pauses however short the election timeout is. */
   private static final int SILENT_TURNS_MIN = 10;
 
   private static final PeerBatch SIGN = new PeerBatch(List.of(), List.of());
@@ -57,10 +55,10 @@ public final class PeerFailureDetector {
   }
 
   /**
-   * Nobody is silent yet.
+   * Creates a detector that suspects no peer yet.
    *
-   * @param silentTurnsMax so many turns without a word make a broker silent
-   * @param onSilence hears of each broker that falls silent, on the timer thread
+   * @param silentTurnsMax turns without a message after which a broker is silent
+   * @param onSilence called on the timer thread for each broker that falls silent
    */
   public PeerFailureDetector(int silentTurnsMax, IntConsumer onSilence) {
     this.silentTurnsMax = Math.max(SILENT_TURNS_MIN, silentTurnsMax);
@@ -79,7 +77,7 @@ public final class PeerFailureDetector {
     };
   }
 
-  /** A broker said something. */
+  /** Records a message from a broker. */
   public void heard(int brokerId) {
     Peer peer = peers.get(brokerId);
     if (peer != null && !peer.heard) {
@@ -120,16 +118,16 @@ public final class PeerFailureDetector {
       peer.silentTurns = 0;
       if (peer.silent) {
         peer.silent = false;
-        LOG.info("hears broker {} again", brokerId);
+        LOG.info("broker {} responds again", brokerId);
       }
     } else if (!peer.silent && ++peer.silentTurns >= silentTurnsMax) {
       peer.silent = true;
-      LOG.info("hears nothing of broker {}", brokerId);
+      LOG.info("broker {} is silent", brokerId);
       onSilence.accept(brokerId);
     }
   }
 
-  /** Whether nothing was heard of a broker for some time. False for who is not in the cluster. */
+  /** Whether a broker is silent. False for brokers outside the cluster. */
   public boolean isSilent(int brokerId) {
     Peer peer = peers.get(brokerId);
     return peer != null && peer.silent;

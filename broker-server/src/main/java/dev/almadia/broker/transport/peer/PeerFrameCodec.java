@@ -25,16 +25,16 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches as frames and back. Pure: no state, any thread.
+ * Converts batches of Raft messages to and from frames. Stateless; any thread.
  *
- * <p>Every byte of a frame is under a checksum: the header under the frame's own, a payload under
- * its entry's, which stands in the header and covers group and index too. A frame whose number of
- * payloads is not that of its entries is damaged as well, so a flipped tag cannot hide a payload.
+ * <p>Checksums cover every byte. The frame's checksum covers the header. The header holds each
+ * entry's checksum, which covers payload, Raft group and index. The numbers of payloads and entries
+ * must match, so a corrupted tag cannot hide a payload.
  *
- * <p>A batch becomes several frames if it is large, so that a frame stays well below what the
- * receiver takes. Heartbeats follow the other messages of their frame; Raft bears that.
+ * <p>A large batch is split, so that frames stay well below the receiver's limit. Heartbeats follow
+ * the other messages of their frame, which Raft tolerates.
  *
- * <p>A message that only a newer version can read says so of its group, and of no other.
+ * <p>A message that needs a newer version affects only its own Raft group.
  */
 public final class PeerFrameCodec {
   /** Bytes of payloads after which a frame is closed. A larger single message goes alone. */

@@ -6,7 +6,7 @@ import io.grpc.BindableService;
 import java.util.Collection;
 import java.util.List;
 
-/** The links of Raft to the other brokers, as the broker manages them. Any thread. */
+/** Manages the Raft links to the other brokers. Any thread. */
 public interface PeerNetwork extends PeerLinks, AutoCloseable {
   /** Keeps links to these brokers from now on. */
   void connectTo(Collection<Integer> brokerIds);

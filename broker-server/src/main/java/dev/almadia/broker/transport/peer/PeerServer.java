@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.peer;
 
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.ControlRequest;
 import dev.almadia.internal.v1.ControlResponse;
@@ -22,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The other brokers' streams to here. Each stream is used by one event loop at a time. A damaged
- * frame is dropped and counted, and ends the stream: what follows it on the same connection is not
- * to be trusted, and the sender's next stream starts afresh.
+ * Accepts the inbound streams of other brokers. One event loop at a time uses a stream. A corrupted
+ * frame is dropped and counted, and ends its stream, because later data on that connection cannot
+ * be trusted. The sender then opens a new stream.
  */
 final class PeerServer implements BindableService {
   private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
@@ -112,11 +113,11 @@ final class PeerServer implements BindableService {
         end(Status.INVALID_ARGUMENT.withDescription("the first message must be a hello"));
         return;
       }
-      BrokerError refusal = links.rules().refusalOf(first);
-      if (refusal != null) {
-        links.refused(first.getBrokerId(), refusal);
+      Decision<Ok> checked = links.rules().check(first);
+      if (checked.isRefused()) {
+        links.refused(first.getBrokerId(), checked.error());
         ended = true;
-        answers.onError(Statuses.toException(refusal));
+        answers.onError(Statuses.toException(checked.error()));
         return;
       }
       links.rules().met(first);

@@ -6,9 +6,9 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Which streams with one peer are up: ours to it, and its two to us. Raft hears "connected" when
- * all are, and "disconnected" as soon as one is not. Any thread; the lock is held for the two calls
- * to the inbox, which never block, so that Raft hears them in the order in which they happened.
+ * Tracks the streams with one peer. Raft is told "connected" when all are up, and "disconnected" as
+ * soon as one is down. Any thread. The lock is held during these notifications, which never block,
+ * so Raft receives them in order.
  */
 final class PeerState {
   /** Streams that a peer can have with us. */

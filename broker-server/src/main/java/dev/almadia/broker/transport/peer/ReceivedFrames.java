@@ -7,15 +7,15 @@ import dev.almadia.raft.link.PeerBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The frames that a stream brought last. Idle groups say the same at each beat; so a frame with the
- * same bytes as one before is the same batch, and thousands of messages are not made again. What
- * comes out is always what the codec would make. One thread at a time, as its stream.
+ * Caches the last decoded frames of a stream. Idle Raft groups repeat the same heartbeats, so a
+ * frame with identical bytes reuses its batch instead of decoding thousands of messages. The result
+ * always equals the codec's. One thread at a time.
  */
 final class ReceivedFrames {
   /** Beats and answers come in turns, apart for each shard of the sender. */
   private static final int FRAMES_MAX = 4;
 
-  /** Less is decoded as fast, and would take the place of more. */
+  /** Smaller frames decode just as fast, and would evict larger ones. */
   private static final int BYTES_MIN = 128;
 
   private record Received(int from, int crc, ByteString header, PeerBatch batch) {}

@@ -8,15 +8,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The frames last made for a peer. Idle groups say the same at each beat, with the same objects; so
- * a batch of what was said before has the frames that it had then, and thousands of groups are not
- * encoded again. What comes out is always what the codec would make. Any thread.
+ * Caches the last encoded frames for a peer. Idle Raft groups repeat the same heartbeat objects, so
+ * an identical batch reuses its frames instead of encoding thousands of messages. The result always
+ * equals the codec's. Any thread.
  */
 final class SentFrames {
   /** Beats and answers leave in turns, apart for each shard. */
   private static final int FRAMES_MAX = 4;
 
-  /** Less is encoded faster than it is found, and would take the place of more. */
+  /** Smaller batches encode faster than a lookup, and would evict larger ones. */
   private static final int MESSAGES_MIN = 16;
 
   private record Sent(PeerBatch batch, List<PeerFrame> frames) {}

@@ -23,7 +23,7 @@ class BlockersTest {
 
     assertThat(operation.getMessage())
         .startsWith("waits: topics/orders/partitions/")
-        .contains("more: it is to have 3 replicas, and only brokers [")
+        .contains("more: it needs 3 replicas, and only brokers [")
         .contains("bring back one of [3], or add 1 broker with --join")
         .contains("topics alter orders --replication-factor 2")
         .doesNotContain("\n");
@@ -73,7 +73,7 @@ class BlockersTest {
 
   private void accept(Decision<AdminPlan> decision) {
     assertThat(decision).isInstanceOf(Decision.Accepted.class);
-    cluster.apply(((Decision.Accepted<AdminPlan>) decision).value().command());
+    cluster.apply(decision.value().command());
   }
 
   private Operation running() {

@@ -4,8 +4,8 @@ package dev.almadia.broker.cluster.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.cluster.core.BootstrapRules.Asker;
-import dev.almadia.broker.cluster.core.BootstrapRules.Decision;
 import dev.almadia.broker.cluster.core.BootstrapRules.Step;
+import dev.almadia.broker.cluster.core.BootstrapRules.Verdict;
 import dev.almadia.internal.v1.AskClusterResponse;
 import java.util.List;
 import java.util.Map;
@@ -24,87 +24,87 @@ final class BootstrapRulesTest {
         .addAllInitialBrokerIds(List.of(1, 2, 3));
   }
 
-  private static Decision decide(Asker asker, AskClusterResponse.Builder... answers) {
+  private static Verdict decide(Asker asker, AskClusterResponse.Builder... answers) {
     return BootstrapRules.decide(
         asker, List.of(answers).stream().map(AskClusterResponse.Builder::build).toList());
   }
 
-  private static String messageOf(Decision decision) {
-    return decision.error() == null ? "" : decision.error().message();
+  private static String messageOf(Verdict verdict) {
+    return verdict.error() == null ? "" : verdict.error().message();
   }
 
   @Test
   void formsWhenAllInitialBrokersHaveNothing() {
-    Decision decision = decide(THREE, fresh(1, "a"), fresh(2, "b"));
-    assertThat(decision.step()).isEqualTo(Step.FORM);
-    assertThat(decision.formWith()).isEqualTo(Map.of(1, "a", 2, "b", 3, "c"));
+    Verdict verdict = decide(THREE, fresh(1, "a"), fresh(2, "b"));
+    assertThat(verdict.step()).isEqualTo(Step.FORM);
+    assertThat(verdict.formWith()).isEqualTo(Map.of(1, "a", 2, "b", 3, "c"));
   }
 
   @Test
   void aSingleBrokerAsksNobody() {
-    Decision decision = decide(new Asker(7, "x", "", new TreeSet<>(Set.of(7))));
-    assertThat(decision.step()).isEqualTo(Step.FORM);
-    assertThat(decision.formWith()).isEqualTo(Map.of(7, "x"));
+    Verdict verdict = decide(new Asker(7, "x", "", new TreeSet<>(Set.of(7))));
+    assertThat(verdict.step()).isEqualTo(Step.FORM);
+    assertThat(verdict.formWith()).isEqualTo(Map.of(7, "x"));
   }
 
   @Test
   void waitsForEveryInitialBrokerAndNamesWhoIsMissing() {
-    Decision decision = decide(THREE, fresh(1, "a"));
-    assertThat(decision.step()).isEqualTo(Step.WAIT);
-    assertThat(messageOf(decision)).contains("no answer from broker 2");
+    Verdict verdict = decide(THREE, fresh(1, "a"));
+    assertThat(verdict.step()).isEqualTo(Step.WAIT);
+    assertThat(messageOf(verdict)).contains("no answer from broker 2");
   }
 
   @Test
   void formsWithThoseWhoFormedWithExactlyThisDisk() {
     Map<Integer, String> with = Map.of(1, "a", 2, "b", 3, "c");
-    Decision decision =
+    Verdict verdict =
         decide(THREE, fresh(1, "a").setFormed(true).setClusterId("K").putAllFormedWith(with));
-    assertThat(decision.step()).isEqualTo(Step.FORM);
-    assertThat(decision.formWith()).isEqualTo(with);
+    assertThat(verdict.step()).isEqualTo(Step.FORM);
+    assertThat(verdict.formWith()).isEqualTo(with);
   }
 
   @Test
   void aLostDiskDoesNotFormAgainWithThoseWhoHaveFormed() {
-    Decision decision =
+    Verdict verdict =
         decide(
             THREE,
             fresh(1, "a").setFormed(true).putAllFormedWith(Map.of(1, "a", 2, "b", 3, "old")),
             fresh(2, "b"));
-    assertThat(decision.step()).isEqualTo(Step.WAIT);
-    assertThat(messageOf(decision)).contains("without this disk");
+    assertThat(verdict.step()).isEqualTo(Step.WAIT);
+    assertThat(messageOf(verdict)).contains("without this disk");
   }
 
   @Test
   void aLostDiskJoinsTheClusterThatIsThere() {
-    Decision decision =
+    Verdict verdict =
         decide(
             THREE,
             fresh(1, "a")
                 .setFormed(true)
                 .setClusterId("K")
                 .putAllFormedWith(Map.of(1, "a", 2, "b", 3, "old")));
-    assertThat(decision.step()).isEqualTo(Step.JOIN);
+    assertThat(verdict.step()).isEqualTo(Step.JOIN);
   }
 
   @Test
   void aDirectoryOfAnotherClusterIsRefused() {
     Asker asker = new Asker(3, "c", "L", new TreeSet<>(Set.of(1, 2, 3)));
-    Decision decision = decide(asker, fresh(1, "a").setFormed(true).setClusterId("K"));
-    assertThat(decision.step()).isEqualTo(Step.REFUSED);
-    assertThat(messageOf(decision)).contains("cluster L").contains("cluster K");
+    Verdict verdict = decide(asker, fresh(1, "a").setFormed(true).setClusterId("K"));
+    assertThat(verdict.step()).isEqualTo(Step.REFUSED);
+    assertThat(messageOf(verdict)).contains("cluster L").contains("cluster K");
   }
 
   @Test
   void whoWasDecommissionedWithItsDiskIsRefused() {
-    Decision decision =
+    Verdict verdict =
         decide(THREE, fresh(1, "a").setFormed(true).setClusterId("K").setDecommissioned(true));
-    assertThat(decision.step()).isEqualTo(Step.REFUSED);
-    assertThat(messageOf(decision)).contains("decommissioned").contains("empty one");
+    assertThat(verdict.step()).isEqualTo(Step.REFUSED);
+    assertThat(messageOf(verdict)).contains("decommissioned").contains("empty one");
   }
 
   @Test
   void brokersWithOtherInitialBrokersDoNotForm() {
-    Decision decision =
+    Verdict verdict =
         decide(
             THREE,
             fresh(1, "a"),
@@ -112,8 +112,8 @@ final class BootstrapRulesTest {
                 .setBrokerId(2)
                 .setIncarnation("b")
                 .addAllInitialBrokerIds(List.of(2, 3)));
-    assertThat(decision.step()).isEqualTo(Step.REFUSED);
-    assertThat(messageOf(decision)).contains("broker 2 has other initial-brokers [2, 3]");
+    assertThat(verdict.step()).isEqualTo(Step.REFUSED);
+    assertThat(messageOf(verdict)).contains("broker 2 has other initial-brokers [2, 3]");
   }
 
   @Test

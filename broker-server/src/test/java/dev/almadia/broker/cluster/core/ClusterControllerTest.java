@@ -122,10 +122,7 @@ class ClusterControllerTest {
   @Test
   void coordinatorsGetMoreReplicasOnceTheClusterHasGrown() {
     ToyCluster cluster = new ToyCluster(7, 1);
-    cluster.apply(
-        ((Decision.Accepted<MetadataCommand>)
-                TopicCommands.createCoordinators(cluster.image, id -> true, 1))
-            .value());
+    cluster.apply(TopicCommands.createCoordinators(cluster.image, id -> true, 1).value());
     cluster.register(2, true);
     steps(cluster, 100);
     assertThat(coordinatorReplicas(cluster)).as("two are no safer than one").containsOnly(1);
@@ -259,7 +256,7 @@ class ClusterControllerTest {
         if (!running.isEmpty()) {
           String name = running.get(random.nextInt(running.size())).name();
           if (Operations.cancel(image, name, 0) instanceof Decision.Accepted<MetadataCommand> ok) {
-            assertThat(cluster.apply(ok.value()).error()).isNull();
+            assertThat(cluster.apply(ok.value()).outcome()).isEqualTo(Decision.ok());
           }
         }
       }
@@ -291,7 +288,7 @@ class ClusterControllerTest {
 
   private static void apply(ToyCluster cluster, Decision<AdminPlan> decision) {
     if (decision instanceof Decision.Accepted<AdminPlan> order) {
-      assertThat(cluster.apply(order.value().command()).error()).isNull();
+      assertThat(cluster.apply(order.value().command()).outcome()).isEqualTo(Decision.ok());
     } else if (decision instanceof Decision.Refused<AdminPlan> refused) {
       assertThat(refused.error().message()).isNotEmpty().doesNotContain("\n");
     }

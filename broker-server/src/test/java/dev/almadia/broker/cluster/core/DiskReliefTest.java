@@ -64,7 +64,7 @@ class DiskReliefTest {
     disks.put(FULL, NO_ROOM);
     lookFor(SHORT_MILLIS);
     assertThat(toRelieve()).isEqualTo(FULL);
-    assertThat(cluster.apply(next()).error()).isNull();
+    assertThat(cluster.apply(next()).outcome()).isEqualTo(Decision.ok());
     return cluster.image.runningOperations().get(0);
   }
 
@@ -122,7 +122,8 @@ class DiskReliefTest {
     assertThat(relief.end(cluster.image, disks, cluster.nowMillis)).isNull();
 
     disks.put(FULL, ROOM);
-    assertThat(cluster.apply(relief.end(cluster.image, disks, cluster.nowMillis)).error()).isNull();
+    assertThat(cluster.apply(relief.end(cluster.image, disks, cluster.nowMillis)).outcome())
+        .isEqualTo(Decision.ok());
 
     OperationImage ended = cluster.image.operations().get(step.id());
     assertThat(ended.state()).isEqualTo(OperationState.OPERATION_STATE_DONE);
@@ -134,8 +135,7 @@ class DiskReliefTest {
     OperationImage step = begin();
     Decision<MetadataCommand> cancel =
         Operations.cancel(cluster.image, step.name(), cluster.nowMillis);
-    assertThat(cluster.apply(((Decision.Accepted<MetadataCommand>) cancel).value()).error())
-        .isNull();
+    assertThat(cluster.apply(cancel.value()).outcome()).isEqualTo(Decision.ok());
 
     cluster.nowMillis += 3_500_000;
     assertThat(toRelieve()).isZero();

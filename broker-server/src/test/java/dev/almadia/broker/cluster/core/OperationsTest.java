@@ -14,11 +14,11 @@ class OperationsTest {
   private final ToyCluster cluster = new ToyCluster(1, 3);
 
   private void accept(Decision<AdminPlan> decision) {
-    var unused = cluster.apply(((Decision.Accepted<AdminPlan>) decision).value().command());
+    var unused = cluster.apply(decision.value().command());
   }
 
   private List<Operation> behind(String pageToken) {
-    long endId = ((Decision.Accepted<Long>) Operations.endOf(pageToken)).value();
+    long endId = Operations.endOf(pageToken).value();
     return Operations.list(cluster.image, cluster.facts(), false, endId);
   }
 

@@ -66,9 +66,7 @@ class ProgressTest {
   @Test
   void aPlanSaysWhatItIsAbout() {
     AdminPlan order =
-        ((Decision.Accepted<AdminPlan>)
-                new AdminPlanner(image, facts(0), new AdminPlanner.Caller("ann", 0)).drain(2))
-            .value();
+        new AdminPlanner(image, facts(0), new AdminPlanner.Caller("ann", 0)).drain(2).value();
 
     Operation planned = Operations.planned(order);
 
@@ -90,7 +88,7 @@ class ProgressTest {
     }
     Decision<AdminPlan> decision =
         new AdminPlanner(image, facts(0), new AdminPlanner.Caller("test", 0)).move(moves);
-    image = Images.apply(image, ((Decision.Accepted<AdminPlan>) decision).value().command());
+    image = Images.apply(image, decision.value().command());
   }
 
   /** One broker of it is exchanged for the one that does not hold it. */

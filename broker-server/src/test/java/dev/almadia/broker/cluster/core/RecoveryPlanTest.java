@@ -3,7 +3,7 @@ package dev.almadia.broker.cluster.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.cluster.core.RecoveryPlan.Seen;
+import dev.almadia.broker.cluster.core.RecoveryPlan.Replica;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.raft.core.config.GroupConfig;
@@ -22,7 +22,7 @@ class RecoveryPlanTest {
   private static final GroupConfig THREE = GroupConfig.ofVoters(List.of(1, 2, 3));
 
   private final MetadataImage image = Images.with(Images.formed(5), "t", 1, 3);
-  private final NavigableMap<Long, List<Seen>> seen = new TreeMap<>();
+  private final NavigableMap<Long, List<Replica>> seen = new TreeMap<>();
 
   @Test
   void aGroupThatHasAQuorumIsLeftAlone() {
@@ -36,7 +36,7 @@ class RecoveryPlanTest {
   void theReplicaWithTheGreatestLastEntryGoesOnWithAllThatAreLeft() {
     seen.put(0L, List.of(at(1, FIVE, 3, 90), at(2, FIVE, 4, 10)));
 
-    RecoveryPlan.Group group = plan(3, 4, 5).groups().get(0);
+    RecoveryPlan.RaftGroup group = plan(3, 4, 5).groups().get(0);
 
     assertThat(group.groupId()).isZero();
     assertThat(group.survivor()).isEqualTo(at(2, FIVE, 4, 10));
@@ -63,7 +63,7 @@ class RecoveryPlanTest {
     seen.put(
         GROUP, List.of(at(4, GroupConfig.UNKNOWN, 9, 99), at(5, THREE, 9, 99), at(3, THREE, 2, 5)));
 
-    RecoveryPlan.Group group = plan(1, 2).groups().get(0);
+    RecoveryPlan.RaftGroup group = plan(1, 2).groups().get(0);
 
     assertThat(group.survivor()).isEqualTo(at(3, THREE, 2, 5));
     assertThat(group.voters()).containsExactly(3);
@@ -75,7 +75,7 @@ class RecoveryPlanTest {
     GroupConfig config = GroupConfig.ofVoters(List.of(1, next, 3));
     seen.put(GROUP, List.of(at(1, config, 2, 5), at(2, THREE, 1, 50)));
 
-    RecoveryPlan.Group group = plan(3).groups().get(0);
+    RecoveryPlan.RaftGroup group = plan(3).groups().get(0);
 
     assertThat(group.survivor()).isEqualTo(at(1, config, 2, 5));
     assertThat(group.voters()).containsExactly(1);
@@ -113,7 +113,7 @@ class RecoveryPlanTest {
     return RecoveryPlan.of(image, new TreeSet<>(Set.of(lost)), seen);
   }
 
-  private static Seen at(int replicaId, GroupConfig config, long term, long index) {
-    return new Seen(replicaId, config, term, index, index);
+  private static Replica at(int replicaId, GroupConfig config, long term, long index) {
+    return new Replica(replicaId, config, term, index, index);
   }
 }

@@ -4,7 +4,6 @@ package dev.almadia.broker.cluster.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
@@ -28,7 +27,7 @@ class UpgradesTest {
     upgrade(1);
     upgrade(2);
 
-    BrokerError early = ((Decision.Refused<?>) Upgrades.finish(image, 1)).error();
+    BrokerError early = Upgrades.finish(image, 1).error();
 
     assertThat(early.reason()).isEqualTo(ErrorReason.ERROR_REASON_VERSION_TOO_OLD);
     assertThat(early.message())
@@ -51,11 +50,10 @@ class UpgradesTest {
     upgrade(1);
     upgrade(2);
     upgrade(3);
-    MetadataCommand finish =
-        ((Decision.Accepted<MetadataCommand>) Upgrades.finish(image, 1)).value();
+    MetadataCommand finish = Upgrades.finish(image, 1).value();
     register(2, 0);
 
-    BrokerError error = MetadataImages.apply(image, image.revision() + 1, finish).error();
+    BrokerError error = MetadataImages.apply(image, image.revision() + 1, finish).outcome().error();
 
     assertThat(error).isNotNull();
     assertThat(error.reason()).isEqualTo(ErrorReason.ERROR_REASON_VERSION_TOO_OLD);
@@ -96,9 +94,7 @@ class UpgradesTest {
   }
 
   private void finish() {
-    image =
-        Images.apply(
-            image, ((Decision.Accepted<MetadataCommand>) Upgrades.finish(image, 1)).value());
+    image = Images.apply(image, Upgrades.finish(image, 1).value());
   }
 
   private void upgrade(int brokerId) {
@@ -118,6 +114,6 @@ class UpgradesTest {
                         .setFeatureLevel(featureLevel))
                 .build());
     image = result.image();
-    return result.error();
+    return result.outcome().isRefused() ? result.outcome().error() : null;
   }
 }

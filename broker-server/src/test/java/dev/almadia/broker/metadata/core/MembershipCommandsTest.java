@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Commands;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Images;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.EndOperation;
@@ -341,6 +342,7 @@ class MembershipCommandsTest {
     BrokerError error =
         MetadataImages.apply(
                 image, 99, Commands.state(2, BrokerState.BROKER_STATE_DRAINING).build())
+            .outcome()
             .error();
 
     assertThat(error.reason()).isEqualTo(ErrorReason.ERROR_REASON_QUORUM_AT_RISK);
@@ -363,6 +365,7 @@ class MembershipCommandsTest {
     BrokerError error =
         MetadataImages.apply(
                 image, 99, Commands.state(3, BrokerState.BROKER_STATE_DECOMMISSIONING).build())
+            .outcome()
             .error();
 
     assertThat(error.reason()).isEqualTo(ErrorReason.ERROR_REASON_NOT_ENOUGH_BROKERS);
@@ -378,18 +381,19 @@ class MembershipCommandsTest {
   @Test
   void aBrokerCannotBeDecommissionedOutOfTheMajorityOfThoseWhoAreThere() {
     assertThat(
-            BrokerStates.refusalOf(image, 2, BrokerState.BROKER_STATE_DECOMMISSIONING, Set.of(3)))
+            BrokerStates.check(image, 2, BrokerState.BROKER_STATE_DECOMMISSIONING, Set.of(3))
+                .error())
         .extracting(BrokerError::reason)
         .isEqualTo(ErrorReason.ERROR_REASON_QUORUM_AT_RISK);
+    assertThat(BrokerStates.check(image, 3, BrokerState.BROKER_STATE_DECOMMISSIONING, Set.of(3)))
+        .isEqualTo(Decision.ok());
     assertThat(
-            BrokerStates.refusalOf(image, 3, BrokerState.BROKER_STATE_DECOMMISSIONING, Set.of(3)))
-        .isNull();
-    assertThat(
-            BrokerStates.refusalOf(
-                formed(1), 1, BrokerState.BROKER_STATE_DECOMMISSIONING, Set.of()))
+            BrokerStates.check(formed(1), 1, BrokerState.BROKER_STATE_DECOMMISSIONING, Set.of())
+                .error())
         .extracting(BrokerError::reason)
         .isEqualTo(ErrorReason.ERROR_REASON_NOT_ENOUGH_BROKERS);
-    assertThat(BrokerStates.refusalOf(formed(1), 1, BrokerState.BROKER_STATE_DRAINING, Set.of()))
+    assertThat(
+            BrokerStates.check(formed(1), 1, BrokerState.BROKER_STATE_DRAINING, Set.of()).error())
         .extracting(BrokerError::reason)
         .isEqualTo(ErrorReason.ERROR_REASON_QUORUM_AT_RISK);
   }
@@ -501,8 +505,10 @@ class MembershipCommandsTest {
   private void assertRefused(ErrorReason reason, MetadataCommand.Builder... commands) {
     for (MetadataCommand.Builder command : commands) {
       MetadataResult result = MetadataImages.apply(image, image.revision() + 1, command.build());
-      assertThat(result.error()).as("%s", command).isNotNull();
-      assertThat(result.error().reason()).as("%s", result.error()).isEqualTo(reason);
+      assertThat(result.outcome().isRefused()).as("%s", command).isTrue();
+      assertThat(result.outcome().error().reason())
+          .as("%s", result.outcome().error())
+          .isEqualTo(reason);
     }
   }
 

@@ -4,6 +4,7 @@ package dev.almadia.broker.metadata.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.internal.v1.Assignment;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.CreateTopic;
@@ -173,10 +174,10 @@ class MetadataImagesTest {
         Entry.seal(0, new EntryId(1, 4), new EntryDraft(EntryKind.NOOP, 0, 0, new byte[0])));
 
     assertThat(heard).containsExactly(1L);
-    assertThat(machine.resultOf(1).error()).isNull();
-    assertThat(machine.resultOf(2).error().reason())
+    assertThat(machine.resultOf(1).outcome()).isEqualTo(Decision.ok());
+    assertThat(machine.resultOf(2).outcome().error().reason())
         .isEqualTo(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND);
-    assertThat(machine.resultOf(3).error().reason())
+    assertThat(machine.resultOf(3).outcome().error().reason())
         .isEqualTo(ErrorReason.ERROR_REASON_INVALID_ARGUMENT);
     assertThat(machine.image().revision()).isEqualTo(4);
   }
@@ -239,7 +240,7 @@ class MetadataImagesTest {
   private BrokerError apply(MetadataCommand.Builder command) {
     MetadataResult result = MetadataImages.apply(image, image.revision() + 1, command.build());
     image = result.image();
-    return result.error();
+    return result.outcome().isRefused() ? result.outcome().error() : null;
   }
 
   private static Entry entry(long index, byte[] payload) {

@@ -4,6 +4,7 @@ package dev.almadia.broker.transport.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
@@ -19,14 +20,15 @@ class HelloRulesTest {
     MetadataImage released = Images.formed(2);
     MetadataImage upgraded = upgraded();
 
-    assertThat(rulesOf(1, released).refusalOf(older(rulesOf(2, released)))).isNull();
-    BrokerError refusal = rulesOf(1, upgraded).refusalOf(older(rulesOf(2, upgraded)));
+    assertThat(rulesOf(1, released).check(older(rulesOf(2, released)))).isEqualTo(Decision.ok());
+    BrokerError refusal = rulesOf(1, upgraded).check(older(rulesOf(2, upgraded))).error();
 
     assertThat(refusal).isNotNull();
     assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_VERSION_TOO_OLD);
     assertThat(refusal.message())
         .isEqualTo("Broker 2 runs an older version: install 0.2.0 or later there");
-    assertThat(rulesOf(1, upgraded).refusalOf(rulesOf(2, upgraded).helloTo(1))).isNull();
+    assertThat(rulesOf(1, upgraded).check(rulesOf(2, upgraded).helloTo(1)))
+        .isEqualTo(Decision.ok());
   }
 
   private static MetadataImage upgraded() {
@@ -49,7 +51,7 @@ class HelloRulesTest {
         new HelloRules.Self(brokerId, "i" + brokerId, () -> "c"),
         () -> image,
         () -> Set.of(1, 2),
-        new PeerNotes() {
+        new HelloExtension() {
           @Override
           public void addTo(PeerHello.Builder hello) {}
 

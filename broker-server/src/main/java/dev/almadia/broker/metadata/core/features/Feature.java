@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core.features;
 
-/** What a cluster uses only when all of its brokers know it. */
+/** A feature that a cluster enables only when all its brokers support it. */
 public enum Feature {
   /** ResetOffsets with {@code shift} is carried out once for each {@code request_id}. */
   RESET_REQUEST_IDS("reset-request-ids", 1),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core.frozen;
 
-/** How much there can be of what entries make. For ever the same, see the package. */
+/** Limits on the state that log entries create. They never change; see the package description. */
 public final class FrozenLimits {
   /** Partitions of a cluster; a configured limit is checked before proposing. */
   public static final int PARTITIONS_OF_CLUSTER_MAX = 100_000;
@@ -16,15 +16,15 @@ public final class FrozenLimits {
   public static final int PARTITIONS_OF_GROUP_MAX = 20_000;
 
   /**
-   * Members that went and are remembered, so that their sessions hear why. They ask within seconds;
-   * who comes later hears that it expired.
+   * Departed members that are remembered, so that their sessions learn the reason. Sessions ask
+   * within seconds; a later one is told that it expired.
    */
   public static final int DEPARTED_MEMBERS_MAX = 16;
 
   /** Resets that a group remembers by their request id: as many as may be repeated at a time. */
   public static final int RESETS_OF_GROUP_MAX = 20;
 
-  /** For so long: far longer than anybody repeats a call. */
+  /** How long a reset's request id is remembered; far longer than any retry. */
   public static final long RESET_KNOWN_MS = 3_600_000;
 
   /**

@@ -5,7 +5,10 @@ import dev.almadia.v1.Durability;
 import dev.almadia.v1.TopicCompression;
 import dev.almadia.v1.TopicConfig;
 
-/** What a command can make a topic of. For ever the same, see the package. */
+/**
+ * Name rules and defaults for applying topic commands. They never change; see the package
+ * description.
+ */
 public final class FrozenTopics {
   private static final String INTERNAL = ".groups";
   private static final int NAME_CHARS_MAX = 200;

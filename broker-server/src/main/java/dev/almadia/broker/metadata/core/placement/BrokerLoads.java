@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * How much each broker holds and is meant to lead, over all topics together, while something is
- * being planned. Brokers are numbered by their place in {@link #ids}.
+ * Counts each broker's replicas and preferred leaderships across all topics during planning.
+ * Brokers are indexed by their position in {@link #ids}.
  */
 final class BrokerLoads {
   final int[] ids;

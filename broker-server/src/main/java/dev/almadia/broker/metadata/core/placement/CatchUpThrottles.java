@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core.placement;
 
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.OperationImage;
-import org.jspecify.annotations.Nullable;
 
 /**
- * How fast a broker may copy to replicas that are behind: its own setting, and the throttles of
- * operations that run. All copying of a broker shares one rate, so that the lowest throttle holds
- * for everything that it copies meanwhile: never faster than somebody asked for. Pure.
+ * Computes the rate at which a broker may copy to lagging replicas: the minimum of its setting and
+ * the throttles of running operations. All copying of a broker shares this rate, so no throttle is
+ * ever exceeded. Pure.
  */
 public final class CatchUpThrottles {
   /** Below this a single large entry takes so long that the replica seems to hang. */
@@ -35,13 +35,14 @@ public final class CatchUpThrottles {
     return rate;
   }
 
-  /** Why this throttle of an order is refused; null if it is not. */
-  public static @Nullable BrokerError refusalOf(long throttleBytesPerSecond) {
+  /** Validates the throttle of an admin request. */
+  public static Decision<Ok> check(long throttleBytesPerSecond) {
     return throttleBytesPerSecond == 0 || throttleBytesPerSecond >= BYTES_PER_SECOND_MIN
-        ? null
-        : Errors.invalid(
-            "throttle_bytes_per_second",
-            String.valueOf(throttleBytesPerSecond),
-            "must be 0 (the broker's setting) or at least " + BYTES_PER_SECOND_MIN);
+        ? Decision.ok()
+        : Decision.refuse(
+            Errors.invalid(
+                "throttle_bytes_per_second",
+                String.valueOf(throttleBytesPerSecond),
+                "must be 0 (the broker's setting) or at least " + BYTES_PER_SECOND_MIN));
   }
 }

@@ -13,11 +13,11 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Evens out what is there. First, replicas go to other zones where a partition is spread worse than
- * it could be. Then, one replica at a time goes from the broker that holds the most to the one that
- * holds the fewest, as long as they differ by two or more and no partition's zones get worse: each
- * such step is needed, so that without zones no plan has fewer moves. Last, preferred leaders are
- * evened out among the replicas that there are, which copies nothing.
+ * Plans a rebalance in three steps. First, it moves replicas of partitions that could be spread
+ * better over zones. Second, it moves one replica at a time from the fullest to the emptiest
+ * broker, while they differ by two or more and no zone spread gets worse. Each such move is
+ * necessary, so without zones no plan is shorter. Third, it balances preferred leaders among the
+ * existing replicas, which copies nothing.
  */
 public final class RebalancePlan {
   private final BrokerLoads loads;

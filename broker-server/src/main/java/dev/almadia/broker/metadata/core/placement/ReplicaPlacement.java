@@ -12,14 +12,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spreads replicas over zones and brokers: replicas of a partition are in as many zones as there
- * are, evenly; each broker holds and leads about the same number, over all topics together; and the
- * partitions that one broker leads have their followers on many others, so that its load spreads
- * when it fails. Deterministic: equal images give equal placements.
+ * Places replicas on brokers. A partition is spread evenly over all zones. Each broker holds and
+ * leads about the same number of partitions across all topics. The followers of one leader are on
+ * many brokers, so its load spreads when it fails. Equal images give equal placements.
  *
- * <p>Greedy: the leader of the next partition is the broker that is meant to lead the fewest, then
- * holds the fewest; each follower one of the zone that has the fewest replicas of this partition,
- * then the one that holds the fewest, then follows that leader least.
+ * <p>The algorithm is greedy. The next leader is the broker with the fewest preferred leaderships,
+ * then the fewest replicas. Each follower comes from the zone with the fewest replicas of the
+ * partition. Ties go to the broker with the fewest replicas, then to the one that follows this
+ * leader least.
  */
 public final class ReplicaPlacement {
   private final BrokerLoads loads;
@@ -189,7 +189,9 @@ public final class ReplicaPlacement {
     return leader >= 0 && loads.follows[leader][broker] < loads.follows[leader][best];
   }
 
-  /** Whom to take away: of the zone with the most, who holds the most; the first one last. */
+  /**
+   * The replica to remove: in the fullest zone, on the fullest broker; the preferred leader last.
+   */
   private int worst(List<Integer> fitted) {
     int[] perZone = loads.perZone(fitted);
     int worst = -1;

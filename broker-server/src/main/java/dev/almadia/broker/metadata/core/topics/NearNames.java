@@ -4,7 +4,7 @@ package dev.almadia.broker.metadata.core.topics;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the name that somebody may have meant. */
+/** Suggests the closest existing name for a mistyped one. */
 public final class NearNames {
   /** Names looked at, so that a wrong name costs little in a cluster of very many. */
   static final int NAMES_MAX = 10_000;

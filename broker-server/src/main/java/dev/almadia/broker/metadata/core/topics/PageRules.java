@@ -2,10 +2,11 @@
 package dev.almadia.broker.metadata.core.topics;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import org.jspecify.annotations.Nullable;
 
-/** What all requests for pages have in common. */
+/** Limits and errors shared by all paged requests. */
 public final class PageRules {
   /** Items on a page if the request does not say. */
   public static final int SIZE_DEFAULT = 1_000;
@@ -15,14 +16,15 @@ public final class PageRules {
 
   private PageRules() {}
 
-  /** Why no page may have this size, null if one may; 0 means that the request does not say. */
-  public static @Nullable BrokerError refusalOf(int pageSize) {
+  /** Validates a page size; 0 means unspecified. */
+  public static Decision<Ok> check(int pageSize) {
     return pageSize < 0 || pageSize > SIZE_MAX
-        ? Errors.invalid("page_size", String.valueOf(pageSize), "must be from 0 to " + SIZE_MAX)
-        : null;
+        ? Decision.refuse(
+            Errors.invalid("page_size", String.valueOf(pageSize), "must be from 0 to " + SIZE_MAX))
+        : Decision.ok();
   }
 
-  /** The token is none that this list gave. */
+  /** The error for a token that this list did not issue. */
   public static BrokerError badToken(String token) {
     return Errors.invalid("page_token", token, "must be the next_page_token of an earlier answer");
   }

@@ -5,8 +5,8 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Place in a list of partitions by topic and number. As a page token it is the last partition of
- * the page before.
+ * A position in a list of partitions, ordered by topic and number. As a page token, it is the last
+ * partition of the previous page.
  *
  * @param partition -1 before all partitions of the topic
  */

@@ -3,6 +3,7 @@ package dev.almadia.broker.metadata.core.topics;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
@@ -25,12 +26,11 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Checks requests that change topics, and makes the commands for them. To be called on the leader
- * of the metadata group with its newest image; what changes before the command is applied is caught
- * there, because commands name the revision that they were made for.
+ * Validates requests that change topics, and creates their commands. Call it on the metadata leader
+ * with the newest image. A command names the revision that it was made for, so a concurrent change
+ * is detected when it is applied.
  */
 public final class TopicCommands {
   /** Most partitions of one topic. */
@@ -42,7 +42,7 @@ public final class TopicCommands {
   /** Partitions of the topic that keeps the consumer groups. */
   public static final int COORDINATORS = 16;
 
-  /** Most that it could have: ids of groups are kept free for so many. */
+  /** The number of Raft group ids reserved for coordinators. */
   public static final int COORDINATORS_MAX =
       (int) (MetadataImage.FIRST_PARTITION_GROUP - MetadataImage.FIRST_COORDINATOR_GROUP);
 
@@ -80,10 +80,8 @@ public final class TopicCommands {
    */
   public static Decision<MetadataCommand> create(
       MetadataImage image, CreateTopicRequest request, CreateLimits limits, long nowMs) {
-    BrokerError error = refusalOf(image, request.getTopic(), limits.partitionsMax());
-    return error != null
-        ? Decision.refuse(error)
-        : place(image, request.getTopic(), limits.isReachable(), nowMs);
+    return check(image, request.getTopic(), limits.partitionsMax())
+        .then(ok -> place(image, request.getTopic(), limits.isReachable(), nowMs));
   }
 
   /**
@@ -143,40 +141,38 @@ public final class TopicCommands {
             .build());
   }
 
-  private static @Nullable BrokerError refusalOf(
-      MetadataImage image, Topic topic, int partitionsMax) {
-    BrokerError badName = TopicNames.refusalOf("topic.topic", topic.getTopic());
-    if (badName != null) {
-      return badName;
+  private static Decision<Ok> check(MetadataImage image, Topic topic, int partitionsMax) {
+    Decision<Ok> nameCheck = TopicNames.check("topic.topic", topic.getTopic());
+    if (nameCheck.isRefused()) {
+      return nameCheck;
     }
     int partitions = topic.getPartitions();
     if (partitions < 1 || partitions > TOPIC_PARTITIONS_MAX) {
-      return Errors.invalid(
-          "topic.partitions",
-          String.valueOf(partitions),
-          "must be from 1 to " + TOPIC_PARTITIONS_MAX);
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.partitions",
+              String.valueOf(partitions),
+              "must be from 1 to " + TOPIC_PARTITIONS_MAX));
     }
     if (topic.getReplicationFactor() < 0) {
-      return Errors.invalid(
-          "topic.replication_factor",
-          String.valueOf(topic.getReplicationFactor()),
-          "must be at least 1, or 0 for the default");
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.replication_factor",
+              String.valueOf(topic.getReplicationFactor()),
+              "must be at least 1, or 0 for the default"));
     }
-    BrokerError badConfig = TopicConfigs.refusalOf(topic.getConfig());
-    if (badConfig != null) {
-      return badConfig;
-    }
-    BrokerError badLabels = TopicLabels.refusalOf(topic.getLabelsMap());
-    if (badLabels != null) {
-      return badLabels;
+    Decision<Ok> values =
+        TopicConfigs.check(topic.getConfig()).then(ok -> TopicLabels.check(topic.getLabelsMap()));
+    if (values.isRefused()) {
+      return values;
     }
     if (image.topic(topic.getTopic()) != null) {
-      return TopicErrors.exists(topic.getTopic());
+      return Decision.refuse(TopicErrors.exists(topic.getTopic()));
     }
     int current = image.partitionsByGroup().size();
     return partitions > partitionsMax - current
-        ? TopicErrors.partitionLimit(partitions, current, partitionsMax)
-        : null;
+        ? Decision.refuse(TopicErrors.partitionLimit(partitions, current, partitionsMax))
+        : Decision.ok();
   }
 
   private static BrokerError notEnoughBrokers(int requested, int brokers) {
@@ -218,11 +214,11 @@ public final class TopicCommands {
   public static Decision<MetadataCommand> update(
       MetadataImage image, UpdateTopicRequest request, long nowMs) {
     Topic wanted = request.getTopic();
-    BrokerError error = refusalOf(image, wanted.getTopic(), request.getEtag());
-    TopicImage topic = image.topic(wanted.getTopic());
-    if (error != null || topic == null) {
-      return Decision.refuse(error == null ? TopicNames.notFound(image, wanted.getTopic()) : error);
+    Decision<TopicImage> found = findWithEtag(image, wanted.getTopic(), request.getEtag());
+    if (found.isRefused()) {
+      return Decision.refuse(found.error());
     }
+    TopicImage topic = found.value();
     List<String> paths = request.getUpdateMask().getPathsList();
     if (paths.isEmpty() || !PATHS.containsAll(paths)) {
       return Decision.refuse(
@@ -233,10 +229,9 @@ public final class TopicCommands {
     }
     TopicConfig config = merged(topic.config(), wanted.getConfig(), paths);
     Map<String, String> labels = paths.contains("labels") ? wanted.getLabelsMap() : topic.labels();
-    BrokerError badConfig = TopicConfigs.refusalOf(config);
-    BrokerError badValue = badConfig != null ? badConfig : TopicLabels.refusalOf(labels);
-    if (badValue != null) {
-      return Decision.refuse(badValue);
+    Decision<Ok> values = TopicConfigs.check(config).then(ok -> TopicLabels.check(labels));
+    if (values.isRefused()) {
+      return Decision.refuse(values.error());
     }
     return Decision.accept(
         MetadataCommand.newBuilder()
@@ -292,43 +287,42 @@ public final class TopicCommands {
   /** Deletes a topic. */
   public static Decision<MetadataCommand> delete(
       MetadataImage image, DeleteTopicRequest request, long nowMs) {
-    BrokerError error = refusalOf(image, request.getTopic(), request.getEtag());
-    if (error != null) {
-      return Decision.refuse(error);
-    }
-    TopicImage topic = image.topic(request.getTopic());
-    long revision = request.getEtag().isEmpty() || topic == null ? 0 : topic.revision();
-    return Decision.accept(
-        MetadataCommand.newBuilder()
-            .setTimeMs(nowMs)
-            .setDeleteTopic(
-                DeleteTopic.newBuilder().setTopic(request.getTopic()).setExpectedRevision(revision))
-            .build());
+    return findWithEtag(image, request.getTopic(), request.getEtag())
+        .map(
+            topic ->
+                MetadataCommand.newBuilder()
+                    .setTimeMs(nowMs)
+                    .setDeleteTopic(
+                        DeleteTopic.newBuilder()
+                            .setTopic(request.getTopic())
+                            .setExpectedRevision(
+                                request.getEtag().isEmpty() ? 0 : topic.revision()))
+                    .build());
   }
 
-  private static @Nullable BrokerError refusalOf(MetadataImage image, String name, String etag) {
-    BrokerError badName = TopicNames.refusalOf("topic", name);
-    if (badName != null) {
-      return badName;
-    }
-    TopicImage topic = image.topic(name);
-    if (topic == null) {
-      return TopicNames.notFound(image, name);
-    }
+  private static Decision<TopicImage> findWithEtag(MetadataImage image, String name, String etag) {
+    return TopicNames.check("topic", name)
+        .then(ok -> TopicQueries.topic(image, name))
+        .then(topic -> checkEtag(topic, etag).map(ok -> topic));
+  }
+
+  private static Decision<Ok> checkEtag(TopicImage topic, String etag) {
+    String name = topic.name();
     if (!etag.isEmpty() && !etag.equals(Topics.etag(topic))) {
-      return BrokerError.of(
-          ErrorReason.ERROR_REASON_ETAG_MISMATCH,
-          "Topic '"
-              + name
-              + "' has changed since etag "
-              + SafeText.of(etag)
-              + "; its etag is "
-              + Topics.etag(topic),
-          "topic",
-          name,
-          "etag",
-          Topics.etag(topic));
+      return Decision.refuse(
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_ETAG_MISMATCH,
+              "Topic '"
+                  + name
+                  + "' has changed since etag "
+                  + SafeText.of(etag)
+                  + "; its etag is "
+                  + Topics.etag(topic),
+              "topic",
+              name,
+              "etag",
+              Topics.etag(topic)));
     }
-    return null;
+    return Decision.ok();
   }
 }

@@ -4,6 +4,8 @@ package dev.almadia.broker.metadata.core.topics;
 import static java.util.stream.Collectors.joining;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.v1.Durability;
 import dev.almadia.v1.ErrorReason;
@@ -11,7 +13,6 @@ import dev.almadia.v1.TopicCompression;
 import dev.almadia.v1.TopicConfig;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /** Defaults and limits of a topic's settings. */
 public final class TopicConfigs {
@@ -19,18 +20,20 @@ public final class TopicConfigs {
   public static final long MAX_BATCH_BYTES_DEFAULT = 1 << 20;
 
   /**
-   * Most that max.batch.bytes may be: a message with such a batch stays below the 4 MiB that gRPC
-   * clients take by default.
+   * Maximum of max.batch.bytes. A message with such a batch stays below the default 4 MiB limit of
+   * gRPC clients.
    */
   public static final long MAX_BATCH_BYTES_MAX = 3 << 20;
 
-  /** Least: a single small record should always fit. */
+  /** Minimum of max.batch.bytes; a single small record should always fit. */
   public static final long MAX_BATCH_BYTES_MIN = 1024;
 
-  /** Least of dedup.window but 0: below it, clocks of brokers that differ matter too much. */
+  /**
+   * Minimum of dedup.window, other than 0. Below it, clock skew between brokers matters too much.
+   */
   public static final long DEDUP_WINDOW_MS_MIN = 1000;
 
-  /** Most of dedup.window: all ids of it are in memory. */
+  /** Maximum of dedup.window; all ids in the window are kept in memory. */
   public static final long DEDUP_WINDOW_MS_MAX = 7L * 24 * 3600 * 1000;
 
   /** In a topic's settings: keep without this limit. */
@@ -39,13 +42,13 @@ public final class TopicConfigs {
   /** Default of retention.time: 7 days. */
   public static final long RETENTION_TIME_MS_DEFAULT = 7L * 24 * 3600 * 1000;
 
-  /** Least of retention.time: logs are looked at once a second. */
+  /** Minimum of retention.time; logs are checked once a second. */
   public static final long RETENTION_TIME_MS_MIN = 1000;
 
-  /** Most of retention.time: 100 years; what is to be kept longer is kept for ever. */
+  /** Maximum of retention.time: 100 years. Use no limit to keep records longer. */
   public static final long RETENTION_TIME_MS_MAX = 36_525L * 24 * 3600 * 1000;
 
-  /** Least of retention.bytes: less is soon no more than one batch. */
+  /** Minimum of retention.bytes; less would hardly hold more than one batch. */
   public static final long RETENTION_BYTES_MIN = 1 << 20;
 
   private static final int NUMBERS_SHOWN_MAX = 10;
@@ -82,95 +85,104 @@ public final class TopicConfigs {
   }
 
   /**
-   * Why a request with settings that this version does not know is refused; null if it has none.
-   * They are settings of a newer version: to ignore them would be to promise what nobody keeps. For
-   * requests only. What is in the log is applied as it is.
+   * Refuses settings of a newer version. Ignoring them would promise behaviour that no broker
+   * provides. For requests only: log entries are applied as they are.
    */
-  public static @Nullable BrokerError unknownSettingsOf(TopicConfig requested) {
+  public static Decision<Ok> checkKnownSettings(TopicConfig requested) {
     Set<Integer> unknown = requested.getUnknownFields().asMap().keySet();
     if (unknown.isEmpty()) {
-      return null;
+      return Decision.ok();
     }
     String numbers =
         new TreeSet<>(unknown)
             .stream().limit(NUMBERS_SHOWN_MAX).map(String::valueOf).collect(joining(","));
-    return BrokerError.of(
-        ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED,
-        "The topic's settings have fields that this broker does not know (numbers in TopicConfig: "
-            + numbers
-            + "), so nothing was done; leave them out, or bring all brokers to the version that the"
-            + " client was made for",
-        "feature",
-        "topic.config." + numbers);
+    return Decision.refuse(
+        BrokerError.of(
+            ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED,
+            "The topic's settings have fields that this broker does not know (numbers in TopicConfig: "
+                + numbers
+                + "), so nothing was done; leave them out, or bring all brokers to the version that the"
+                + " client was made for",
+            "feature",
+            "topic.config." + numbers));
   }
 
-  /** Why these settings are not allowed, null if they are. */
-  public static @Nullable BrokerError refusalOf(TopicConfig config) {
+  /** Validates a topic's settings. */
+  public static Decision<Ok> check(TopicConfig config) {
     if (config.getDurability() == Durability.UNRECOGNIZED) {
-      return Errors.invalid(
-          "topic.config.durability",
-          String.valueOf(config.getDurabilityValue()),
-          "must be QUORUM_SYNCED or QUORUM_BUFFERED");
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.config.durability",
+              String.valueOf(config.getDurabilityValue()),
+              "must be QUORUM_SYNCED or QUORUM_BUFFERED"));
     }
     if (config.getCompression() == TopicCompression.UNRECOGNIZED) {
-      return Errors.invalid(
-          "topic.config.compression",
-          String.valueOf(config.getCompressionValue()),
-          "must be ANY, NONE, GZIP, LZ4 or ZSTD");
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.config.compression",
+              String.valueOf(config.getCompressionValue()),
+              "must be ANY, NONE, GZIP, LZ4 or ZSTD"));
     }
     long batchBytes = config.getMaxBatchBytes();
     if (batchBytes != 0 && (batchBytes < MAX_BATCH_BYTES_MIN || batchBytes > MAX_BATCH_BYTES_MAX)) {
-      return Errors.invalid(
-          "topic.config.max_batch_bytes",
-          String.valueOf(batchBytes),
-          "must be from " + MAX_BATCH_BYTES_MIN + " to " + MAX_BATCH_BYTES_MAX);
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.config.max_batch_bytes",
+              String.valueOf(batchBytes),
+              "must be from " + MAX_BATCH_BYTES_MIN + " to " + MAX_BATCH_BYTES_MAX));
     }
     long windowMs = config.getDedupWindowMs();
     if (windowMs != 0 && (windowMs < DEDUP_WINDOW_MS_MIN || windowMs > DEDUP_WINDOW_MS_MAX)) {
-      return Errors.invalid(
-          "topic.config.dedup_window_ms",
-          String.valueOf(windowMs),
-          "must be 0, or from " + DEDUP_WINDOW_MS_MIN + " to " + DEDUP_WINDOW_MS_MAX);
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.config.dedup_window_ms",
+              String.valueOf(windowMs),
+              "must be 0, or from " + DEDUP_WINDOW_MS_MIN + " to " + DEDUP_WINDOW_MS_MAX));
     }
-    return retentionRefusalOf(config);
+    return checkRetention(config);
   }
 
-  private static @Nullable BrokerError retentionRefusalOf(TopicConfig config) {
+  private static Decision<Ok> checkRetention(TopicConfig config) {
     long timeMs = config.getRetentionTimeMs();
     if (!isLimit(timeMs, RETENTION_TIME_MS_MIN) || timeMs > RETENTION_TIME_MS_MAX) {
-      return Errors.invalid(
-          "topic.config.retention_time_ms",
-          String.valueOf(timeMs),
-          ("must be from " + RETENTION_TIME_MS_MIN + " to " + RETENTION_TIME_MS_MAX)
-              + ", -1 for ever, or 0 for the default");
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.config.retention_time_ms",
+              String.valueOf(timeMs),
+              ("must be from " + RETENTION_TIME_MS_MIN + " to " + RETENTION_TIME_MS_MAX)
+                  + ", -1 for ever, or 0 for the default"));
     }
     if (!isLimit(config.getRetentionBytes(), RETENTION_BYTES_MIN)) {
-      return Errors.invalid(
-          "topic.config.retention_bytes",
-          String.valueOf(config.getRetentionBytes()),
-          "must be at least " + RETENTION_BYTES_MIN + ", or -1 for no limit");
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.config.retention_bytes",
+              String.valueOf(config.getRetentionBytes()),
+              "must be at least " + RETENTION_BYTES_MIN + ", or -1 for no limit"));
     }
     if (!isLimit(config.getRetentionRecords(), 1)) {
-      return Errors.invalid(
-          "topic.config.retention_records",
-          String.valueOf(config.getRetentionRecords()),
-          "must be at least 1, or -1 for no limit");
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.config.retention_records",
+              String.valueOf(config.getRetentionRecords()),
+              "must be at least 1, or -1 for no limit"));
     }
     String group = config.getRetentionGroup();
     if (!group.isEmpty() && !TopicNames.isValid(group)) {
-      return Errors.invalid(
-          "topic.config.retention_group", group, "is no name of a consumer group");
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.config.retention_group", group, "is not a valid consumer group name"));
     }
     long groupBytes = config.getRetentionGroupMaxBytes();
     boolean isBounded = groupBytes != 0 && isLimit(groupBytes, RETENTION_BYTES_MIN);
     return group.isEmpty() || isBounded
-        ? null
-        : Errors.invalid(
-            "topic.config.retention_group_max_bytes",
-            String.valueOf(groupBytes),
-            "must be at least "
-                + RETENTION_BYTES_MIN
-                + ", or -1 for no limit, to wait for a group");
+        ? Decision.ok()
+        : Decision.refuse(
+            Errors.invalid(
+                "topic.config.retention_group_max_bytes",
+                String.valueOf(groupBytes),
+                "must be at least "
+                    + RETENTION_BYTES_MIN
+                    + ", or -1 for no limit, to wait for a group"));
   }
 
   private static boolean isLimit(long value, long min) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core.topics;
 
-import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** Limits of a topic's labels. */
 final class TopicLabels {
@@ -14,27 +14,32 @@ final class TopicLabels {
 
   private TopicLabels() {}
 
-  /** Why these labels are not allowed, null if they are. */
-  static @Nullable BrokerError refusalOf(Map<String, String> labels) {
+  /** Validates a topic's labels. */
+  static Decision<Ok> check(Map<String, String> labels) {
     if (labels.size() > LABELS_MAX) {
-      return Errors.invalid(
-          "topic.labels", labels.size() + " labels", "must be at most " + LABELS_MAX);
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.labels", labels.size() + " labels", "must be at most " + LABELS_MAX));
     }
     for (Map.Entry<String, String> label : labels.entrySet()) {
       String key = label.getKey();
       if (key.isEmpty() || key.length() > KEY_CHARS_MAX || hasControl(key)) {
-        return Errors.invalid(
-            "topic.labels", key, "a key must be 1 to 63 characters without control characters");
+        return Decision.refuse(
+            Errors.invalid(
+                "topic.labels",
+                key,
+                "a key must be 1 to 63 characters without control characters"));
       }
       String value = label.getValue();
       if (value.length() > VALUE_CHARS_MAX || hasControl(value)) {
-        return Errors.invalid(
-            "topic.labels",
-            value,
-            "a value must be at most 255 characters without control characters");
+        return Decision.refuse(
+            Errors.invalid(
+                "topic.labels",
+                value,
+                "a value must be at most 255 characters without control characters"));
       }
     }
-    return null;
+    return Decision.ok();
   }
 
   private static boolean hasControl(String text) {

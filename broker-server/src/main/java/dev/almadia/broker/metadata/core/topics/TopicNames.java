@@ -2,12 +2,13 @@
 package dev.almadia.broker.metadata.core.topics;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.v1.ErrorReason;
-import org.jspecify.annotations.Nullable;
 
 /** Names of topics, and the errors about them. */
 public final class TopicNames {
@@ -27,9 +28,9 @@ public final class TopicNames {
 
   private TopicNames() {}
 
-  /** Why this cannot be a topic's name, null if it can. */
-  public static @Nullable BrokerError refusalOf(String field, String name) {
-    return isValid(name) ? null : Errors.invalid(field, name, RULE);
+  /** Validates a topic name. */
+  public static Decision<Ok> check(String field, String name) {
+    return isValid(name) ? Decision.ok() : Decision.refuse(Errors.invalid(field, name, RULE));
   }
 
   /** Whether a topic may have this name. Never a path: such names reach no file system. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core.topics;
 
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.NavigableMap;
 
 /**
- * Reads of topics. A page token is the place after which to go on, so that topics that come and go
- * between pages shift nothing.
+ * Looks up and lists topics and partitions. A page token names the last item returned, so topics
+ * created or deleted between pages shift nothing.
  */
 public final class TopicQueries {
   private TopicQueries() {}
@@ -28,18 +28,18 @@ public final class TopicQueries {
     if (topic != null) {
       return Decision.accept(topic);
     }
-    BrokerError badName = TopicNames.refusalOf("topic", name);
-    return Decision.refuse(badName != null ? badName : TopicNames.notFound(image, name));
+    return TopicNames.check("topic", name)
+        .then(ok -> Decision.refuse(TopicNames.notFound(image, name)));
   }
 
   /** One partition. */
   public static Decision<PartitionOfTopic> partition(
       MetadataImage image, String name, int partition) {
     Decision<TopicImage> found = topic(image, name);
-    if (found instanceof Decision.Refused<TopicImage> refused) {
-      return Decision.refuse(refused.error());
+    if (found.isRefused()) {
+      return Decision.refuse(found.error());
     }
-    TopicImage topic = ((Decision.Accepted<TopicImage>) found).value();
+    TopicImage topic = found.value();
     if (partition < 0 || partition >= topic.partitions().size()) {
       return Decision.refuse(Errors.partitionNotFound(name, partition, topic.partitions().size()));
     }
@@ -48,9 +48,9 @@ public final class TopicQueries {
 
   /** Topics by name. The token is the name of the last topic of the page before. */
   public static Decision<Page<TopicImage>> list(MetadataImage image, ListTopicsRequest request) {
-    BrokerError badSize = PageRules.refusalOf(request.getPageSize());
-    if (badSize != null) {
-      return Decision.refuse(badSize);
+    Decision<Ok> sizeCheck = PageRules.check(request.getPageSize());
+    if (sizeCheck.isRefused()) {
+      return Decision.refuse(sizeCheck.error());
     }
     String token = request.getPageToken();
     if (!token.isEmpty() && !TopicNames.isValid(token)) {
@@ -80,9 +80,9 @@ public final class TopicQueries {
    */
   public static Decision<Page<PartitionOfTopic>> listPartitions(
       MetadataImage image, ListPartitionsRequest request) {
-    BrokerError badSize = PageRules.refusalOf(request.getPageSize());
-    if (badSize != null) {
-      return Decision.refuse(badSize);
+    Decision<Ok> sizeCheck = PageRules.check(request.getPageSize());
+    if (sizeCheck.isRefused()) {
+      return Decision.refuse(sizeCheck.error());
     }
     PartitionPlace after = PartitionPlace.parse(request.getPageToken());
     if (after == null) {
@@ -92,10 +92,10 @@ public final class TopicQueries {
     Collection<TopicImage> topics = rest.values();
     if (!request.getTopic().isEmpty()) {
       Decision<TopicImage> one = topic(image, request.getTopic());
-      if (one instanceof Decision.Refused<TopicImage> refused) {
-        return Decision.refuse(refused.error());
+      if (one.isRefused()) {
+        return Decision.refuse(one.error());
       }
-      topics = List.of(((Decision.Accepted<TopicImage>) one).value());
+      topics = List.of(one.value());
     }
     return Decision.accept(page(topics, after, pageSize(request.getPageSize())));
   }

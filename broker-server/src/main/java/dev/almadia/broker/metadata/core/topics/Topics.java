@@ -5,7 +5,7 @@ import com.google.protobuf.Timestamp;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.v1.Topic;
 
-/** A topic as the API shows it. */
+/** Converts topics to their API form. */
 public final class Topics {
   private static final long MS_PER_SECOND = 1000;
   private static final int NANOS_PER_MS = 1_000_000;

@@ -10,7 +10,6 @@ import dev.almadia.broker.cluster.core.Operations;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.internal.v1.MetadataCommand;
 import org.junit.jupiter.api.Test;
 
 class CatchUpThrottlesTest {
@@ -32,7 +31,7 @@ class CatchUpThrottlesTest {
     assertThat(CatchUpThrottles.bytesPerSecond(image, MIB)).isEqualTo(MIB);
 
     var cancelled = Operations.cancel(image, image.runningOperations().get(0).name(), 1);
-    image = Images.apply(image, ((Decision.Accepted<MetadataCommand>) cancelled).value());
+    image = Images.apply(image, cancelled.value());
     assertThat(CatchUpThrottles.bytesPerSecond(image, 0)).isEqualTo(Long.MAX_VALUE);
   }
 

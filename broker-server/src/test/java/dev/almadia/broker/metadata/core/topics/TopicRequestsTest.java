@@ -346,11 +346,11 @@ class TopicRequestsTest {
 
   private static <T> T value(Decision<T> decision) {
     assertThat(decision).isInstanceOf(Decision.Accepted.class);
-    return ((Decision.Accepted<T>) decision).value();
+    return decision.value();
   }
 
   private static <T> BrokerError error(Decision<T> decision) {
     assertThat(decision).isInstanceOf(Decision.Refused.class);
-    return ((Decision.Refused<T>) decision).error();
+    return decision.error();
   }
 }

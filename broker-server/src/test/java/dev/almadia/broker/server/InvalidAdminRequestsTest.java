@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Orders that must not be carried out are refused at once, in one line that says what would help.
  */
-class WrongOrdersTest {
+class InvalidAdminRequestsTest {
   @TempDir Path folder;
 
   @Test

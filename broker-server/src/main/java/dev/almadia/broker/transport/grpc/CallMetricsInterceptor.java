@@ -17,12 +17,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Times every call. The outermost interceptor, so that it sees the status that a client sees.
+ * Times every call. It is the outermost interceptor, so it sees the same status as the client.
  *
- * <p>A call that its client gave up, or whose deadline has passed, counts as that, whatever its
- * handler says later: nobody hears it.
+ * <p>A call that was cancelled or timed out counts as such, whatever its handler returns later.
  */
-final class CallInterceptor implements ServerInterceptor {
+final class CallMetricsInterceptor implements ServerInterceptor {
   /** The client's deadline passes a little before ours, which began when the call was here. */
   private static final long DEADLINE_SLACK_MS = 100;
 
@@ -34,7 +33,7 @@ final class CallInterceptor implements ServerInterceptor {
    *
    * @param port public or internal
    */
-  CallInterceptor(MeterRegistry meters, String port) {
+  CallMetricsInterceptor(MeterRegistry meters, String port) {
     this.meters = meters;
     this.port = port;
   }

@@ -9,18 +9,17 @@ import dev.almadia.raft.core.config.ReplicaId;
 import java.util.TreeSet;
 
 /**
- * Counts the replicas that a group could go on with if others were lost. One that was just made
- * runs and holds nothing: who takes it for a full one, and replaces the next disk, loses what was
- * only there.
+ * Counts the in-sync replicas of a Raft group. A new replica runs but holds no data yet. If it
+ * counted, an operator might replace the next disk and lose the only copy.
  */
-final class FullReplicas {
+final class InSyncReplicas {
   /** What is appended between the reports of two brokers is not lag. */
   private static final long LACKED_ENTRIES_MAX = 1_000;
 
-  private FullReplicas() {}
+  private InSyncReplicas() {}
 
   /**
-   * Replicas that vote, run and lack next to nothing.
+   * Counts the voters that run and have almost no lag.
    *
    * @param leader what the group's leader says of itself
    */
@@ -28,10 +27,10 @@ final class FullReplicas {
     GroupConfig config = GroupConfigCodec.decode(leader.getConfig().toByteArray());
     TreeSet<Integer> voters = new TreeSet<>(config.voters());
     voters.addAll(config.outgoing());
-    return (int) voters.stream().filter(replica -> isFull(replica, leader, reports)).count();
+    return (int) voters.stream().filter(replica -> isInSync(replica, leader, reports)).count();
   }
 
-  private static boolean isFull(int replica, ReplicaReport leader, Reports reports) {
+  private static boolean isInSync(int replica, ReplicaReport leader, Reports reports) {
     ReplicaReport report = reports.of(ReplicaId.broker(replica), leader.getGroupId());
     return report != null
         && report.getLife() == ReplicaId.life(replica)

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Which replicas a group could go on with. */
-class FullReplicasTest {
+class InSyncReplicasTest {
   private static final long GROUP = 7;
   private static final long COMMITTED = 5_000;
   private static final GroupConfig THREE = GroupConfig.ofVoters(List.of(1, 2, 3));
@@ -33,7 +33,7 @@ class FullReplicasTest {
             .setConfig(ByteString.copyFrom(GroupConfigCodec.encode(config)))
             .build();
     reports.put(1, Map.of(GROUP, leader));
-    return FullReplicas.count(leader, new Reports(reports, Collections.emptySortedMap()));
+    return InSyncReplicas.count(leader, new Reports(reports, Collections.emptySortedMap()));
   }
 
   private void report(int broker, int life, long lastIndex, String problem) {

@@ -11,12 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says in the log why a peer cannot be reached: for each of its addresses once when it begins or
- * becomes another problem, and then at a low rate, because an attempt is made every second. Timer
- * thread only.
+ * Logs why a peer is unreachable. It logs each new problem of an address once and then at a low
+ * rate, because links retry every second. Timer thread only.
  */
-final class PeerProblems {
-  private static final Logger LOG = LoggerFactory.getLogger(PeerProblems.class);
+final class PeerProblemLog {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerProblemLog.class);
   private static final long REPEAT_NANOS = 60_000_000_000L;
 
   private final int brokerId;
@@ -26,7 +25,7 @@ final class PeerProblems {
   /** What was said last of an address, and when. */
   private record Reported(String problem, long nanos) {}
 
-  PeerProblems(int brokerId, LongSupplier nanoTime) {
+  PeerProblemLog(int brokerId, LongSupplier nanoTime) {
     this.brokerId = brokerId;
     this.nanoTime = nanoTime;
   }

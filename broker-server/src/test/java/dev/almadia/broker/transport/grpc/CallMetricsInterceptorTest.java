@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A call counts once, as what its client heard. */
 @Timeout(30)
-class CallInterceptorTest {
+class CallMetricsInterceptorTest {
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final BlockingQueue<StreamObserver<GetServerInfoResponse>> asked =
       new LinkedBlockingQueue<>();
@@ -49,7 +49,7 @@ class CallInterceptorTest {
                     asked.add(out);
                   }
                 })
-            .intercept(new CallInterceptor(meters, "public"))
+            .intercept(new CallMetricsInterceptor(meters, "public"))
             .build()
             .start();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();

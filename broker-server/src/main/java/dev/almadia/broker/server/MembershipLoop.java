@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.server;
+
+import dev.almadia.broker.cluster.DiskGuard;
+import dev.almadia.broker.cluster.membership.ClusterBootstrap;
+import dev.almadia.broker.cluster.membership.ClusterMembership;
+import dev.almadia.broker.cluster.membership.DamageReports;
+import dev.almadia.broker.cluster.membership.DiskRollbackHandler;
+import dev.almadia.broker.cluster.membership.LeaderHandover;
+import dev.almadia.broker.cluster.membership.MoveCompletionReports;
+import dev.almadia.broker.cluster.membership.Readiness;
+import dev.almadia.broker.cluster.membership.UnsupportedReplicas;
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.internal.v1.BrokerRegistration;
+import dev.almadia.raft.core.config.GroupConfig;
+import dev.almadia.raft.shard.GroupSpec;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.RestoredGroup;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings this broker into its cluster, and then runs its periodic duties: registration, failure
+ * detection, disk checks, leader handovers and reports to the metadata leader.
+ *
+ * <p>The duties run on the timer thread. Any thread may query the state.
+ */
+final class MembershipLoop implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(MembershipLoop.class);
+
+  /** All frequent duties share one timer, because each wake-up of an idle broker costs CPU time. */
+  static final long TURN_MS = 100;
+
+  private static final long DISK_TURN_MS = 1000;
+
+  private final RunningBroker broker;
+  private final BrokerConfig config;
+  private final Platform platform;
+  private final PeerConnections peers;
+  private final PartitionManager partitions;
+  private final DiskGuard disk;
+  private final DiskRollbackHandler rollback;
+  private final UnsupportedReplicas unsupported;
+  private final Readiness readiness;
+
+  // Set once by start, read by any thread.
+  private volatile @Nullable ClusterMembership membership;
+  private volatile @Nullable ClusterBootstrap bootstrap;
+
+  // Set once by the timer thread, read by any thread.
+  private volatile boolean raftStarted;
+
+  /** The components that the duties work on. */
+  record Parts(
+      Platform platform, PeerConnections peers, PartitionManager partitions, DiskGuard disk) {}
+
+  MembershipLoop(RunningBroker broker, BrokerConfig config, Parts parts, Runnable restartEmpty) {
+    this.broker = broker;
+    this.config = config;
+    this.platform = parts.platform();
+    this.peers = parts.peers();
+    this.partitions = parts.partitions();
+    this.disk = parts.disk();
+    rollback =
+        new DiskRollbackHandler(
+            restartEmpty, (int) (2L * config.timing().electionTimeoutMs() / DISK_TURN_MS) + 1);
+    unsupported = new UnsupportedReplicas(broker);
+    readiness =
+        new Readiness(
+            config.brokerId(),
+            broker.identity(),
+            new Readiness.Parts(
+                broker::image,
+                partitions::isCaughtUp,
+                this::isRegistered,
+                this::admission,
+                broker::isStopping,
+                disk::checkWrite,
+                unsupported::metadataProblem));
+  }
+
+  /**
+   * Starts to look for the cluster.
+   *
+   * @param restored the metadata replica on disk; null if there is none
+   */
+  void start(BrokerRegistration registration, @Nullable RestoredGroup restored) {
+    if (restored != null) {
+      openMetadata(new ClusterBootstrap.Entered(config.brokerId(), GroupConfig.UNKNOWN), restored);
+    }
+    ClusterBootstrap joining =
+        new ClusterBootstrap(
+            new ClusterBootstrap.Parts(
+                broker.identity(),
+                peers.disks().runs(),
+                registration,
+                peers.directory()::seeds,
+                config.initialBrokers()),
+            peers::openChannel,
+            platform.ticker(),
+            restored == null ? entered -> openMetadata(entered, null) : null);
+    bootstrap = joining;
+    peers.directory().learnFrom(joining);
+    ClusterMembership member =
+        new ClusterMembership(
+            new ClusterMembership.Parts(
+                broker, broker.identity(), broker.router(), peers.forwarder()),
+            registration,
+            thrown -> LOG.error("cannot store the cluster id: {}", thrown.getMessage()));
+    membership = member;
+    scheduleMemberDuties(joining, member);
+    scheduleDiskDuties(joining);
+  }
+
+  private void scheduleMemberDuties(ClusterBootstrap joining, ClusterMembership member) {
+    IntPredicate mayLead = brokerId -> broker.image().isActive(brokerId);
+    LeaderHandover whenDrained = new LeaderHandover(broker, mayLead, true);
+    LeaderHandover whenFull = new LeaderHandover(broker, mayLead, false);
+    MoveCompletionReports moves =
+        new MoveCompletionReports(broker, broker.router(), peers.forwarder());
+    everyMillis(
+        TURN_MS,
+        () -> {
+          peers.detectFailures();
+          disk.measureFreeSpace();
+          broker.node().setFull(disk.isLow());
+          joining.turn(member.isRegistered(), followsMetadataLeader());
+          startRaftWhenAdmitted(joining);
+          member.turn();
+          if (isDrained()) {
+            boolean unused = whenDrained.turn();
+          } else if (disk.isLow() && !broker.isStopping()) {
+            // A leader with free space can still accept records.
+            boolean unused = whenFull.turn();
+          }
+          moves.turn();
+        });
+  }
+
+  private void scheduleDiskDuties(ClusterBootstrap joining) {
+    DamageReports damage = new DamageReports(broker, broker.leaders()::leaderOf, peers.forwarder());
+    everyMillis(
+        DISK_TURN_MS,
+        () -> {
+          disk.measure();
+          peers.exchangeStatus();
+          handleRollback(joining);
+          damage.learn(broker.store().harmedReplicas());
+          damage.turn(partitions.damaged(), partitions::isVoting);
+          unsupported.turn(partitions.newer());
+        });
+  }
+
+  private void everyMillis(long periodMs, Runnable task) {
+    var unused =
+        platform
+            .timers()
+            .scheduleWithFixedDelay(
+                () -> {
+                  try {
+                    task.run();
+                  } catch (RuntimeException e) {
+                    // An executor would silently never run it again.
+                    LOG.error("a periodic task failed", e);
+                  }
+                },
+                0,
+                periodMs,
+                TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Starts Raft and the links once the other brokers have been asked. No replica votes, leads or
+   * writes before that: a rolled-back disk may have forgotten votes and members of its Raft groups.
+   */
+  private void startRaftWhenAdmitted(ClusterBootstrap joining) {
+    if (!raftStarted && joining.mayTakePart()) {
+      raftStarted = true;
+      platform.start(broker.node().agents());
+      connect();
+    }
+  }
+
+  /** Acts when another broker has reported that this disk was rolled back. */
+  private void handleRollback(ClusterBootstrap joining) {
+    Decision<Ok> admission = joining.admission();
+    if (admission.isRefused()) {
+      peers.exchange().refused(admission.error());
+    }
+    Decision<Ok> ownDisk = peers.exchange().checkOwnDisk();
+    if (ownDisk.isRefused()) {
+      peers.recheckLinks();
+      rollback.turn(ownDisk.error(), joining.neededFor(), disk.space());
+    }
+  }
+
+  private void openMetadata(ClusterBootstrap.Entered entered, @Nullable RestoredGroup restored) {
+    connect();
+    List<Integer> voters = entered.config().voters();
+    broker
+        .node()
+        .open(
+            new GroupSpec(
+                MetadataImage.METADATA_GROUP,
+                entered.selfId(),
+                entered.config(),
+                true,
+                !voters.isEmpty() && voters.get(0) == entered.selfId(),
+                broker.metadata()),
+            restored);
+  }
+
+  /** Asks the local metadata replica, because what other brokers report may be stale. */
+  private boolean followsMetadataLeader() {
+    GroupView view = broker.node().view(MetadataImage.METADATA_GROUP);
+    return view != null && view.leaderId() != 0;
+  }
+
+  private boolean isRegistered() {
+    ClusterMembership member = membership;
+    return member != null && member.isRegistered();
+  }
+
+  private Decision<Ok> admission() {
+    Decision<Ok> ownDisk = peers.exchange().checkOwnDisk();
+    ClusterBootstrap joining = bootstrap;
+    return ownDisk.isRefused() || joining == null ? ownDisk : joining.admission();
+  }
+
+  /** Keeps links to all known brokers, if Raft has started. */
+  void connect() {
+    if (raftStarted) {
+      peers.connect();
+    }
+  }
+
+  /** Whether this broker must give up its leaderships while it keeps running. */
+  boolean isDrained() {
+    BrokerImage known = broker.image().brokers().get(config.brokerId());
+    boolean needsUpgrade = unsupported.metadataProblem() != null;
+    return (needsUpgrade || (known != null && !known.isActive())) && !broker.isShuttingDown();
+  }
+
+  boolean isRaftStarted() {
+    return raftStarted;
+  }
+
+  Readiness readiness() {
+    return readiness;
+  }
+
+  @Override
+  public void close() {
+    ClusterBootstrap joining = bootstrap;
+    if (joining != null) {
+      joining.close();
+    }
+  }
+}

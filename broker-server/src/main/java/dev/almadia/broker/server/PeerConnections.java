@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.server;
+
+import dev.almadia.broker.cluster.membership.BrokerClocks;
+import dev.almadia.broker.cluster.membership.PeerDirectory;
+import dev.almadia.broker.cluster.membership.PeerDiskPositions;
+import dev.almadia.broker.cluster.membership.PeerExchange;
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.routing.BrokerIdentity;
+import dev.almadia.broker.transport.grpc.ChecksumChannel;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.broker.transport.grpc.PeerChannels;
+import dev.almadia.broker.transport.peer.HelloRules;
+import dev.almadia.broker.transport.peer.PeerContext;
+import dev.almadia.broker.transport.peer.PeerFailureDetector;
+import dev.almadia.broker.transport.peer.PeerNetwork;
+import dev.almadia.raft.link.PeerBatch;
+import dev.almadia.raft.link.PeerInbox;
+import dev.almadia.raft.link.PeerLinks;
+import io.grpc.ManagedChannel;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects this broker to the others: addresses, Raft links, channels for forwarded calls, failure
+ * detection, and the exchange of clocks and disk positions. Any thread.
+ */
+final class PeerConnections implements AutoCloseable {
+  private final int self;
+  private final BrokerIdentity identity;
+  private final Platform platform;
+  private final MeterRegistry meters;
+  private final Supplier<MetadataImage> images;
+  private final PeerDirectory directory;
+  private final PeerFailureDetector failureDetector;
+  private final PeerChannels channels;
+  private final Forwarder forwarder;
+  private final PeerDiskPositions disks;
+  private final PeerExchange exchange;
+  private final InboxRelay relay;
+  private final PeerNetwork links;
+
+  PeerConnections(
+      BrokerConfig config,
+      RunningBroker.Base base,
+      Supplier<MetadataImage> images,
+      BrokerClocks clocks) {
+    this.self = config.brokerId();
+    this.identity = base.identity();
+    this.platform = base.platform();
+    this.meters = base.meters();
+    this.images = images;
+    directory = new PeerDirectory(config, images);
+    failureDetector = new PeerFailureDetector(silentTurns(config), this::cancelCalls);
+    channels =
+        new PeerChannels(
+            brokerId -> failureDetector.isSilent(brokerId) ? null : directory.addressOf(brokerId),
+            this::openChannel);
+    forwarder = new Forwarder(self, platform.ticker(), channels::channelTo);
+    disks = new PeerDiskPositions(self, identity, base.store(), newRunId(), platform.reads());
+    exchange = new PeerExchange(clocks, disks, forwarder, platform.ticker(), this::recheckLinks);
+    relay = new InboxRelay(channels, failureDetector);
+    HelloRules rules =
+        new HelloRules(
+            new HelloRules.Self(self, identity.incarnation(), this::clusterId),
+            images,
+            directory::expected,
+            exchange);
+    links =
+        platform.links(
+            new PeerContext(
+                self,
+                rules,
+                directory,
+                platform.linkTimers(),
+                platform.environment()::nanoTime,
+                config.memory().peerQueueBytes()),
+            relay);
+  }
+
+  /** 1.5 election timeouts: Raft needs one to notice, and another broker may lead soon after. */
+  private static int silentTurns(BrokerConfig config) {
+    return (int) (config.timing().electionTimeoutMs() * 3L / 2 / MembershipLoop.TURN_MS);
+  }
+
+  /** A random id that distinguishes this start from all others on the same disk. */
+  private long newRunId() {
+    long bits = 0;
+    for (int i = 0; i < Long.BYTES; i++) {
+      bits = bits << Byte.SIZE | platform.environment().random(1 << Byte.SIZE);
+    }
+    return bits;
+  }
+
+  private String clusterId() {
+    String recorded = identity.clusterId();
+    return recorded.isEmpty() ? images.get().clusterId() : recorded;
+  }
+
+  private void cancelCalls(int brokerId) {
+    channels.end(brokerId);
+  }
+
+  ChecksumChannel openChannel(Endpoint address) {
+    return new ChecksumChannel(
+        platform.channel(address), Metric.DAMAGED_MESSAGES.counter(meters)::increment);
+  }
+
+  /** The links on which Raft sends. The failure detector sees their traffic. */
+  PeerLinks raftLinks() {
+    return failureDetector.through(links);
+  }
+
+  /** Delivers incoming Raft messages to this inbox from now on. */
+  void deliverTo(PeerInbox inbox) {
+    relay.bind(inbox);
+  }
+
+  /** Keeps links to all known brokers. */
+  synchronized void connect() {
+    links.connectTo(directory.wanted());
+  }
+
+  /** Closes the links to brokers that may no longer be peers. */
+  void recheckLinks() {
+    links.recheck();
+  }
+
+  /** Runs one turn of the failure detector. Timer thread. */
+  void detectFailures() {
+    List<Integer> others = new ArrayList<>(images.get().brokers().keySet());
+    // A broker has nothing to serve before it is a member.
+    boolean isMember = others.remove(Integer.valueOf(self));
+    failureDetector.turn(isMember ? others : List.of(), links);
+  }
+
+  /** Exchanges clocks and disk positions with the connected brokers. Timer thread. */
+  void exchangeStatus() {
+    Set<Integer> connected = new TreeSet<>(images.get().brokers().keySet());
+    connected.removeIf(brokerId -> !links.isConnected(brokerId));
+    exchange.turn(connected);
+  }
+
+  boolean isCutOff() {
+    return failureDetector.isCutOff();
+  }
+
+  @Nullable ManagedChannel channelTo(int brokerId) {
+    return channels.channelTo(brokerId);
+  }
+
+  PeerDirectory directory() {
+    return directory;
+  }
+
+  Forwarder forwarder() {
+    return forwarder;
+  }
+
+  PeerDiskPositions disks() {
+    return disks;
+  }
+
+  PeerExchange exchange() {
+    return exchange;
+  }
+
+  PeerNetwork links() {
+    return links;
+  }
+
+  @Override
+  public void close() {
+    links.close();
+    channels.close();
+  }
+
+  /**
+   * Passes incoming messages to Raft. It exists because links and Raft each need the other at
+   * construction. Messages before {@link #bind} are dropped, which Raft tolerates.
+   */
+  private static final class InboxRelay implements PeerInbox {
+    private final PeerChannels channels;
+    private final PeerFailureDetector failureDetector;
+    // Set once, before the ports open.
+    private volatile @Nullable PeerInbox target;
+
+    InboxRelay(PeerChannels channels, PeerFailureDetector failureDetector) {
+      this.channels = channels;
+      this.failureDetector = failureDetector;
+    }
+
+    void bind(PeerInbox inbox) {
+      target = inbox;
+    }
+
+    @Override
+    public void receive(int fromBroker, PeerBatch batch) {
+      failureDetector.heard(fromBroker);
+      PeerInbox inbox = target;
+      if (inbox != null && !batch.isEmpty()) {
+        inbox.receive(fromBroker, batch);
+      }
+    }
+
+    @Override
+    public void connected(int brokerId) {
+      channels.reachable(brokerId);
+      PeerInbox inbox = target;
+      if (inbox != null) {
+        inbox.connected(brokerId);
+      }
+    }
+
+    @Override
+    public void disconnected(int brokerId) {
+      PeerInbox inbox = target;
+      if (inbox != null) {
+        inbox.disconnected(brokerId);
+      }
+    }
+  }
+}
