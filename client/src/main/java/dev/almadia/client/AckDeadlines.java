@@ -4,23 +4,24 @@ package dev.almadia.client;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long a stream may be silent before another broker is tried. Under the producer's lock; no
- * clock.
+ * Adaptive timeout after which a producer abandons a silent stream. Under the producer's lock;
+ * reads no clock.
  *
- * <p>Who may send again without harm leaves a silent broker soon: it is frozen or cut off, and the
- * others have chosen new leaders by then. But a slow way is not silence: the limit keeps a distance
- * from how long acknowledgements took of late, and doubles each time that leaving did not help.
+ * <p>A producer that can resend safely should leave a silent broker early: the broker is probably
+ * frozen or partitioned, and new leaders have been elected. A slow network must not trigger that,
+ * so the timeout is a multiple of the recent acknowledgement latency. It doubles whenever switching
+ * brokers did not help.
  */
 final class AckDeadlines {
-  /** An election without a word of the old leader takes about so long. */
+  /** Roughly the duration of an election after a leader goes silent. */
   static final long MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
   private static final int DOUBLINGS_MAX = 10;
 
-  /** The limit in times that acknowledgements take. */
+  /** The timeout as a multiple of the acknowledgement latency. */
   private static final int USUAL_TIMES = 4;
 
-  /** How slowly a long time is forgotten: by an eighth with each acknowledgement. */
+  /** A latency peak decays by one eighth with each acknowledgement. */
   private static final int FORGOTTEN_PART = 8;
 
   private final long maxNanos;
@@ -31,13 +32,13 @@ final class AckDeadlines {
     this.maxNanos = maxNanos;
   }
 
-  /** So long at present. */
+  /** The current timeout. */
   long nanos() {
     long calmNanos = Math.min(maxNanos, Math.max(MIN_NANOS, USUAL_TIMES * usualNanos));
     return Math.min(maxNanos, calmNanos << silencesInRow);
   }
 
-  /** Something was acknowledged so long after it was sent. */
+  /** Records the latency of an acknowledgement. */
   void acknowledged(long tookNanos) {
     usualNanos = Math.max(tookNanos, usualNanos - usualNanos / FORGOTTEN_PART);
     silencesInRow = 0;

@@ -4,15 +4,15 @@ package dev.almadia.client;
 import dev.almadia.v1.Durability;
 
 /**
- * Where an acknowledged record is.
+ * The partition and offset of an acknowledged record.
  *
  * @param partition its partition
- * @param offset its offset; -1 for a duplicate of a record that was appended too long ago
- * @param durability what the acknowledgement stands for
- * @param duplicate it was there already, as a record with its {@code record_id}, and was not
- *     appended again
- * @param maybeTwice an earlier sending of it had no answer, so another copy may be in the log; only
- *     with {@code resend}
+ * @param offset its offset; -1 for a duplicate whose original is too old to locate
+ * @param durability the durability that the acknowledgement guarantees
+ * @param duplicate whether the record was not appended because its {@code record_id} was already
+ *     stored
+ * @param maybeTwice whether an earlier attempt got no response, so the log may hold another copy;
+ *     only with {@code resend}
  */
 public record Acknowledged(
     int partition, long offset, Durability durability, boolean duplicate, boolean maybeTwice) {}

@@ -71,13 +71,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * All calls about topics and the cluster. Any thread; every method blocks at most for the timeout
- * that the client was built with and throws {@link AlmadiaException} if the call failed.
+ * Administers topics and the cluster. Thread-safe. Each call blocks for at most the client's
+ * timeout, and throws {@link AlmadiaException} on failure.
  */
 public final class Admin {
   private static final int PAGE_SIZE = 1_000;
 
-  /** Each page has the whole plan made anew, by all brokers that are left. */
+  /** Large, because the surviving brokers recompute the whole plan for each page. */
   private static final int RECOVERY_PAGE_SIZE = 10_000;
 
   private static final Duration ATTEMPT = Duration.ofSeconds(5);
@@ -87,17 +87,17 @@ public final class Admin {
 
   private static final Duration OPERATION_SILENCE_MAX = Duration.ofMinutes(1);
 
-  private final Brokers brokers;
-  private final Calls calls;
+  private final BrokerConnections brokers;
+  private final UnaryCalls calls;
   private final Duration timeout;
 
-  Admin(Brokers brokers, Calls calls, Duration timeout) {
+  Admin(BrokerConnections brokers, UnaryCalls calls, Duration timeout) {
     this.brokers = brokers;
     this.calls = calls;
     this.timeout = timeout;
   }
 
-  /** Calls about consumer groups. */
+  /** Returns the API for administering consumer groups. */
   public GroupAdmin groups() {
     return new GroupAdmin(calls, timeout);
   }
@@ -113,7 +113,9 @@ public final class Admin {
     return calls.read(TopicServiceGrpc.getGetTopicMethod(), request, timeout, ATTEMPT).getTopic();
   }
 
-  /** All topics whose name contains the filter (empty: all), by name. Reads page after page. */
+  /**
+   * Lists the topics whose name contains the filter (empty: all), sorted by name. Reads all pages.
+   */
   public List<Topic> listTopics(String filter) {
     ListTopicsRequest.Builder request =
         ListTopicsRequest.newBuilder().setFilter(filter).setPageSize(PAGE_SIZE);
@@ -128,12 +130,12 @@ public final class Admin {
         ListTopicsResponse::getNextPageToken);
   }
 
-  /** Changes what the request's mask names. */
+  /** Updates the fields in the request's update mask. */
   public Topic updateTopic(UpdateTopicRequest request) {
     return calls.write(TopicServiceGrpc.getUpdateTopicMethod(), request, timeout).getTopic();
   }
 
-  /** Checks an update and says what it would do, with what new limits of retention would remove. */
+  /** Validates an update without applying it. Reports what new retention limits would remove. */
   public UpdateTopicResponse planTopicUpdate(UpdateTopicRequest request) {
     return calls.read(
         TopicServiceGrpc.getUpdateTopicMethod(),
@@ -142,7 +144,7 @@ public final class Admin {
         ATTEMPT);
   }
 
-  /** Removes the oldest records of a partition, or with {@code validate_only} says which. */
+  /** Removes the oldest records of a partition; {@code validate_only} only reports them. */
   public TrimPartitionResponse trimPartition(TrimPartitionRequest request) {
     return calls.write(TopicServiceGrpc.getTrimPartitionMethod(), request, timeout);
   }
@@ -152,7 +154,7 @@ public final class Admin {
     var unused = calls.write(TopicServiceGrpc.getDeleteTopicMethod(), request, timeout);
   }
 
-  /** The producers that a topic knows by name, ascending. Reads page after page. */
+  /** Lists a topic's producers, sorted by id. Reads all pages. */
   public List<ProducerInfo> listProducers(String topic) {
     ListProducersRequest.Builder request =
         ListProducersRequest.newBuilder().setTopic(topic).setPageSize(PAGE_SIZE);
@@ -167,21 +169,21 @@ public final class Admin {
         ListProducersResponse::getNextPageToken);
   }
 
-  /** Where a producer stands in each partition that knows it; without positions if none does. */
+  /** Returns a producer's position in each partition that knows it, which may be none. */
   public GetProducerResponse getProducer(String topic, String producerId) {
     GetProducerRequest request =
         GetProducerRequest.newBuilder().setTopic(topic).setProducerId(producerId).build();
     return calls.read(ProducerServiceGrpc.getGetProducerMethod(), request, timeout, ATTEMPT);
   }
 
-  /** Ends the instance of a producer that is at work. May be repeated. */
+  /** Fences the running instance of a producer. Safe to retry. */
   public FenceProducerResponse fenceProducer(String topic, String producerId) {
     FenceProducerRequest request =
         FenceProducerRequest.newBuilder().setTopic(topic).setProducerId(producerId).build();
     return calls.write(ProducerServiceGrpc.getFenceProducerMethod(), request, timeout);
   }
 
-  /** All partitions of a topic (empty: of all topics), by topic and number. */
+  /** Lists the partitions of a topic (empty: all topics), sorted by topic and number. */
   public List<Partition> listPartitions(String topic) {
     ListPartitionsRequest.Builder request =
         ListPartitionsRequest.newBuilder().setTopic(topic).setPageSize(PAGE_SIZE);
@@ -244,7 +246,7 @@ public final class Admin {
         ATTEMPT);
   }
 
-  /** Tells how far an upgrade of the brokers is. */
+  /** Returns the progress of a rolling upgrade. */
   public Upgrade upgrade() {
     return calls.read(
         ClusterServiceGrpc.getGetUpgradeMethod(),
@@ -254,9 +256,9 @@ public final class Admin {
   }
 
   /**
-   * Ends an upgrade, for good, when all brokers run the new version.
+   * Finishes an upgrade once all brokers run the new version. This cannot be undone.
    *
-   * @param validateOnly only checks
+   * @param validateOnly only checks whether it can be finished
    */
   public Upgrade finishUpgrade(boolean validateOnly) {
     FinishUpgradeRequest request =
@@ -264,7 +266,7 @@ public final class Admin {
     return order(ClusterServiceGrpc.getFinishUpgradeMethod(), request, validateOnly);
   }
 
-  /** Says what is wrong, if anything. */
+  /** Checks the cluster's health and returns the findings. */
   public GetClusterHealthResponse health() {
     return calls.read(
         ClusterServiceGrpc.getGetClusterHealthMethod(),
@@ -273,7 +275,7 @@ public final class Admin {
         ATTEMPT);
   }
 
-  /** The brokers by id. */
+  /** Lists the brokers, sorted by id. */
   public List<Broker> listBrokers() {
     return calls
         .read(
@@ -284,7 +286,7 @@ public final class Admin {
         .getBrokersList();
   }
 
-  /** A plan changes nothing, so it may be asked for again; an order only if it was not applied. */
+  /** Retries a dry run like a read, and a real change only if it was not applied. */
   private <Q, R> R order(MethodDescriptor<Q, R> method, Q request, boolean validateOnly) {
     return validateOnly
         ? calls.read(method, request, timeout, ATTEMPT)
@@ -302,19 +304,19 @@ public final class Admin {
     return order(ClusterServiceGrpc.getDrainBrokerMethod(), request, validateOnly);
   }
 
-  /** Lets a drained broker lead again. Gives the broker as it is then. */
+  /** Lets a drained broker lead again. Returns the updated broker. */
   public Broker undrainBroker(int brokerId) {
     UndrainBrokerRequest request = UndrainBrokerRequest.newBuilder().setBrokerId(brokerId).build();
     return calls.write(ClusterServiceGrpc.getUndrainBrokerMethod(), request, timeout).getBroker();
   }
 
-  /** Moves everything off a broker and forgets it, or with {@code validate_only} plans that. */
+  /** Moves all replicas off a broker and removes it; {@code validate_only} returns the plan. */
   public OperationResponse decommissionBroker(DecommissionBrokerRequest request) {
     return order(
         ClusterServiceGrpc.getDecommissionBrokerMethod(), request, request.getValidateOnly());
   }
 
-  /** Keeps a broker that was to be decommissioned. Gives the broker as it is then. */
+  /** Cancels a decommission. Returns the updated broker. */
   public Broker recommissionBroker(int brokerId) {
     RecommissionBrokerRequest request =
         RecommissionBrokerRequest.newBuilder().setBrokerId(brokerId).build();
@@ -324,9 +326,9 @@ public final class Admin {
   }
 
   /**
-   * Moves leadership of a partition. Returns when the other leads.
+   * Transfers leadership of a partition. Returns when the new leader has taken over.
    *
-   * @param toBrokerId broker that is to lead; 0 for the best follower
+   * @param toBrokerId the new leader; 0 chooses the best follower
    */
   public TransferLeadershipResponse transferLeadership(
       String topic, int partition, int toBrokerId) {
@@ -339,23 +341,23 @@ public final class Admin {
     return calls.write(ClusterServiceGrpc.getTransferLeadershipMethod(), request, timeout);
   }
 
-  /** Moves replicas to other brokers, or with {@code validate_only} plans that. */
+  /** Moves replicas to other brokers; {@code validate_only} returns the plan. */
   public OperationResponse moveReplicas(MoveReplicasRequest request) {
     return order(ClusterServiceGrpc.getMoveReplicasMethod(), request, request.getValidateOnly());
   }
 
-  /** Changes how many replicas a topic has, or with {@code validate_only} plans that. */
+  /** Changes a topic's replication factor; {@code validate_only} returns the plan. */
   public OperationResponse changeReplicationFactor(ChangeReplicationFactorRequest request) {
     return order(
         ClusterServiceGrpc.getChangeReplicationFactorMethod(), request, request.getValidateOnly());
   }
 
-  /** Evens out replicas over brokers and zones, or with {@code validate_only} plans that. */
+  /** Balances replicas across brokers and zones; {@code validate_only} returns the plan. */
   public OperationResponse rebalance(RebalanceRequest request) {
     return order(ClusterServiceGrpc.getRebalanceMethod(), request, request.getValidateOnly());
   }
 
-  /** Says whether and how leaders are balanced. */
+  /** Returns whether leader balancing is on, and each broker's load. */
   public Balancing balancing() {
     return calls.read(
         ClusterServiceGrpc.getGetBalancingMethod(),
@@ -371,11 +373,12 @@ public final class Admin {
   }
 
   /**
-   * Lets the replicas that are left go on alone where a majority is lost for good. Loses data.
+   * Lets the surviving replicas continue where a majority is permanently lost. Loses data.
    *
-   * @param request with {@code validate_only}, or with what that gave as {@code confirm}
-   * @return the whole plan, read page after page; of what was done the operation, and the
-   *     partitions of the first page, which begins with those that could not be forced
+   * @param request has either {@code validate_only}, or the {@code confirm} text that such a call
+   *     returned
+   * @return with {@code validate_only}, all pages of the plan. Otherwise the operation and the
+   *     first page of partitions, starting with those that could not be forced
    */
   public UnsafeRecoverResponse unsafeRecover(UnsafeRecoverRequest request) {
     UnsafeRecoverRequest asked =
@@ -401,7 +404,7 @@ public final class Admin {
     return calls.read(ClusterServiceGrpc.getGetOperationMethod(), request, timeout, ATTEMPT);
   }
 
-  /** The operations, the newest first. Reads page after page. */
+  /** Lists operations, newest first. Reads all pages. */
   public List<Operation> listOperations(boolean runningOnly) {
     ListOperationsRequest.Builder request =
         ListOperationsRequest.newBuilder().setRunningOnly(runningOnly).setPageSize(PAGE_SIZE);
@@ -416,19 +419,19 @@ public final class Admin {
         ListOperationsResponse::getNextPageToken);
   }
 
-  /** Ends an operation: what has not moved yet stays. Gives the operation as it is then. */
+  /** Cancels an operation and returns it. Replicas that have not moved yet stay where they are. */
   public Operation cancelOperation(String name) {
     CancelOperationRequest request = CancelOperationRequest.newBuilder().setName(name).build();
     return calls.write(ClusterServiceGrpc.getCancelOperationMethod(), request, timeout);
   }
 
   /**
-   * Waits until an operation has ended. Bridges a minute in which no broker answers, because
-   * operations survive that.
+   * Waits for an operation to end. Tolerates up to a minute without a reachable broker, because
+   * operations survive outages.
    *
-   * @param atMost longest wait
-   * @param progress gets the operation about once a second, on this thread
-   * @return the operation, still running if the time was over or the thread was interrupted
+   * @param atMost maximum wait
+   * @param progress receives the operation about once a second, on the calling thread
+   * @return the operation; still running if the wait timed out or was interrupted
    */
   public Operation waitOperation(String name, Duration atMost, Consumer<Operation> progress) {
     long endNanos = System.nanoTime() + atMost.toNanos();
@@ -460,9 +463,9 @@ public final class Admin {
   }
 
   /**
-   * Follows what happens in the cluster. See {@link ClusterWatch}.
+   * Watches cluster events. See {@link ClusterWatch}.
    *
-   * @param includePresent begin with an event for each broker and running operation
+   * @param includePresent whether to start with an event for each broker and running operation
    */
   public ClusterWatch watchCluster(boolean includePresent) {
     return new ClusterWatch(brokers, timeout, includePresent);

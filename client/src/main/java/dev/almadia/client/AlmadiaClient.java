@@ -11,25 +11,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 
 /**
- * A client of an Almadia cluster.
+ * A client of an Almadia cluster. Thread-safe. Close it when done.
  *
- * <p>Any broker serves any call, so one address is enough; with several, the next is used when one
- * fails. Connections are made on first use, pinged every 10 s while calls are under way, and take
- * messages up to 16 MiB. Any thread. Close it when done.
+ * <p>Any broker serves any call, so one address is enough. With several, the client fails over to
+ * the next. Connections open on first use, are pinged every 10 s while calls are in flight, and
+ * accept messages up to 16 MiB.
  */
 public final class AlmadiaClient implements AutoCloseable {
   private final ClientOptions options;
-  private final Brokers brokers;
-  private final Leaders leaders;
-  private final Calls calls;
+  private final BrokerConnections brokers;
+  private final LeaderLocator leaders;
+  private final UnaryCalls calls;
   private final Duration timeout;
   private final ScheduledThreadPoolExecutor timer;
 
   private AlmadiaClient(ClientOptions options) {
     this.options = options;
-    this.brokers = new Brokers(options);
-    this.leaders = new Leaders(brokers, System::nanoTime);
-    this.calls = new Calls(brokers);
+    this.brokers = new BrokerConnections(options);
+    this.leaders = new LeaderLocator(brokers, System::nanoTime);
+    this.calls = new UnaryCalls(brokers);
     this.timeout = options.timeout();
     this.timer =
         new ScheduledThreadPoolExecutor(
@@ -42,38 +42,38 @@ public final class AlmadiaClient implements AutoCloseable {
     timer.setRemoveOnCancelPolicy(true);
   }
 
-  /** A client. */
+  /** Creates a client. Connections open on first use. */
   public static AlmadiaClient connect(ClientOptions options) {
     return new AlmadiaClient(options);
   }
 
   /**
-   * A client with the defaults of {@link ClientOptions}.
+   * Creates a client with the defaults of {@link ClientOptions}.
    *
-   * @param addresses brokers to start from, 1 to 100
-   * @param timeout for each blocking call, with all its retries; 1 ms to 24 h
+   * @param addresses 1 to 100 bootstrap brokers
+   * @param timeout for each blocking call, including retries; 1 ms to 24 h
    * @throws IllegalArgumentException if a value is out of range
    */
   public static AlmadiaClient connect(List<HostAndPort> addresses, Duration timeout) {
     return connect(ClientOptions.to(addresses).timeout(timeout).build());
   }
 
-  /** As {@link #connect(List, Duration)} with addresses separated by commas and 10 s. */
+  /** Like {@link #connect(List, Duration)}, with comma-separated addresses and a 10 s timeout. */
   public static AlmadiaClient connect(String addresses) {
     return connect(ClientOptions.to(addresses).build());
   }
 
-  /** Calls about topics and the cluster. */
+  /** Returns the API for administering topics and the cluster. */
   public Admin admin() {
     return new Admin(brokers, calls, timeout);
   }
 
-  /** Reads single stretches of partitions. */
+  /** Returns the API for single fetches. */
   public Reader reader() {
     return new Reader(calls, timeout);
   }
 
-  /** A producer for one topic. Nothing is sent before the first record. */
+  /** Creates a producer for one topic. It sends nothing before the first record. */
   public Producer producer(String topic, ProducerOptions wanted) {
     return Producer.open(new ProducerContext(brokers, timer, topic, options.withListener(wanted)));
   }
@@ -83,12 +83,12 @@ public final class AlmadiaClient implements AutoCloseable {
     return subscribe(topic, stretches, ReadOptions.defaults());
   }
 
-  /** A member of a consumer group that polls for its records. */
+  /** Joins a consumer group. The caller gets records with {@link GroupConsumer#poll}. */
   public GroupConsumer consumer(ConsumerOptions wanted) {
     return GroupConsumer.open(context(wanted, true), null);
   }
 
-  /** A member of a consumer group whose records go to a handler, from now on until it is closed. */
+  /** Joins a consumer group, and passes records to the handler until the consumer is closed. */
   public GroupConsumer consumer(ConsumerOptions wanted, RecordHandler handler) {
     return GroupConsumer.open(context(wanted, false), handler);
   }
@@ -98,9 +98,9 @@ public final class AlmadiaClient implements AutoCloseable {
   }
 
   /**
-   * Reads the given stretches until their ends, or for ever. See {@link Subscription}.
+   * Reads offset ranges of partitions; a range may be open-ended. See {@link Subscription}.
    *
-   * @param stretches at least one, each partition at most once
+   * @param stretches at least one range, and at most one per partition
    */
   public Subscription subscribe(String topic, List<Stretch> stretches, ReadOptions wanted) {
     return new Subscription(
@@ -108,26 +108,27 @@ public final class AlmadiaClient implements AutoCloseable {
   }
 
   /**
-   * Appends one batch and waits. Tried again, at the next broker, only while it certainly was not
-   * applied.
+   * Appends one batch and waits for the result. Retries on the next broker only if the batch was
+   * certainly not applied.
    *
-   * @throws AlmadiaException with the outcome
+   * @throws AlmadiaException on failure, with the write's outcome
    */
   public ProduceResponse produce(ProduceRequest request) {
     return calls.write(ProducerServiceGrpc.getProduceMethod(), request, timeout);
   }
 
   /**
-   * Appends one batch where the caller expects the end of a partition, or nothing. Tried again like
-   * {@link #produce}.
+   * Appends one batch only if the partition ends at the expected offset. Retries like {@link
+   * #produce}.
    *
    * @param expectedOffset the offset that the first record must get
-   * @throws AlmadiaException with the outcome; EXPECTED_OFFSET_MISMATCH if the end is elsewhere
+   * @throws AlmadiaException on failure, with the write's outcome; EXPECTED_OFFSET_MISMATCH if the
+   *     partition ends at another offset
    */
   public ProduceResponse produceAt(
       String topic, int partition, long expectedOffset, PreparedBatch batch) {
     return calls.write(
-        Methods.PRODUCE,
+        OpaqueMethods.PRODUCE,
         OpaqueProduceRequest.newBuilder()
             .setTopic(topic)
             .setPartition(partition)
@@ -138,14 +139,15 @@ public final class AlmadiaClient implements AutoCloseable {
   }
 
   /**
-   * Appends one batch with a single try at the broker in use. If that fails, later calls go to the
-   * next broker. The future completes on a gRPC thread and fails with {@link AlmadiaException}.
+   * Appends one batch through the current broker, without retries. After a failure, later calls use
+   * the next broker. The future completes on a gRPC thread; its error is an {@link
+   * AlmadiaException}.
    */
   public CompletableFuture<ProduceResponse> produceOnce(ProduceRequest request, Duration deadline) {
     return calls.once(ProducerServiceGrpc.getProduceMethod(), request, deadline);
   }
 
-  /** Ends all calls under way and closes the connections, within about two seconds. */
+  /** Cancels all calls in flight and closes the connections, within about two seconds. */
   @Override
   public void close() {
     timer.shutdownNow();

@@ -17,10 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A call that failed: gRPC code, stable reason, all values that stand in the message, and for a
- * write what is known of it. Immutable.
- */
+/** A failed call, with its gRPC code, stable reason, metadata and write outcome. Immutable. */
 public final class AlmadiaException extends RuntimeException {
   private static final int CAUSES_MAX = 20;
   private static final String DOMAIN = "almadia.dev";
@@ -67,12 +64,12 @@ public final class AlmadiaException extends RuntimeException {
     return reason;
   }
 
-  /** Every value that stands in the message, by name. */
+  /** Every value in the error message, by name. */
   public Map<String, String> metadata() {
     return metadata;
   }
 
-  /** What is known of the write. For reads always {@link Outcome#NOT_APPLIED}. */
+  /** The outcome of the write. Always {@link Outcome#NOT_APPLIED} for reads. */
   public Outcome outcome() {
     return outcome;
   }
@@ -92,20 +89,20 @@ public final class AlmadiaException extends RuntimeException {
     return Optional.ofNullable(retryDelay);
   }
 
-  /** The trailers as they came, for diagnosis. */
+  /** The raw gRPC trailers, for diagnosis. */
   public Optional<Metadata> trailers() {
     return Optional.ofNullable(trailers);
   }
 
   /**
-   * What to do about it, as the broker says; of an older one that says nothing, what this client
-   * knows of the reason. Unspecified without a reason.
+   * The retry class that the broker sent. Older brokers send none; the client then uses its own
+   * table of reasons. Unspecified if the error has no reason.
    */
   public RetryClass retryClass() {
     return retryClass;
   }
 
-  /** Whether a pause and another try may help, judged by code and reason alone. */
+  /** Whether a retry after a backoff may succeed, judged by code and reason alone. */
   public boolean isTransient() {
     return switch (retryClass()) {
       case RETRY_CLASS_BACKOFF, RETRY_CLASS_REDIRECT, RETRY_CLASS_IF_IDEMPOTENT -> true;
@@ -119,15 +116,12 @@ public final class AlmadiaException extends RuntimeException {
     };
   }
 
-  /**
-   * Whether what answered is no Almadia broker: a server for something else, or one of another
-   * version that lacks the method.
-   */
+  /** Whether the server is not an Almadia broker, or runs a version that lacks the method. */
   public boolean isStranger() {
     return reason.isEmpty() && (code == Status.Code.UNIMPLEMENTED || isOtherProtocol(text(), this));
   }
 
-  /** The words of the gRPC library for bytes that are not gRPC. */
+  /** Recognizes the gRPC library's errors for responses that are not gRPC. */
   private static boolean isOtherProtocol(String message, @Nullable Throwable cause) {
     String text = message.toLowerCase(Locale.ROOT);
     return text.contains("http status")
@@ -136,7 +130,7 @@ public final class AlmadiaException extends RuntimeException {
         || isOtherGreeting(cause);
   }
 
-  /** The first bytes that came were not HTTP/2, so nobody there has understood the request. */
+  /** Whether the server did not speak HTTP/2, and so cannot have understood the request. */
   private static boolean isOtherGreeting(@Nullable Throwable error) {
     Throwable cause = error;
     for (int i = 0; i < CAUSES_MAX && cause != null; i++) {
@@ -181,10 +175,10 @@ public final class AlmadiaException extends RuntimeException {
   }
 
   /**
-   * A failed part of a call that succeeded otherwise.
+   * Creates the exception for a failed part of an otherwise successful call.
    *
-   * @param outcome what is known of a write; NOT_APPLIED for reads
-   * @param where broker that was asked, empty if not known
+   * @param outcome the write's outcome; NOT_APPLIED for reads
+   * @param where address of the called broker; empty if unknown
    */
   public static AlmadiaException ofPart(
       Failure failure, Outcome outcome, String operation, String where) {
@@ -251,8 +245,8 @@ public final class AlmadiaException extends RuntimeException {
   }
 
   /**
-   * The gRPC library says UNKNOWN when a connection closes in the moment in which a call begins on
-   * it. No server says that, and it is what UNAVAILABLE is for: the next broker can be asked.
+   * The gRPC library reports UNKNOWN if a connection closes just as a call starts. That does not
+   * come from a server, and is mapped to UNAVAILABLE so that the next broker is tried.
    */
   private static Status.Code codeOf(Status status) {
     boolean isClosed = status.getCause() instanceof ClosedChannelException;

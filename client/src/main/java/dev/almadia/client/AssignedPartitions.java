@@ -30,20 +30,20 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions of a consumer, and what is said to the broker about them: credit, commits, seeks.
- * All under the membership's lock.
+ * Tracks a consumer's partitions, and sends their credit, commits and seeks to the broker. Under
+ * the membership's lock.
  *
- * <p><b>Credit</b> is counted in bytes. Each partition has a share of its own beside the buffer for
- * all: one whose records take long cannot fill the buffer while threads are free for others. What
- * was processed or forgotten is given back when it is a quarter, and each second.
+ * <p><b>Credit</b> is counted in bytes. Each partition is limited to a share of the common buffer,
+ * so a slow partition cannot fill the buffer while threads are idle. Credit for processed or
+ * dropped records is returned once it reaches a quarter of its limit, and every second.
  */
 final class AssignedPartitions {
-  /** Records are not counted: more than any consumer ever gets. */
+  /** Record credit that is effectively unlimited. */
   private static final long RECORDS_MAX = 1L << 50;
 
   private static final int PARTS = 4;
 
-  /** Most that are kept for the next polls. */
+  /** Maximum number of failures queued for later polls. */
   private static final int FAILURES_MAX = 100;
 
   /** Most partitions in one commit; the rest goes with the next one. */
@@ -54,22 +54,22 @@ final class AssignedPartitions {
   private final ConsumerOptions options;
   private final boolean isPolled;
   private final ConsumerListener listener;
-  private final CallbackQueue afterwards;
+  private final CallbackQueue callbacks;
   private final long shareBytes;
   private final long commitPauseNanos;
 
   private final Map<TopicPartition, OwnedPartition> owned = new LinkedHashMap<>();
 
-  /** Also under the names that partitions had over earlier streams. */
+  /** Partitions by session id, including the ids from earlier streams. */
   private final Map<Long, OwnedPartition> bySession = new HashMap<>();
 
-  /** Those that may have records to give out, in the order in which they get their turn. */
+  /** Round-robin queue of the partitions that may have records to deliver. */
   private final Deque<OwnedPartition> ready = new ArrayDeque<>();
 
-  /** Commits without answer, with the time of their sending. */
+  /** Send time of each pending commit, by commit id; System.nanoTime. */
   private final Map<Long, Long> commitNanos = new HashMap<>();
 
-  /** What a poll is to throw. */
+  /** Failures that the next polls throw. */
   private final Deque<AlmadiaException> failures = new ArrayDeque<>();
 
   private @Nullable ConsumeConnection stream;
@@ -78,11 +78,11 @@ final class AssignedPartitions {
   private long committedNanos = System.nanoTime();
   private long givenBackNanos = System.nanoTime();
 
-  AssignedPartitions(ConsumerContext context, CallbackQueue afterwards) {
+  AssignedPartitions(ConsumerContext context, CallbackQueue callbacks) {
     this.options = context.options();
     this.isPolled = context.isPolled();
     this.listener = options.listener();
-    this.afterwards = afterwards;
+    this.callbacks = callbacks;
     this.shareBytes = options.bufferBytes() / (options.threads() + 1);
     // What the application commits goes at once, and again if its stream broke.
     this.commitPauseNanos =
@@ -98,7 +98,7 @@ final class AssignedPartitions {
     return owned.get(source);
   }
 
-  /** The partition that had this name, if the consumer still has it. */
+  /** The partition of this session; null if the consumer no longer owns it. */
   @Nullable OwnedPartition ofSession(long sessionId) {
     return bySession.get(sessionId);
   }
@@ -107,7 +107,7 @@ final class AssignedPartitions {
   @Nullable OwnedPartition nextReady() {
     OwnedPartition next = ready.poll();
     while (next != null) {
-      next.isLined = false;
+      next.isQueued = false;
       if (next.isReady()) {
         return next;
       }
@@ -117,15 +117,15 @@ final class AssignedPartitions {
   }
 
   private void line(OwnedPartition partition) {
-    if (!partition.isLined && partition.isReady()) {
-      partition.isLined = true;
+    if (!partition.isQueued && partition.isReady()) {
+      partition.isQueued = true;
       ready.add(partition);
     }
   }
 
   // What the broker says.
 
-  /** A stream was opened: it knows nothing of credit. */
+  /** Switches to a new stream, which has no credit yet. */
   void connected(ConsumeConnection opened) {
     stream = opened;
     owedBytes = 0;
@@ -150,7 +150,7 @@ final class AssignedPartitions {
       known =
           new OwnedPartition(source, assigned.getPartitionSessionId(), assigned.getStartOffset());
       owned.put(source, known);
-      afterwards.add(() -> listener.assigned(source, assigned.getStartOffset()));
+      callbacks.add(() -> listener.assigned(source, assigned.getStartOffset()));
     } else {
       known.resumed(assigned.getPartitionSessionId(), assigned.getStartOffset());
     }
@@ -181,7 +181,7 @@ final class AssignedPartitions {
     Long sentNanos = commitNanos.remove(committed.getCommitId());
     if (sentNanos != null) {
       long nanos = System.nanoTime() - sentNanos;
-      afterwards.add(() -> listener.committed(options.membership().getGroup(), nanos));
+      callbacks.add(() -> listener.committed(options.membership().getGroup(), nanos));
     }
     for (CommitResult result : committed.getResultsList()) {
       OwnedPartition partition = bySession.get(result.getPartitionSessionId());
@@ -209,7 +209,7 @@ final class AssignedPartitions {
       lose(partition);
     } else {
       remove(partition);
-      afterwards.add(() -> listener.revoked(partition.source));
+      callbacks.add(() -> listener.revoked(partition.source));
     }
   }
 
@@ -242,7 +242,7 @@ final class AssignedPartitions {
   void dataLoss(ConsumeDataLoss loss) {
     OwnedPartition partition = bySession.get(loss.getPartitionSessionId());
     if (partition != null) {
-      afterwards.add(
+      callbacks.add(
           () -> listener.dataLost(partition.source, loss.getFromOffset(), loss.getToOffset()));
     }
   }
@@ -269,7 +269,7 @@ final class AssignedPartitions {
     line(partition);
   }
 
-  /** The partition cannot go on by itself. */
+  /** Stops a partition until the application resumes it or seeks. */
   void stop(OwnedPartition partition, long offset, Throwable failure) {
     hold(partition, partition.stop(stream));
     tellStopped(partition, offset, failure);
@@ -279,10 +279,10 @@ final class AssignedPartitions {
     if (isPolled && failure instanceof AlmadiaException known && failures.size() < FAILURES_MAX) {
       failures.add(known);
     }
-    afterwards.add(() -> listener.stopped(partition.source, offset, failure));
+    callbacks.add(() -> listener.stopped(partition.source, offset, failure));
   }
 
-  /** The partition goes on after a pause, see {@link #retry}. */
+  /** Suspends a partition until {@link #retry}. */
   void wait(OwnedPartition partition) {
     hold(partition, partition.stop(stream));
   }
@@ -311,7 +311,7 @@ final class AssignedPartitions {
     goOn(partition, () -> giveBack(partition, partition.seek(position, stream)));
   }
 
-  /** The seek goes first, so that nothing comes from the old place. */
+  /** Sends the seek before the resume, so that no records arrive from the old position. */
   private void goOn(OwnedPartition partition, Runnable step) {
     boolean wasHeld = partition.isHeld();
     step.run();
@@ -323,7 +323,7 @@ final class AssignedPartitions {
     }
   }
 
-  /** Says what is due of a partition: a seek, or that it is let go. */
+  /** Sends a partition's pending seek or release. */
   private void settle(OwnedPartition partition) {
     Position position = stream == null ? null : partition.nextSeek();
     if (position != null) {
@@ -347,14 +347,14 @@ final class AssignedPartitions {
     }
   }
 
-  /** A failure that nobody was told of yet; null if there is none. */
+  /** Takes the next unreported failure; null if none. */
   @Nullable AlmadiaException nextFailure() {
     return failures.poll();
   }
 
   // Commits and credit.
 
-  /** What is due from time to time. */
+  /** Sends the periodic commits and credit. */
   void tick(long now) {
     if (stream == null) {
       return;
@@ -369,7 +369,7 @@ final class AssignedPartitions {
     }
   }
 
-  /** Sends all commits that are due; whether some have no answer yet. */
+  /** Sends all due commits. Returns whether any commit is still pending. */
   boolean flush() {
     boolean isSent = commit(owned.values());
     return isSent || !commitNanos.isEmpty();
@@ -434,7 +434,7 @@ final class AssignedPartitions {
 
   // Ends.
 
-  /** Partitions that did not come back with the present stream are others' by now. */
+  /** Drops the partitions that were not reassigned on the current stream. */
   void loseStale() {
     for (OwnedPartition partition : new ArrayList<>(owned.values())) {
       if (partition.from != stream || stream == null) {
@@ -453,7 +453,7 @@ final class AssignedPartitions {
     for (OwnedPartition partition : new ArrayList<>(owned.values())) {
       if (inOrder) {
         remove(partition);
-        afterwards.add(() -> listener.revoked(partition.source));
+        callbacks.add(() -> listener.revoked(partition.source));
       } else {
         lose(partition);
       }
@@ -462,7 +462,7 @@ final class AssignedPartitions {
 
   private void lose(OwnedPartition partition) {
     remove(partition);
-    afterwards.add(() -> listener.lost(partition.source));
+    callbacks.add(() -> listener.lost(partition.source));
   }
 
   private void remove(OwnedPartition partition) {

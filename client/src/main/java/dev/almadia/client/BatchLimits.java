@@ -13,15 +13,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How large records and batches of a producer may be: as its caller chose, and no larger than the
- * brokers take. They say it when a stream is opened, when they are asked, or when they refuse what
- * is larger, as after a change of the topic. Under the producer's lock.
+ * A producer's size limits for records and batches: the configured size, capped by the brokers'
+ * limits. It learns those when a stream opens, from GetServerInfo, and from refusals, such as after
+ * a topic change. Under the producer's lock.
  */
 final class BatchLimits {
   private static final long UNKNOWN = Long.MAX_VALUE;
   private static final String TOPIC_SETTING = "max.batch.bytes";
 
-  /** Room in a message for what stands beside the records. */
+  /** Space reserved in a message for fields other than the records. */
   private static final int FRAME_BYTES = 1024;
 
   private static final String RECORD_SETTING = "max.record.bytes";
@@ -30,8 +30,8 @@ final class BatchLimits {
   private final int chosenBytes;
 
   /**
-   * A topic may take more by now, and nobody says so: after so long a record that is too large is
-   * sent, to see.
+   * How long the topic's limit is trusted. Brokers do not announce a raised limit, so after this
+   * time an oversized record is sent as a probe.
    */
   private static final long TRUSTED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -47,16 +47,16 @@ final class BatchLimits {
   private long messageBytes = UNKNOWN;
 
   /**
-   * Of a producer whose brokers said nothing yet.
+   * Starts with the brokers' limits unknown.
    *
-   * @param chosenBytes batch size of its options
+   * @param chosenBytes the configured batch size
    */
   BatchLimits(String topic, int chosenBytes) {
     this.topic = topic;
     this.chosenBytes = chosenBytes;
   }
 
-  /** A batch is complete when it has so many bytes. */
+  /** The size at which a batch is full. */
   long batchBytes() {
     return Math.min(chosenBytes, batchBytes);
   }
@@ -128,7 +128,7 @@ final class BatchLimits {
             .setMessage(
                 "The request has "
                     + size
-                    + " bytes; the broker takes "
+                    + " bytes; the broker accepts at most "
                     + limit
                     + " in a message: send less at once")
             .putAllMetadata(
@@ -147,7 +147,7 @@ final class BatchLimits {
 
   private @Nullable AlmadiaException refusalOf(long size, long setSize) {
     if (size > recordBytes) {
-      return tooLarge(size, recordBytes, RECORD_SETTING, "the largest that the brokers take is ");
+      return tooLarge(size, recordBytes, RECORD_SETTING, "the brokers' limit is ");
     }
     boolean isTrusted = System.nanoTime() - batchBytesNanos < TRUSTED_NANOS;
     return setSize > batchBytes && isTrusted

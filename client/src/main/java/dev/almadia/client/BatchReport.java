@@ -4,19 +4,19 @@ package dev.almadia.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of a batch.
+ * The result of one batch.
  *
  * @param topic its topic
- * @param records number of its records, at least 1
- * @param notAppliedRecords how many of them are certainly not in the log
- * @param unknownRecords how many of them may be in the log
- * @param bytes bytes of its serialized records, before compression unless it came ready made
- * @param sentBytes bytes of its records as they were sent, once; 0 if it never was
- * @param sends how often it was sent
- * @param nanos from its first record until now
- * @param ackNanos from its last sending until now; 0 if it never was sent
- * @param failure why all of it failed; null if it was acknowledged, perhaps without some of its
- *     records
+ * @param records number of records, at least 1
+ * @param notAppliedRecords records that are certainly not in the log
+ * @param unknownRecords records that may or may not be in the log
+ * @param bytes serialized size of the records; before compression, except for a {@link
+ *     PreparedBatch}
+ * @param sentBytes size of the records on the wire in one attempt; 0 if never sent
+ * @param sends number of attempts
+ * @param nanos time since its first record was added
+ * @param ackNanos time since its last attempt; 0 if never sent
+ * @param failure why the whole batch failed; null if it was acknowledged, even in part
  */
 public record BatchReport(
     String topic,

@@ -19,7 +19,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Makes batches with their checksum, and opens them again. Stateless; any thread. */
+/** Encodes and decodes checksummed batches. Stateless and thread-safe. */
 public final class Batches {
   /** Codecs that this client can inflate. */
   static final List<Codec> ACCEPTED = List.of(Codec.CODEC_GZIP, Codec.CODEC_LZ4, Codec.CODEC_ZSTD);
@@ -29,7 +29,7 @@ public final class Batches {
 
   private Batches() {}
 
-  /** A plain batch with its checksum and count. */
+  /** Builds an uncompressed batch with its checksum and record count. */
   public static RecordBatch of(List<Record> records) {
     RecordSet set = RecordSet.newBuilder().addAllRecords(records).build();
     return RecordBatch.newBuilder()
@@ -118,7 +118,7 @@ public final class Batches {
     }
     boolean dense = batch.getOffsetDeltasCount() == 0;
     if (!dense && batch.getOffsetDeltasCount() != set.getRecordsCount()) {
-      throw bad(Status.Code.DATA_LOSS, partition, batch, "has not one offset per record");
+      throw bad(Status.Code.DATA_LOSS, partition, batch, "does not have one offset per record");
     }
     for (int i = 0; i < set.getRecordsCount(); i++) {
       long offset = batch.getFirstOffset() + (dense ? i : batch.getOffsetDeltas(i));
@@ -153,13 +153,13 @@ public final class Batches {
       return UnsafeByteOperations.unsafeWrap(
           Codecs.inflate(records.getCodec(), data, 0, data.length, (int) size));
     } catch (CodecException e) {
-      throw bad(Status.Code.DATA_LOSS, partition, batch, "cannot be inflated: " + e.problem());
+      throw bad(Status.Code.DATA_LOSS, partition, batch, "cannot be decompressed: " + e.problem());
     }
   }
 
   private static void checkSum(int partition, OpaqueStoredBatch batch, ByteString bytes) {
     if (crc32c(bytes) != batch.getCrc32C()) {
-      throw bad(Status.Code.DATA_LOSS, partition, batch, "has a checksum that does not fit");
+      throw bad(Status.Code.DATA_LOSS, partition, batch, "has a checksum that does not match");
     }
   }
 

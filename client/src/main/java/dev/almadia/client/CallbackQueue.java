@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What was decided under a lock and is to be told outside of it: in order, one after the other,
- * whichever thread comes first. What it throws stays here. Any thread.
+ * Queues callbacks under a lock and runs them outside it, in order and one at a time, on whichever
+ * thread arrives first. Their exceptions are logged and not propagated. Thread-safe.
  */
 final class CallbackQueue {
   private static final Logger LOG = LoggerFactory.getLogger(CallbackQueue.class);
@@ -17,12 +17,12 @@ final class CallbackQueue {
   private final Queue<Runnable> steps = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean running = new AtomicBoolean();
 
-  /** To be done later; under the lock, so that the order is that of what happened. */
+  /** Queues a callback. Call it under the lock, so that callbacks keep the order of events. */
   void add(Runnable step) {
     steps.add(step);
   }
 
-  /** Does what there is, unless another thread is at it. Without the lock. */
+  /** Runs the queued callbacks, unless another thread already does. Call it without the lock. */
   void run() {
     while (!steps.isEmpty() && running.compareAndSet(false, true)) {
       try {

@@ -25,7 +25,7 @@ public final class ClientOptions {
   private static final Duration TIMEOUT_MAX = Duration.ofHours(24);
   private static final Duration CONNECT_TIMEOUT_MAX = Duration.ofMinutes(10);
 
-  /** Brokers close connections whose clients ping more often. */
+  /** Brokers close the connections of clients that ping more often. */
   private static final Duration PING_INTERVAL_MIN = Duration.ofSeconds(10);
 
   private static final Duration PING_INTERVAL_MAX = Duration.ofHours(1);
@@ -37,20 +37,20 @@ public final class ClientOptions {
   }
 
   /**
-   * Options for the cluster of these brokers.
+   * Starts a builder with these bootstrap brokers.
    *
-   * @param servers {@code host:port}, separated by commas; one is enough, with several the next is
-   *     used when one fails
-   * @throws IllegalArgumentException with one line that names the text
+   * @param servers comma-separated {@code host:port} addresses; one is enough, and more allow
+   *     failover
+   * @throws IllegalArgumentException if an address is invalid; the message quotes it
    */
   public static Builder to(String servers) {
     return to(HostAndPort.parseList(servers));
   }
 
   /**
-   * Options for the cluster of these brokers.
+   * Starts a builder with these bootstrap brokers.
    *
-   * @param servers 1 to 100
+   * @param servers 1 to 100 addresses
    */
   public static Builder to(List<HostAndPort> servers) {
     check(
@@ -69,47 +69,47 @@ public final class ClientOptions {
     return value.compareTo(min) >= 0 && value.compareTo(max) <= 0;
   }
 
-  /** The same options, to be changed. */
+  /** Returns a builder initialized with these options. */
   public Builder toBuilder() {
     return new Builder(values);
   }
 
-  /** Brokers to start from. */
+  /** The bootstrap brokers. */
   public List<HostAndPort> servers() {
     return values.servers;
   }
 
-  /** How brokers call this program when people ask who began an operation. */
+  /** The client's name, which brokers record as the requester of operations. */
   public String name() {
     return values.name;
   }
 
-  /** Longest time of a blocking call, with all its retries. */
+  /** Timeout of a blocking call, including retries. */
   public Duration timeout() {
     return values.timeout;
   }
 
-  /** Longest time for a new connection. */
+  /** Timeout for opening a connection. */
   public Duration connectTimeout() {
     return values.connectTimeout;
   }
 
-  /** Pause between pings on a connection with calls under way. */
+  /** Interval between pings on a connection with calls in flight. */
   public Duration pingInterval() {
     return values.pingInterval;
   }
 
-  /** A connection is given up when a ping has no answer for so long. */
+  /** How long a ping may go unanswered before the connection is closed. */
   public Duration pingTimeout() {
     return values.pingTimeout;
   }
 
-  /** Hears of all producers whose options name no listener of their own. */
+  /** The listener for producers that have none of their own. */
   public ProducerListener producerListener() {
     return values.producerListener;
   }
 
-  /** Hears of all consumers whose options name no listener of their own. */
+  /** The listener for consumers that have none of their own. */
   public ConsumerListener consumerListener() {
     return values.consumerListener;
   }
@@ -126,7 +126,7 @@ public final class ClientOptions {
         : options;
   }
 
-  /** Collects options. One thread at a time. */
+  /** Builds {@link ClientOptions}. Not thread-safe. */
   public static final class Builder {
     private final List<HostAndPort> servers;
     private String name = System.getProperty("user.name", "unknown");
@@ -153,23 +153,25 @@ public final class ClientOptions {
     }
 
     /**
-     * How brokers call this program when people ask who began an operation; 1 to 200 characters.
-     * Default: the name of the system's user.
+     * Sets the name that brokers record as the requester of operations; 1 to 200 characters.
+     * Default: the operating system's user name.
      */
     public Builder name(String text) {
-      check(!text.isEmpty() && text.length() <= NAME_CHARS_MAX, "the name: 1 to 200 characters");
+      check(
+          !text.isEmpty() && text.length() <= NAME_CHARS_MAX,
+          "the name must have 1 to 200 characters");
       name = text;
       return this;
     }
 
-    /** For each blocking call, with all its retries; 1 ms to 24 h. Default 10 s. */
+    /** Sets the timeout of a blocking call, including retries; 1 ms to 24 h. Default 10 s. */
     public Builder timeout(Duration duration) {
       check(isWithin(duration, TIMEOUT_MIN, TIMEOUT_MAX), "the timeout must be from 1 ms to 24 h");
       timeout = duration;
       return this;
     }
 
-    /** For a new connection; 1 ms to 10 min. Default 3 s. */
+    /** Sets the timeout for opening a connection; 1 ms to 10 min. Default 3 s. */
     public Builder connectTimeout(Duration duration) {
       check(
           isWithin(duration, TIMEOUT_MIN, CONNECT_TIMEOUT_MAX),
@@ -179,26 +181,26 @@ public final class ClientOptions {
     }
 
     /**
-     * How soon it is noticed that a machine or network is gone. Default 10 s and 5 s.
+     * Configures the pings that detect a dead machine or network.
      *
-     * @param interval pause between pings on a connection with calls under way; 10 s, which is the
-     *     shortest that brokers permit, to 1 h
-     * @param answer how long an answer may take; 1 ms to 1 h
+     * @param interval time between pings while calls are in flight; 10 s (the default, and the
+     *     brokers' minimum) to 1 h
+     * @param answer timeout of a ping; 1 ms to 1 h, default 5 s
      */
     public Builder keepAlive(Duration interval, Duration answer) {
       check(
           isWithin(interval, PING_INTERVAL_MIN, PING_INTERVAL_MAX),
-          "the interval of pings must be from 10 s to 1 h");
+          "the ping interval must be from 10 s to 1 h");
       check(
           isWithin(answer, TIMEOUT_MIN, PING_INTERVAL_MAX),
-          "the time for the answer to a ping must be from 1 ms to 1 h");
+          "the ping timeout must be from 1 ms to 1 h");
       pingInterval = interval;
       pingTimeout = answer;
       return this;
     }
 
     /**
-     * Hears of all producers whose options name no listener of their own, such as {@code new
+     * Sets the listener for producers that have none of their own, such as {@code new
      * ProducerMetrics(registry)}.
      */
     public Builder producerListener(ProducerListener hears) {
@@ -207,7 +209,7 @@ public final class ClientOptions {
     }
 
     /**
-     * Hears of all consumers whose options name no listener of their own, such as {@code new
+     * Sets the listener for consumers that have none of their own, such as {@code new
      * ConsumerMetrics(registry)}.
      */
     public Builder consumerListener(ConsumerListener hears) {
@@ -215,7 +217,7 @@ public final class ClientOptions {
       return this;
     }
 
-    /** The options; the builder may be used on. */
+    /** Builds the options. The builder can be reused. */
     public ClientOptions build() {
       return new ClientOptions(new Builder(this));
     }

@@ -14,22 +14,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows what happens in the cluster, as the broker in use learns it. One reading thread.
+ * Streams cluster events from the current broker. Use it from one thread.
  *
- * <p>At most one event is in memory that was not taken yet; a broker whose reader is slow leaves
- * events out and says how many. When the broker is lost the next one is watched. Nobody knows what
- * happened in between, so an event of type {@link #RESUMED} says that there is a gap. Interruptions
- * are bridged for two minutes (before the first word: for the client's timeout); then, and at once
- * if no repetition can help, {@link #poll} throws.
+ * <p>The watch buffers at most one event. If the reader is slow, the broker skips events and
+ * reports their number. If the broker fails, the watch moves to the next one and marks the gap with
+ * a {@link #RESUMED} event.
+ *
+ * <p>{@link #poll} throws after an outage of two minutes, or after the client's timeout if no
+ * broker has responded yet. It throws at once for an error that is not retryable.
  */
 public final class ClusterWatch implements AutoCloseable {
-  /** Type of the event that this class makes when it goes on after an interruption. */
+  /** Type of the event that the client inserts after reconnecting. Events may have been missed. */
   public static final String RESUMED = "WATCH_RESUMED";
 
   private static final long SILENCE_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
   private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final Brokers brokers;
+  private final BrokerConnections brokers;
   private final long firstWordNanos;
   private final LinkedBlockingQueue<Item> queue = new LinkedBlockingQueue<>();
   private boolean includePresent;
@@ -41,7 +42,7 @@ public final class ClusterWatch implements AutoCloseable {
   private long firstFailureNanos;
   private long openNotBeforeNanos = System.nanoTime();
   private @Nullable String lostAt;
-  private Brokers.@Nullable Target target;
+  private BrokerConnections.@Nullable Target target;
   private @Nullable ClientCall<WatchClusterRequest, ClusterEvent> call;
 
   private record Item(
@@ -55,16 +56,16 @@ public final class ClusterWatch implements AutoCloseable {
    *
    * @param firstWord how long brokers may be silent before the first of them has answered
    */
-  ClusterWatch(Brokers brokers, Duration firstWord, boolean includePresent) {
+  ClusterWatch(BrokerConnections brokers, Duration firstWord, boolean includePresent) {
     this.brokers = brokers;
     this.firstWordNanos = firstWord.toNanos();
     this.includePresent = includePresent;
   }
 
   /**
-   * Takes the next event. Blocks at most the given time.
+   * Returns the next event, waiting up to the timeout.
    *
-   * @return null if nothing came, the watch is closed, or the thread was interrupted
+   * @return null on timeout, after close, or if the thread was interrupted
    * @throws AlmadiaException if the cluster cannot be watched
    */
   public @Nullable ClusterEvent poll(Duration timeout) {
@@ -108,7 +109,7 @@ public final class ClusterWatch implements AutoCloseable {
   private void open() {
     attempt++;
     openedNanos = System.nanoTime();
-    Brokers.Target chosen = brokers.current();
+    BrokerConnections.Target chosen = brokers.current();
     target = chosen;
     var opened =
         chosen.streams().newCall(ClusterServiceGrpc.getWatchClusterMethod(), CallOptions.DEFAULT);
@@ -143,7 +144,7 @@ public final class ClusterWatch implements AutoCloseable {
     // What was present before was told; from now on it is news.
     includePresent = false;
     String lost = lostAt;
-    Brokers.Target at = target;
+    BrokerConnections.Target at = target;
     if (lost == null || at == null) {
       return null;
     }
@@ -155,14 +156,14 @@ public final class ClusterWatch implements AutoCloseable {
         .setText(
             "the watch at "
                 + lost
-                + " broke off and goes on at "
+                + " was interrupted and continues at "
                 + at.address()
-                + "; what happened in between is not known")
+                + "; events in between may be missing")
         .build();
   }
 
   private void again(Status status, Metadata trailers) {
-    Brokers.Target from = target;
+    BrokerConnections.Target from = target;
     String where = from == null ? "" : from.address();
     call = null;
     Status told = status.isOk() ? Status.UNAVAILABLE.withDescription("stream ended") : status;
@@ -187,7 +188,8 @@ public final class ClusterWatch implements AutoCloseable {
     if (from != null) {
       brokers.failed(from);
     }
-    openNotBeforeNanos = now + TimeUnit.MILLISECONDS.toNanos(Calls.pauseMs(failuresInRow, failure));
+    openNotBeforeNanos =
+        now + TimeUnit.MILLISECONDS.toNanos(UnaryCalls.pauseMs(failuresInRow, failure));
   }
 
   /** Puts what comes into the queue; gRPC threads. */

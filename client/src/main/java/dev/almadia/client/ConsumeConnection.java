@@ -11,11 +11,11 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 
 /**
- * One Consume stream. {@link #send}, {@link #leave} and {@link #cancel} under the membership's
- * lock; reports come on gRPC threads, one after the other.
+ * One Consume stream. Call {@link #send}, {@link #leave} and {@link #cancel} under the membership's
+ * lock. The listener runs on gRPC threads, one call at a time.
  */
 final class ConsumeConnection {
-  /** Hears what the stream does. */
+  /** Receives the stream's events. */
   interface Listener {
     /** A message of the broker. */
     void received(ConsumeConnection from, OpaqueConsumeResponse message);
@@ -24,18 +24,19 @@ final class ConsumeConnection {
     void ended(ConsumeConnection from, AlmadiaException failure);
   }
 
-  private final Brokers.Target target;
+  private final BrokerConnections.Target target;
   private final ClientCall<ConsumeRequest, OpaqueConsumeResponse> call;
 
   // Written on a gRPC thread, read by a timer.
   private volatile long heardNanos = System.nanoTime();
 
-  private ConsumeConnection(Brokers.Target target) {
+  private ConsumeConnection(BrokerConnections.Target target) {
     this.target = target;
-    this.call = target.streams().newCall(Methods.CONSUME, CallOptions.DEFAULT);
+    this.call = target.streams().newCall(OpaqueMethods.CONSUME, CallOptions.DEFAULT);
   }
 
-  static ConsumeConnection open(Brokers.Target target, ConsumeOpen opening, Listener listener) {
+  static ConsumeConnection open(
+      BrokerConnections.Target target, ConsumeOpen opening, Listener listener) {
     ConsumeConnection made = new ConsumeConnection(target);
     made.call.start(made.new Inbound(listener), new Metadata());
     made.send(ConsumeRequest.newBuilder().setOpen(opening));
@@ -44,7 +45,7 @@ final class ConsumeConnection {
     return made;
   }
 
-  Brokers.Target target() {
+  BrokerConnections.Target target() {
     return target;
   }
 

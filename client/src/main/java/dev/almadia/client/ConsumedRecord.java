@@ -5,13 +5,14 @@ import dev.almadia.v1.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that came to a member of a consumer group.
+ * A record delivered to a member of a consumer group.
  *
- * @param topic topic that it was read from
- * @param partition partition that it was read from
+ * @param topic its topic
+ * @param partition its partition
  * @param offset its offset
  * @param appendTimeMs when the leader appended it, in milliseconds since 1970
- * @param assignment names the time in which the member has the partition: a commit goes by it
+ * @param assignment identifies the partition assignment that delivered it; commits are checked
+ *     against it
  * @param record the record as it was produced
  */
 public record ConsumedRecord(

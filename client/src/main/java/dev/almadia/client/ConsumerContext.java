@@ -6,29 +6,29 @@ import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * What a consumer works with.
+ * The dependencies and settings of a consumer.
  *
- * @param brokers connections of the client
- * @param timer timer of the client
- * @param timeout how long the first broker, and an answer, is waited for
- * @param options as the caller chose
- * @param isPolled whether the application polls; else it has a handler
+ * @param brokers the client's connections
+ * @param timer the client's timer
+ * @param timeout how long to wait for the first connection, and for a response
+ * @param options the caller's options
+ * @param isPolled true if the application polls, false if it has a handler
  */
 record ConsumerContext(
-    Brokers brokers,
+    BrokerConnections brokers,
     ScheduledExecutorService timer,
     Duration timeout,
     ConsumerOptions options,
     boolean isPolled) {
   /**
-   * Pause of the broker's signs of life in milliseconds, unless the caller chose another one. Three
-   * of them are less than the 6 s after which a group gives up a member whose broker is silent.
+   * Default interval of the broker's progress messages. Three intervals are shorter than the 6 s
+   * after which a group gives up a member whose broker is silent.
    */
   static final int PROGRESS_INTERVAL_MS = 1_500;
 
   /**
-   * How the group is opened, each time. The member's id is drawn here if the caller gave none: if
-   * the broker did it, an answer that is lost would leave a member that nobody is.
+   * The open message for all streams. The client generates a missing member id itself: with a
+   * broker-assigned id, a lost response would leave an orphaned member.
    */
   ConsumeOpen opening() {
     ConsumeOpen.Builder opening =

@@ -4,68 +4,68 @@ package dev.almadia.client;
 import dev.almadia.v1.TopicPartition;
 
 /**
- * Hears what becomes of the partitions of consumers, for logs and metrics. Called on threads of the
- * client, outside all locks, in order and one at a time for each consumer; must not block. What it
- * throws is logged and goes nowhere.
+ * Receives consumer events, for logs and metrics. Methods run on client threads, outside all locks,
+ * in order and one at a time per consumer. They must not block. Their exceptions are logged and
+ * ignored.
  *
- * <p>One listener may serve many consumers.
+ * <p>Consumers may share a listener.
  */
 public interface ConsumerListener {
-  /** Hears nothing. */
+  /** Ignores all events. */
   ConsumerListener NONE = new ConsumerListener() {};
 
-  /** A consumer was made. */
+  /** A consumer was created. */
   default void opened(GroupConsumer consumer) {}
 
   /** A consumer was closed, or has ended with a failure. */
   default void closed(GroupConsumer consumer) {}
 
   /**
-   * A partition is this consumer's.
+   * A partition was assigned to this consumer.
    *
-   * @param nextOffset where its records begin
+   * @param nextOffset the offset at which delivery starts
    */
   default void assigned(TopicPartition partition, long nextOffset) {}
 
-  /** A partition went to another member, after all that was processed of it was committed. */
+  /** A partition was handed to another member, after all its processed records were committed. */
   default void revoked(TopicPartition partition) {}
 
   /**
-   * A partition was taken: what was processed of it and not committed comes again elsewhere. The
-   * consumer was away or worked on a record for longer than the group waits.
+   * A partition was taken away, because the consumer exceeded its resume window or revoke timeout.
+   * The next owner gets the uncommitted records again.
    */
   default void lost(TopicPartition partition) {}
 
   /**
-   * Records were removed by retention before they were read, and the consumer goes on behind them.
+   * Retention removed unread records, and the consumer skips them.
    *
-   * @param fromOffset first offset that is lost
-   * @param toOffset first offset that is not
+   * @param fromOffset first lost offset
+   * @param toOffset the offset at which reading continues
    */
   default void dataLost(TopicPartition partition, long fromOffset, long toOffset) {}
 
   /**
-   * No more records of a partition come until somebody calls {@link GroupConsumer#resume} or {@link
+   * A partition has stopped until the application calls {@link GroupConsumer#resume} or {@link
    * GroupConsumer#seek}.
    *
-   * @param offset the record that the handler failed with, or the offset that could not be read
-   * @param failure what the handler threw, or an {@link AlmadiaException}
+   * @param offset the offset at which the handler or the read failed
+   * @param failure the handler's exception, or an {@link AlmadiaException}
    */
   default void stopped(TopicPartition partition, long offset, Throwable failure) {}
 
   /**
-   * The handler failed with a record, and is called with it again after a pause.
+   * The handler failed, and will get the same record again after a backoff.
    *
-   * @param tries how often it was called
+   * @param tries number of attempts so far
    */
   default void retried(ConsumedRecord record, int tries, Throwable failure) {}
 
-  /** Records of a partition were processed, in so much time. */
+  /** Records of a partition were processed; {@code nanos} is the processing time. */
   default void processed(TopicPartition partition, int records, long nanos) {}
 
-  /** Offsets were committed, so long after they were sent to the broker. */
+  /** Offsets were committed; {@code nanos} is the commit's round-trip time. */
   default void committed(String group, long nanos) {}
 
-  /** The connection to a broker failed; the consumer goes on with the next one. */
+  /** The connection to a broker failed. The consumer fails over to the next broker. */
   default void streamFailed(String group, AlmadiaException failure) {}
 }

@@ -12,16 +12,14 @@ import java.util.List;
 /**
  * Settings of a {@link GroupConsumer}. Immutable.
  *
- * @param membership what the group hears of the consumer; see {@link ConsumeOpen}
- * @param bufferBytes most bytes of records in this process that are not processed yet, about; 64
- *     KiB to 1 GiB
- * @param threads how many partitions a handler works on at the same time; 1 to 1,000
- * @param pollRecords most records that a poll gives; 1 to 1,000,000
- * @param commitInterval pause between commits of what was processed, 100 ms to 1 h; zero if the
- *     application commits
- * @param retry what happens when the handler throws: true if it is called with the same record
- *     again, after pauses from 100 ms to 30 s; false if the partition stops there
- * @param listener hears of partitions and failures
+ * @param membership the settings sent to the broker when joining; see {@link ConsumeOpen}
+ * @param bufferBytes approximate limit on buffered, unprocessed records; 64 KiB to 1 GiB
+ * @param threads number of partitions that the handler processes concurrently; 1 to 1,000
+ * @param pollRecords maximum records per poll; 1 to 1,000,000
+ * @param commitInterval interval of automatic commits, 100 ms to 1 h; zero for manual commits
+ * @param retry if true, a handler that throws gets the same record again, with a backoff from 100
+ *     ms to 30 s. If false, the partition stops at that record
+ * @param listener receives assignment changes and failures
  */
 public record ConsumerOptions(
     ConsumeOpen membership,
@@ -35,7 +33,7 @@ public record ConsumerOptions(
   private static final long BUFFER_BYTES_MAX = 1L << 30;
   private static final int NAME_CHARS_MAX = 200;
 
-  /** Checks what the broker does not. */
+  /** Validates the client-side settings. The broker validates {@code membership}. */
   public ConsumerOptions {
     check(
         bufferBytes >= BUFFER_BYTES_MIN && bufferBytes <= BUFFER_BYTES_MAX,
@@ -55,18 +53,18 @@ public record ConsumerOptions(
   }
 
   /**
-   * A member of a group that reads these topics: at least once, from the first record that is kept
-   * where the group has committed nothing, 16 MiB buffer, 4 threads, 500 records a poll, a commit
-   * each second; a partition stops where the handler fails.
+   * Returns the default options for reading these topics in a group: at-least-once delivery, a 16
+   * MiB buffer, 4 threads, 500 records per poll and one commit per second. A partition without a
+   * committed offset starts at its earliest record. A partition stops if the handler fails.
    */
   public static ConsumerOptions of(String group, String... topics) {
     return of(ConsumeOpen.newBuilder().setGroup(group).addAllTopics(List.of(topics)).build());
   }
 
   /**
-   * A member of a group that reads all topics whose names fit a pattern, also such as come later.
+   * Returns the default options for reading all present and future topics that match a pattern.
    *
-   * @param glob {@code *} stands for any characters, {@code ?} for one
+   * @param glob {@code *} matches any characters, {@code ?} matches one
    */
   public static ConsumerOptions matching(String group, String glob) {
     return of(ConsumeOpen.newBuilder().setGroup(group).setTopicGlob(glob).build());
@@ -83,98 +81,103 @@ public record ConsumerOptions(
   }
 
   /**
-   * With an identity of the caller's choice: who comes back with it within the resume window, also
-   * as another process, gets its partitions back. No two running consumers of a group may have the
-   * same. Without it the consumer draws one.
+   * Sets a stable member id; the default is random. A consumer that rejoins with the same id within
+   * the resume window gets its partitions back, even from another process. The id must be unique
+   * among the group's running consumers.
    */
   public ConsumerOptions withMemberId(String id) {
     check(!id.isEmpty() && id.length() <= NAME_CHARS_MAX, "memberId: 1 to 200 characters");
     return with(membership.toBuilder().setMemberId(id));
   }
 
-  /** With a name that people see, such as that of the host. */
+  /** Sets a display name, such as the host name. */
   public ConsumerOptions withMemberName(String name) {
     return with(membership.toBuilder().setMemberName(name));
   }
 
-  /** With another place to begin at where the group has committed nothing. */
+  /** Sets where to start in partitions without a committed offset. */
   public ConsumerOptions withInitialPosition(Position position) {
     return with(membership.toBuilder().setInitialPosition(position));
   }
 
-  /** At most once: what was sent is never sent again, processed or not. Nobody commits. */
+  /**
+   * Selects at-most-once delivery. The broker commits before it sends, so no record is redelivered,
+   * even if it was never processed. The consumer does not commit.
+   */
   public ConsumerOptions withAtMostOnce() {
     return with(membership.toBuilder().setDelivery(DeliveryMode.DELIVERY_MODE_AT_MOST_ONCE));
   }
 
-  /** With another time for which the group waits when the consumer is away; 0 to 1 h. */
+  /** Sets how long a disconnected consumer keeps its partitions; 0 to 1 h. */
   public ConsumerOptions withResumeWindow(Duration window) {
     return with(membership.toBuilder().setResumeWindowMs(millis(window)));
   }
 
-  /** With another time in which a partition must be let go; up to 1 h. */
+  /** Sets how long the consumer may take to release a revoked partition; up to 1 h. */
   public ConsumerOptions withRevokeTimeout(Duration timeout) {
     return with(membership.toBuilder().setRevokeTimeoutMs(millis(timeout)));
   }
 
   private static int millis(Duration duration) {
-    check(!duration.isNegative() && duration.toHours() <= 1, "times of the group: 0 to 1 h");
+    check(
+        !duration.isNegative() && duration.toHours() <= 1,
+        "resumeWindow and revokeTimeout: 0 to 1 h");
     return (int) duration.toMillis();
   }
 
-  /** Goes on behind records that were removed before they were read, instead of stopping there. */
+  /** Skips records that were removed before they were read, instead of stopping the partition. */
   public ConsumerOptions withSkippedDataLoss() {
     return with(membership.toBuilder().setOnDataLoss(OnDataLoss.ON_DATA_LOSS_SKIP));
   }
 
-  /** With the zone that it is in: partitions whose leaders are there are preferred. */
+  /** Sets the consumer's zone. The assignor prefers partitions whose leader is in that zone. */
   public ConsumerOptions withZone(String zone) {
     return with(membership.toBuilder().setZone(zone));
   }
 
-  /** Only with these records; the others count as processed. */
+  /** Delivers only matching records. The others count as processed. */
   public ConsumerOptions withFilter(Filter filter) {
     return with(membership.toBuilder().setFilter(filter));
   }
 
-  /** With another bound on records that are not processed. */
+  /** Sets the limit on buffered, unprocessed records. */
   public ConsumerOptions withBufferBytes(long bytes) {
     return new ConsumerOptions(
         membership, bytes, threads, pollRecords, commitInterval, retry, listener);
   }
 
-  /** With another number of partitions that a handler works on at the same time. */
+  /** Sets how many partitions the handler processes concurrently. */
   public ConsumerOptions withThreads(int count) {
     return new ConsumerOptions(
         membership, bufferBytes, count, pollRecords, commitInterval, retry, listener);
   }
 
-  /** With another bound on the records of a poll. */
+  /** Sets the maximum number of records per poll. */
   public ConsumerOptions withPollRecords(int records) {
     return new ConsumerOptions(
         membership, bufferBytes, threads, records, commitInterval, retry, listener);
   }
 
-  /** With another pause between commits. */
+  /** Sets the interval of automatic commits. */
   public ConsumerOptions withCommitInterval(Duration interval) {
     check(!interval.isZero(), "commitInterval: 100 ms to 1 h");
     return new ConsumerOptions(
         membership, bufferBytes, threads, pollRecords, interval, retry, listener);
   }
 
-  /** Nothing is committed but by {@link GroupConsumer#commit}. */
+  /** Disables automatic commits. Only {@link GroupConsumer#commit} commits. */
   public ConsumerOptions withManualCommits() {
     return new ConsumerOptions(
         membership, bufferBytes, threads, pollRecords, Duration.ZERO, retry, listener);
   }
 
-  /** With or without calling the handler again when it failed. */
+  /** Sets whether a handler that throws gets the same record again. */
   public ConsumerOptions withRetry(boolean on) {
     return new ConsumerOptions(
         membership, bufferBytes, threads, pollRecords, commitInterval, on, listener);
   }
 
-  /** With another listener. */
+  /** Sets the listener. */
   public ConsumerOptions withListener(ConsumerListener hears) {
     return new ConsumerOptions(
         membership, bufferBytes, threads, pollRecords, commitInterval, retry, hears);

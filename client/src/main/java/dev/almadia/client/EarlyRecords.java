@@ -10,17 +10,16 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that came before the number of partitions was known, in order. All methods under the
- * producer's lock.
+ * Queues the records sent before the topic's partition count is known. Under the producer's lock.
  */
 final class EarlyRecords {
   /**
-   * A record that waits.
+   * A record that is not in a batch yet.
    *
-   * @param partition as the caller named it, null if it did not
-   * @param bytes what it takes of the buffer
-   * @param sinceNanos when it came; System.nanoTime
-   * @param future its caller's
+   * @param partition the caller's choice; null if none
+   * @param bytes its size in the buffer
+   * @param sinceNanos when the caller sent it; System.nanoTime
+   * @param future the future returned to the caller
    */
   record Early(
       Record record,

@@ -32,9 +32,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * All calls about consumer groups; see {@link Admin#groups}. Any thread; every method blocks at
- * most for the timeout that the client was built with and throws {@link AlmadiaException} if the
- * call failed.
+ * Administers consumer groups; see {@link Admin#groups}. Thread-safe. Each call blocks for at most
+ * the client's timeout, and throws {@link AlmadiaException} on failure.
  */
 public final class GroupAdmin {
   private static final int PAGE_SIZE = 1_000;
@@ -48,15 +47,15 @@ public final class GroupAdmin {
           .setCode(Status.Code.UNIMPLEMENTED.value())
           .setReason(Reasons.name(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED))
           .setMessage(
-              "The cluster does not know request ids of resets yet: finish its upgrade to 0.2.0 or"
+              "The cluster does not support reset request ids yet: finish its upgrade to 0.2.0 or"
                   + " later, or leave the id out")
           .putMetadata("feature", REQUEST_IDS)
           .build();
 
-  private final Calls calls;
+  private final UnaryCalls calls;
   private final Duration timeout;
 
-  GroupAdmin(Calls calls, Duration timeout) {
+  GroupAdmin(UnaryCalls calls, Duration timeout) {
     this.calls = calls;
     this.timeout = timeout;
   }
@@ -65,7 +64,9 @@ public final class GroupAdmin {
     return calls.read(method, request, timeout, ATTEMPT);
   }
 
-  /** All groups whose name contains the filter (empty: all), by name. Reads page after page. */
+  /**
+   * Lists the groups whose name contains the filter (empty: all), sorted by name. Reads all pages.
+   */
   public List<GroupSummary> list(String filter) {
     ListGroupsRequest.Builder request =
         ListGroupsRequest.newBuilder().setFilter(filter).setPageSize(PAGE_SIZE);
@@ -76,9 +77,9 @@ public final class GroupAdmin {
   }
 
   /**
-   * Describes a group. Reads page after page.
+   * Describes a group. Reads all pages.
    *
-   * @param includeLag also say how far it is behind in each partition
+   * @param includeLag whether to include each partition's lag
    */
   public Group get(String group, boolean includeLag) {
     GetGroupRequest request =
@@ -100,8 +101,8 @@ public final class GroupAdmin {
   }
 
   /**
-   * What is committed of these partitions, in their order; of all, by name, if none are named.
-   * Reads page after page.
+   * Returns the committed offsets of these partitions, in the given order. If none are given,
+   * returns all of them, sorted by topic. Reads all pages.
    */
   public List<CommittedOffset> committed(String group, Collection<TopicPartition> partitions) {
     GetCommittedOffsetsRequest.Builder request =
@@ -119,9 +120,9 @@ public final class GroupAdmin {
   }
 
   /**
-   * Commits offsets of partitions that no member has.
+   * Commits offsets of partitions that no member owns.
    *
-   * @return one for each, in their order, some of which may have failed
+   * @return one result per offset, in order; each may hold a failure
    */
   public List<CommittedOffset> commit(String group, Collection<PartitionOffset> offsets) {
     CommitOffsetsRequest request =
@@ -131,21 +132,21 @@ public final class GroupAdmin {
         .getResultsList();
   }
 
-  /** As {@link #reset}, without word of earlier tries. */
+  /** Like {@link #reset}, but returns only the changes, without {@code done_before}. */
   public List<OffsetChange> resetOffsets(ResetOffsetsRequest request) {
     return reset(request).getChangesList();
   }
 
   /**
-   * Sets committed offsets, also while the group runs. It is done once, and tried again when an
-   * answer was lost, if the cluster knows request ids: all brokers run version 0.2 or later, and
-   * the upgrade is finished.
+   * Sets committed offsets, even while the group is running. If the cluster supports request ids,
+   * the call is retried after a lost response and takes effect only once. That requires a finished
+   * upgrade to version 0.2 or later.
    *
-   * @param request with {@code validate_only} it only says what would change; without a {@code
-   *     request_id} it gets one
-   * @return {@code done_before} is set if the answer of an earlier try was lost
-   * @throws AlmadiaException with the outcome; FEATURE_NOT_ENABLED if the request has an id and the
-   *     cluster does not know them
+   * @param request {@code validate_only} only reports the changes; a missing {@code request_id} is
+   *     generated
+   * @return the changes; {@code done_before} is set if an earlier attempt's response was lost
+   * @throws AlmadiaException on failure, with the outcome; FEATURE_NOT_ENABLED if the request has
+   *     an id and the cluster does not support ids
    */
   public ResetOffsetsResponse reset(ResetOffsetsRequest request) {
     var method = GroupServiceGrpc.getResetOffsetsMethod();
@@ -183,13 +184,13 @@ public final class GroupAdmin {
     var unused = calls.write(GroupServiceGrpc.getPauseGroupMethod(), request, timeout);
   }
 
-  /** Goes on with them. */
+  /** Resumes the deliveries of a paused group. */
   public void resume(String group) {
     ResumeGroupRequest request = ResumeGroupRequest.newBuilder().setGroup(group).build();
     var unused = calls.write(GroupServiceGrpc.getResumeGroupMethod(), request, timeout);
   }
 
-  /** Takes a member out of a group; its consumer ends with MEMBER_FENCED. */
+  /** Removes a member from a group. Its consumer fails with MEMBER_FENCED. */
   public void removeMember(String group, String memberId) {
     RemoveMemberRequest request =
         RemoveMemberRequest.newBuilder().setGroup(group).setMemberId(memberId).build();

@@ -15,23 +15,24 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a consumer group. The group gives it partitions, and takes them back for others as
- * members come and go. Made by {@link AlmadiaClient#consumer}, in one of two styles:
+ * A member of a consumer group. The group assigns and revokes partitions as members join and leave.
+ * Create it with {@link AlmadiaClient#consumer}, in one of two styles:
  *
  * <ul>
- *   <li><b>with a handler</b>, which is called for each record: those of a partition in order,
- *       several partitions at the same time. What it returned from is committed in the background.
- *   <li><b>with {@link #poll}</b>, by one thread. What a poll gave is committed when the next one
- *       begins.
+ *   <li><b>With a handler</b>, which is called for each record: in order within a partition, and
+ *       concurrently across partitions. A record is committed in the background after the handler
+ *       returns.
+ *   <li><b>With {@link #poll}</b>, from one thread. The records of a poll are committed once the
+ *       next poll starts.
  * </ul>
  *
- * <p>Each record comes at least once: what is processed and not committed when the process dies
- * comes again. A partition that goes to another member is let go when the record at hand is
- * processed and committed, so that nothing comes twice then, unless that takes longer than the
- * revoke timeout. Interruptions are bridged for as long as they last; within the resume window the
- * partitions stay.
+ * <p>Delivery is at least once: after a crash, processed but uncommitted records are delivered
+ * again. Before a partition moves to another member, the consumer finishes and commits the current
+ * record. A rebalance therefore causes no duplicates, unless it exceeds the revoke timeout. The
+ * consumer reconnects indefinitely, and keeps its partitions if it succeeds within the resume
+ * window.
  *
- * <p>Any thread, but for {@link #poll}.
+ * <p>Thread-safe, except for {@link #poll}.
  */
 public final class GroupConsumer implements AutoCloseable {
   /** How long a handler may work on the last record when the consumer is closed. */
@@ -41,7 +42,7 @@ public final class GroupConsumer implements AutoCloseable {
   private final GroupMembership membership;
   private final @Nullable HandlerThreads threads;
 
-  /** What the last poll gave, and when; of the polling thread, and of commit. */
+  /** The records and time of the last poll. Shared by the polling and committing threads. */
   private volatile @Nullable Polled polled;
 
   private record Polled(Chunk chunk, long nanos) {}
@@ -52,7 +53,7 @@ public final class GroupConsumer implements AutoCloseable {
     this.threads = handler == null ? null : new HandlerThreads(membership, options, handler);
   }
 
-  /** A consumer that is in use from now on. */
+  /** Creates and starts a consumer. */
   static GroupConsumer open(ConsumerContext context, @Nullable RecordHandler handler) {
     GroupConsumer consumer = new GroupConsumer(context, handler);
     consumer.membership.begin(consumer);
@@ -67,32 +68,33 @@ public final class GroupConsumer implements AutoCloseable {
     return membership.group();
   }
 
-  /** Its identity in the group. */
+  /** The consumer's member id. */
   public String memberId() {
     return membership.memberId();
   }
 
   /**
-   * Completes when the consumer was closed; fails with an {@link AlmadiaException} if it ended by
-   * itself: with MEMBER_FENCED if somebody took it out, or opened the group with its id.
+   * Returns a future that completes when the consumer is closed, or fails with the {@link
+   * AlmadiaException} that stopped it. MEMBER_FENCED means that the member was removed, or that
+   * another consumer joined with its id.
    */
   public CompletableFuture<Void> ended() {
     return membership.ended().copy();
   }
 
   /**
-   * Takes the next records, all of one partition. What the last call gave counts as processed.
+   * Returns the next records, all from one partition. Marks the previous poll's records as
+   * processed.
    *
-   * @param atMost longest wait
-   * @return in order; empty if nothing came in time, the consumer was closed, or the thread was
-   *     interrupted
-   * @throws AlmadiaException if the consumer has ended; or once for each partition that stopped,
-   *     such as one whose next records were removed (OFFSET_OUT_OF_RANGE): the others go on with
-   *     the next call
+   * @param atMost maximum wait
+   * @return the records in order; empty on timeout, after close, or if the thread was interrupted
+   * @throws AlmadiaException if the consumer has failed. Also thrown once for each partition that
+   *     stops, for example with OFFSET_OUT_OF_RANGE after its next records were removed; the next
+   *     poll continues with the other partitions
    */
   public List<ConsumedRecord> poll(Duration atMost) {
     if (threads != null) {
-      throw new IllegalStateException("the consumer has a handler");
+      throw new IllegalStateException("poll is not allowed: the consumer has a handler");
     }
     finishPolled();
     try {
@@ -122,9 +124,10 @@ public final class GroupConsumer implements AutoCloseable {
   }
 
   /**
-   * Commits all that was processed, and what the last poll gave, and waits until that is durable.
+   * Commits all processed records, including the last poll's, and waits until the commit is
+   * durable.
    *
-   * @throws AlmadiaException COMMIT_STALE if a partition is another member's by now
+   * @throws AlmadiaException COMMIT_STALE if another member now owns one of the partitions
    */
   public void commit() {
     Map<OwnedPartition, Long> offsets = new HashMap<>();
@@ -143,10 +146,10 @@ public final class GroupConsumer implements AutoCloseable {
   }
 
   /**
-   * Commits these records, and with each all before it in its partition, and waits until that is
+   * Commits these records and all earlier ones in their partitions, and waits until the commit is
    * durable.
    *
-   * @throws AlmadiaException COMMIT_STALE if a partition is another member's by now
+   * @throws AlmadiaException COMMIT_STALE if another member now owns one of the partitions
    */
   public void commit(Collection<ConsumedRecord> records) {
     Map<OwnedPartition, Long> offsets = new HashMap<>();
@@ -198,51 +201,59 @@ public final class GroupConsumer implements AutoCloseable {
         Failure.newBuilder()
             .setCode(Status.Code.ABORTED.value())
             .setReason("COMMIT_STALE")
-            .setMessage("partition " + partition + " of '" + topic + "' is this consumer's no more")
+            .setMessage(
+                "partition "
+                    + partition
+                    + " of '"
+                    + topic
+                    + "' is no longer assigned to this consumer")
             .putMetadata("topic", topic)
             .putMetadata("partition", String.valueOf(partition))
             .build();
     return AlmadiaException.ofPart(failure, Outcome.NOT_APPLIED, "Commit", "");
   }
 
-  /** The partitions that it has at the moment. */
+  /** The currently assigned partitions. */
   public List<TopicPartition> assignment() {
-    return holdings().stream().map(partition -> partition.source).toList();
+    return assigned().stream().map(partition -> partition.source).toList();
   }
 
-  /** Records that are readable in its partitions and not processed, as far as it has heard. */
+  /**
+   * The number of unprocessed records in the assigned partitions, by the last known high
+   * watermarks.
+   */
   public long lagRecords() {
-    return holdings().stream().mapToLong(OwnedPartition::lagRecords).sum();
+    return assigned().stream().mapToLong(OwnedPartition::lagRecords).sum();
   }
 
-  private List<OwnedPartition> holdings() {
+  private List<OwnedPartition> assigned() {
     return membership.asked(AssignedPartitions::all);
   }
 
   /**
-   * Reads a partition on from another place. What a handler works on is finished first, and what a
-   * poll gave when the next one begins. Commits nothing, and committed offsets never go back: for
-   * that see {@link GroupAdmin#resetOffsets}.
+   * Moves the read position of a partition. The seek takes effect when the running handler call
+   * returns, or when the next poll starts. It commits nothing. To move committed offsets backward,
+   * use {@link GroupAdmin#resetOffsets}.
    *
-   * @throws IllegalArgumentException if it does not have the partition
+   * @throws IllegalArgumentException if the partition is not assigned to this consumer
    */
   public void seek(TopicPartition partition, Position position) {
     membership.locked(held -> held.seek(owned(held, partition), position));
   }
 
   /**
-   * Stops the records of some partitions, which stay its own.
+   * Pauses delivery of partitions. They stay assigned.
    *
-   * @throws IllegalArgumentException if it does not have one of them
+   * @throws IllegalArgumentException if a partition is not assigned to this consumer
    */
   public void pause(Collection<TopicPartition> partitions) {
     membership.locked(held -> partitions.forEach(partition -> held.pause(owned(held, partition))));
   }
 
   /**
-   * Goes on with partitions that were paused, or have stopped, where they were.
+   * Resumes paused or stopped partitions at their current positions.
    *
-   * @throws IllegalArgumentException if it does not have one of them
+   * @throws IllegalArgumentException if a partition is not assigned to this consumer
    */
   public void resume(Collection<TopicPartition> partitions) {
     membership.locked(held -> partitions.forEach(partition -> held.resume(owned(held, partition))));
@@ -256,15 +267,15 @@ public final class GroupConsumer implements AutoCloseable {
               + partition.getPartition()
               + " of '"
               + partition.getTopic()
-              + "' is not this consumer's");
+              + "' is not assigned to this consumer");
     }
     return found;
   }
 
   /**
-   * Finishes the records at hand, commits what was processed, and leaves the group, whose other
-   * members get its partitions at once. Of what the last poll gave nothing is committed: whoever
-   * has processed it calls {@link #commit} before. Waits for a handler up to 30 s.
+   * Waits up to 30 s for running handler calls, commits the processed records, and leaves the
+   * group. The partitions are reassigned at once. The last poll's records are not committed: call
+   * {@link #commit} first if you have processed them.
    */
   @Override
   public void close() {

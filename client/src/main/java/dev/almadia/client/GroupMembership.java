@@ -22,36 +22,35 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer's place in its group: the stream that it depends on, and the way to the next broker
- * when that breaks. What the consumer has is in {@link AssignedPartitions}, under the lock that is
- * here. Any thread.
+ * Keeps a consumer in its group: owns the Consume stream and fails over when it breaks. Its lock
+ * also guards {@link AssignedPartitions}. Thread-safe.
  *
- * <p>A stream that breaks is opened again with the same member id, for as long as it takes. Within
- * the resume window the group gives the same partitions back, and they go on where they were; after
- * it they are lost. Only a refusal that no repetition can change ends the membership, and that
- * nobody was ever reached.
+ * <p>A broken stream is reopened with the same member id, indefinitely. Within the resume window
+ * the member gets its partitions back and continues at the same positions. After the window it
+ * loses them. The membership fails only on an error that is not retryable, or if no broker was ever
+ * reached.
  */
 final class GroupMembership implements ConsumeConnection.Listener {
   private static final long TICK_MS = 50;
 
-  /** A stream that sends nothing at all for so many times the pause of progress is given up. */
+  /** A stream is abandoned after this many progress intervals of silence. */
   private static final int SILENT_INTERVALS = 3;
 
-  /** Added to the resume window: partitions that are not back by then are others'. */
+  /** Grace period after the resume window. Partitions not reassigned by then are lost. */
   private static final long RETURN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final long LEAVE_MS = 2_000;
 
-  /** A membership that the group gave up because no broker held it: the way back is open. */
+  /** Cause of MEMBER_FENCED when no broker renewed the membership. The consumer may rejoin. */
   private static final String EXPIRED = "expired";
 
-  private final Brokers brokers;
+  private final BrokerConnections brokers;
   private final ScheduledExecutorService timer;
   private final Duration timeout;
   private final ConsumeOpen opening;
   private final long silenceNanos;
   private final ConsumerListener listener;
-  private final CallbackQueue afterwards = new CallbackQueue();
+  private final CallbackQueue callbacks = new CallbackQueue();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final long beganNanos = System.nanoTime();
   private final Future<?> ticker;
@@ -60,11 +59,18 @@ final class GroupMembership implements ConsumeConnection.Listener {
   private final Condition changed = lock.newCondition();
 
   // All below: under the lock.
-  private final AssignedPartitions holdings;
+  private final AssignedPartitions assignment;
   private @Nullable ConsumeConnection connection;
+
+  /** Whether the broker has accepted the current stream. */
   private boolean isJoined;
+
+  /** Whether any stream was ever accepted. */
   private boolean wasJoined;
+
+  /** Whether closing has started. No more records are delivered. */
   private boolean isClosing;
+
   private boolean isLeaving;
   private @Nullable AlmadiaException failure;
   private int failuresInRow;
@@ -81,7 +87,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
     this.silenceNanos =
         TimeUnit.MILLISECONDS.toNanos((long) SILENT_INTERVALS * opening.getProgressIntervalMs());
     this.listener = context.options().listener();
-    this.holdings = new AssignedPartitions(context, afterwards);
+    this.assignment = new AssignedPartitions(context, callbacks);
     this.ticker = timer.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
   }
 
@@ -89,7 +95,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
   void begin(GroupConsumer consumer) {
     locked(
         held -> {
-          afterwards.add(() -> listener.opened(consumer));
+          callbacks.add(() -> listener.opened(consumer));
           var unused = ended.whenComplete((done, why) -> listener.closed(consumer));
           connect();
         });
@@ -110,23 +116,23 @@ final class GroupMembership implements ConsumeConnection.Listener {
     return ended;
   }
 
-  /** Does something with what the consumer has, then tells who waits. */
+  /** Runs a step under the lock, then wakes waiting threads. */
   void locked(Consumer<AssignedPartitions> step) {
     lock.lock();
     try {
-      step.accept(holdings);
+      step.accept(assignment);
       changed.signalAll();
     } finally {
       lock.unlock();
     }
-    afterwards.run();
+    callbacks.run();
   }
 
-  /** Asks something of what the consumer has. */
+  /** Runs a query under the lock. */
   <T> T asked(Function<AssignedPartitions, T> question) {
     lock.lock();
     try {
-      return question.apply(holdings);
+      return question.apply(assignment);
     } finally {
       lock.unlock();
     }
@@ -149,11 +155,11 @@ final class GroupMembership implements ConsumeConnection.Listener {
       lock.lock();
       try {
         checkNotEnded();
-        partition = holdings.nextReady();
+        partition = assignment.nextReady();
         while (partition == null && !isClosing && leftNanos > 0) {
           leftNanos = changed.awaitNanos(leftNanos);
           checkNotEnded();
-          partition = holdings.nextReady();
+          partition = assignment.nextReady();
         }
         if (partition == null || isClosing) {
           return null;
@@ -171,7 +177,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
   }
 
   private void checkNotEnded() {
-    AlmadiaException why = failure != null ? failure : holdings.nextFailure();
+    AlmadiaException why = failure != null ? failure : assignment.nextFailure();
     if (why != null) {
       // With the caller's own stack trace.
       throw why.withOutcome(why.outcome());
@@ -231,7 +237,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
     long leftNanos = timeout.toNanos();
     lock.lock();
     try {
-      while (!isSo.test(holdings)) {
+      while (!isSo.test(assignment)) {
         checkNotEnded();
         if (leftNanos <= 0) {
           throw AlmadiaException.local(
@@ -259,7 +265,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
         held -> {
           held.wait(partition);
           held.finish(partition, record.offset());
-          afterwards.add(() -> listener.retried(record, tries, thrown));
+          callbacks.add(() -> listener.retried(record, tries, thrown));
         });
     boolean unused = later(() -> locked(held -> held.retry(partition)), pauseMs);
   }
@@ -276,7 +282,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
       isLeaving = true;
       changed.signalAll();
       long leftNanos = timeout.toNanos();
-      while (isJoined && holdings.flush() && leftNanos > 0) {
+      while (isJoined && assignment.flush() && leftNanos > 0) {
         leftNanos = changed.awaitNanos(leftNanos);
       }
       if (connection != null) {
@@ -292,7 +298,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
       end(null);
       lock.unlock();
     }
-    afterwards.run();
+    callbacks.run();
   }
 
   private void end(@Nullable AlmadiaException why) {
@@ -314,9 +320,9 @@ final class GroupMembership implements ConsumeConnection.Listener {
                   "Consume",
                   "");
     }
-    holdings.loseAll(isLeaving);
+    assignment.loseAll(isLeaving);
     changed.signalAll();
-    afterwards.add(
+    callbacks.add(
         () -> {
           boolean unused = why == null ? ended.complete(null) : ended.completeExceptionally(why);
         });
@@ -334,12 +340,14 @@ final class GroupMembership implements ConsumeConnection.Listener {
           long now = System.nanoTime();
           ConsumeConnection present = connection;
           if (present != null && now - present.heardNanos() > silenceNanos) {
-            present.cancel("no word from the broker");
+            present.cancel("no message from the broker");
             broke(
                 present,
                 AlmadiaException.local(
                     Status.Code.UNAVAILABLE,
-                    "no word for " + TimeUnit.NANOSECONDS.toMillis(silenceNanos) + " ms",
+                    "no message from the broker for "
+                        + TimeUnit.NANOSECONDS.toMillis(silenceNanos)
+                        + " ms",
                     Outcome.NOT_APPLIED,
                     "Consume",
                     present.target().address()));
@@ -367,7 +375,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
     if (isLeaving || failure != null) {
       return;
     }
-    afterwards.add(() -> listener.streamFailed(opening.getGroup(), why));
+    callbacks.add(() -> listener.streamFailed(opening.getGroup(), why));
     disconnected();
     failuresInRow++;
     boolean isExpired = EXPIRED.equals(why.metadata().get("cause"));
@@ -379,10 +387,10 @@ final class GroupMembership implements ConsumeConnection.Listener {
     }
     if (isExpired) {
       awaySinceNanos = null;
-      holdings.loseStale();
+      assignment.loseStale();
     }
     brokers.failed(from.target());
-    if (!later(() -> locked(held -> connect()), Calls.pauseMs(failuresInRow, why))) {
+    if (!later(() -> locked(held -> connect()), UnaryCalls.pauseMs(failuresInRow, why))) {
       end(why);
     }
   }
@@ -392,7 +400,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
     if (wasJoined) {
       awaySinceNanos = System.nanoTime();
     }
-    holdings.disconnected();
+    assignment.disconnected();
   }
 
   /** False if the client is closed, and nothing happens any more. */
@@ -422,19 +430,19 @@ final class GroupMembership implements ConsumeConnection.Listener {
         wasJoined = true;
         failuresInRow = 0;
         resumeWindowNanos = TimeUnit.MILLISECONDS.toNanos(message.getOpened().getResumeWindowMs());
-        holdings.connected(from);
+        assignment.connected(from);
       }
-      case ASSIGNED -> holdings.assigned(message.getAssigned());
-      case RECORDS -> holdings.records(message.getRecords());
-      case COMMITTED -> holdings.committed(message.getCommitted());
-      case REVOKING -> holdings.revoking(message.getRevoking().getPartitionSessionId());
+      case ASSIGNED -> assignment.assigned(message.getAssigned());
+      case RECORDS -> assignment.records(message.getRecords());
+      case COMMITTED -> assignment.committed(message.getCommitted());
+      case REVOKING -> assignment.revoking(message.getRevoking().getPartitionSessionId());
       case REVOKED ->
-          holdings.revoked(
+          assignment.revoked(
               message.getRevoked().getPartitionSessionId(), message.getRevoked().getLost());
-      case PROGRESS -> holdings.progress(message.getProgress());
-      case PARTITION_ERROR -> holdings.partitionError(message.getPartitionError());
-      case DATA_LOSS -> holdings.dataLoss(message.getDataLoss());
-      case SEEKED -> holdings.seeked(message.getSeeked());
+      case PROGRESS -> assignment.progress(message.getProgress());
+      case PARTITION_ERROR -> assignment.partitionError(message.getPartitionError());
+      case DATA_LOSS -> assignment.dataLoss(message.getDataLoss());
+      case SEEKED -> assignment.seeked(message.getSeeked());
       case GOING_AWAY -> move(from, message.getGoingAway());
       case MESSAGE_NOT_SET -> {
         // A message of a newer server.

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls the handler of a consumer: each thread takes a partition, works on what there is of it, and
- * takes the next one. Any thread may begin and end it.
+ * The threads that run a consumer's handler. Each takes a partition, processes its available
+ * records, and moves to the next. Any thread may start or close it.
  */
 final class HandlerThreads {
   private static final Duration TAKE = Duration.ofSeconds(1);
@@ -97,7 +97,10 @@ final class HandlerThreads {
     options.listener().processed(partition.source, done, System.nanoTime() - beganNanos);
   }
 
-  /** What the handler threw, also an error of the JVM: a dead thread would tell nobody. */
+  /**
+   * Returns the handler's exception, or null. Catches Errors too, or the thread would die
+   * unnoticed.
+   */
   private @Nullable Throwable handle(ConsumedRecord record) {
     try {
       handler.handle(record);

@@ -16,14 +16,14 @@ public record HostAndPort(String host, int port) {
   /** Checks the values. */
   public HostAndPort {
     if (host.isEmpty() || port < 1 || port > 65_535) {
-      throw new IllegalArgumentException("'" + host + ":" + port + "' is no host:port");
+      throw new IllegalArgumentException("'" + host + ":" + port + "' is not a valid host:port");
     }
   }
 
   /**
-   * Reads {@code host:port}, {@code [v6]:port}.
+   * Parses {@code host:port} or {@code [v6]:port}.
    *
-   * @throws IllegalArgumentException with one line that names the text
+   * @throws IllegalArgumentException if the text is invalid; the message quotes it
    */
   public static HostAndPort parse(String text) {
     int colon = text.lastIndexOf(':');
@@ -37,14 +37,16 @@ public record HostAndPort(String host, int port) {
       return new HostAndPort(host, Integer.parseInt(text.substring(colon + 1).strip()));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          "'" + text + "' is no host:port with a port from 1 to 65535, such as 127.0.0.1:9400", e);
+          "'" + text + "' is not a host:port with a port from 1 to 65535, such as 127.0.0.1:9400",
+          e);
     }
   }
 
   /**
-   * Reads addresses separated by commas, at least one and at most 100.
+   * Parses 1 to 100 comma-separated addresses.
    *
-   * @throws IllegalArgumentException with one line that names the text
+   * @throws IllegalArgumentException if there are too many, or one is invalid; the message quotes
+   *     an invalid one
    */
   public static List<HostAndPort> parseList(String text) {
     List<HostAndPort> addresses = new ArrayList<>();

@@ -4,9 +4,9 @@ package dev.almadia.client;
 import com.google.protobuf.ByteString;
 
 /**
- * Which partition a key belongs to: 32-bit murmur2 with the seed of Kafka's default partitioner,
- * without its sign, modulo the number of partitions. Brokers do the same with records whose
- * partition the caller does not name. Stateless; any thread.
+ * Maps keys to partitions like Kafka's default partitioner: 32-bit murmur2 with the same seed,
+ * without the sign bit, modulo the partition count. Brokers use the same mapping when a request
+ * names no partition. Stateless and thread-safe.
  */
 public final class KeyHash {
   private static final int SEED = 0x9747b28c;
@@ -15,7 +15,7 @@ public final class KeyHash {
 
   private KeyHash() {}
 
-  /** The partition of a key among so many, at least 1. */
+  /** Returns the partition of a key. {@code partitions} must be at least 1. */
   public static int partition(ByteString key, int partitions) {
     return (hash(key) & Integer.MAX_VALUE) % partitions;
   }

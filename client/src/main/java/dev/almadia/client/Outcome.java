@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
-/** What is known of a write (guarantee G7). Reads always say {@link #NOT_APPLIED}. */
+/** The outcome of a write (guarantee G7). Reads always report {@link #NOT_APPLIED}. */
 public enum Outcome {
   /** In the log, as durable as the acknowledgement says. */
   APPLIED,

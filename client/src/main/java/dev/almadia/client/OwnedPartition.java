@@ -12,18 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition that a consumer has: what came of it, what is given out, and what is processed. Knows
- * no network, clock or thread. All under the membership's lock, but for {@link #isWanted} and
- * {@link #read}.
+ * Tracks the received, delivered and processed records of one assigned partition. Uses no network,
+ * clock or thread. Under the membership's lock, except for {@link #isWanted} and {@link #read}.
  *
  * <pre>
- *   committed  &lt;=  processed  &lt;=  given  &lt;=  came
- *                  |- worked on -|- waits here -|
+ *   committed  &lt;=  processed  &lt;=  given  &lt;=  received
+ *                  |- in progress -|- buffered -|
  * </pre>
  *
- * What waits here is forgotten when nobody wants it for now (a pause, a failed handler): kept, it
- * would take up the buffer of all other partitions. Then there is a gap, and the partition goes on
- * with a seek to where it was.
+ * <p>After a pause or a handler failure the buffered records are dropped, because they would take
+ * buffer space from other partitions. The partition later resumes with a seek to its old position.
  */
 final class OwnedPartition {
   /** A message of the broker, and the stream that it is charged to. */
@@ -39,77 +37,85 @@ final class OwnedPartition {
 
   final TopicPartition source;
 
-  /** Up to where it is to be committed, and is. */
-  final CommitMark mark;
+  /** The requested and the confirmed commit offset. */
+  final CommitState mark;
 
-  /** The stream over which the broker gave it last. */
+  /** The stream on which it was last assigned. */
   @Nullable ConsumeConnection from;
 
-  /** Credit that is free and was not given back yet, in bytes. */
+  /** Freed credit not yet returned to the broker, in bytes. */
   long owedBytes;
 
-  /** It stands in the row of those that may have something to give out. */
-  boolean isLined;
+  /** Whether it is in the ready queue of {@link AssignedPartitions}. */
+  boolean isQueued;
 
-  /** It was let go; the broker has not confirmed it yet. */
+  /** Whether it was released and awaits the broker's confirmation. */
   boolean isReleased;
 
-  /** Calls of the handler in a row that failed with the same record; for who works on it. */
+  /** Consecutive handler failures on the same record. Used by the processing thread. */
   int tries;
 
-  /** Records below were processed by who works on it, who writes it without the lock. */
+  /** The processing thread's progress (exclusive), which it writes without the lock. */
   volatile long workedOffset;
 
-  /** Names the time in which the member has it; another one after a new stream. */
+  /** Id of the current partition session. It changes with each new stream. */
   private long sessionId;
 
   private final Deque<Message> queue = new ArrayDeque<>();
 
-  /** The message whose records are given out at the moment, and those that are not yet. */
+  /** The message being delivered; {@code rest} holds its undelivered records. */
   private @Nullable Message current;
 
   private List<ConsumedRecord> rest = List.of();
+
+  /** Next offset to deliver to the application. */
   private long givenOffset;
+
+  /** First offset that is not processed; at most givenOffset. */
   private long processedOffset;
 
-  /**
-   * Behind the last record that was given out, which a filter may leave far before what follows.
-   */
+  /** Offset after the last delivered record. With a filter it may be far below givenOffset. */
   private long givenEnd;
 
+  /** End of the readable records, as the broker last reported it. */
   private long highWatermark;
+
+  /** Highest offset that the broker accepts in a commit. */
   private long reachOffset;
+
+  /** Whether a thread is processing its records: from {@link #begin} to {@link #finish}. */
   private boolean busy;
+
   private boolean paused;
   private boolean stopped;
   private boolean revoking;
 
-  /** Where the application wants to go on; null if it is content. */
+  /** Target of the application's pending seek; null if none. */
   private @Nullable Position sought;
 
-  /** What comes next from the broker is not what is to be given out next. */
+  /** Whether the broker's send position differs from givenOffset, so a seek is needed. */
   private boolean gap;
 
-  /** A seek is on its way: what comes before its answer is from the old place. */
+  /** Whether a seek is in flight. Records before its response are from the old position. */
   private boolean seeking;
 
-  /** It is no longer where the partition is to go. */
+  /** Whether the seek in flight has been superseded. */
   private boolean overtaken;
 
-  /** The broker cannot read on; a seek that is on its way may be the reason, or the way out. */
+  /** Whether the broker reported a read error. A seek in flight may be its cause or its fix. */
   private boolean stuck;
 
-  /** Raised when what waits here is forgotten. */
+  /** Incremented whenever the buffered records are dropped. */
   private int round;
 
-  // Changed under the lock; who works on records looks at it between two of them.
+  // Changed under the lock; the processing thread reads it between records.
   private volatile boolean wanted = true;
 
   /** A partition whose records begin at an offset. */
   OwnedPartition(TopicPartition source, long sessionId, long startOffset) {
     this.source = source;
     this.sessionId = sessionId;
-    this.mark = new CommitMark(startOffset);
+    this.mark = new CommitState(startOffset);
     this.givenOffset = startOffset;
     this.processedOffset = startOffset;
     this.givenEnd = startOffset;
@@ -121,7 +127,7 @@ final class OwnedPartition {
     return sessionId;
   }
 
-  /** Whether who works on its records goes on with the next one. Any thread. */
+  /** Whether the processing thread should continue with the next record. Any thread. */
   boolean isWanted() {
     return wanted;
   }
@@ -139,12 +145,12 @@ final class OwnedPartition {
     return revoking;
   }
 
-  /** Whether the broker is to send nothing of it. */
+  /** Whether the partition must be paused on the broker. */
   boolean isHeld() {
     return paused || stopped;
   }
 
-  /** Records below were given out, or are not to be. */
+  /** Records below this offset were delivered or skipped. */
   long givenOffset() {
     return givenOffset;
   }
@@ -179,10 +185,7 @@ final class OwnedPartition {
     return 0;
   }
 
-  /**
-   * Nothing is to come from before an offset: a filter left it out, and it counts as processed if
-   * nothing else waits here.
-   */
+  /** Skips filtered-out records below an offset. They count as processed if nothing is buffered. */
   void passed(long nextOffset) {
     if (wanted && !busy && current == null && queue.isEmpty() && nextOffset > givenOffset) {
       givenOffset = nextOffset;
@@ -298,7 +301,7 @@ final class OwnedPartition {
     return freeBytes;
   }
 
-  /** The application wants nothing of it for now. Returns the credit that is free. */
+  /** Pauses the partition for the application. Returns the freed credit. */
   long pause(@Nullable ConsumeConnection stream) {
     paused = true;
     return drop(stream);
@@ -383,7 +386,7 @@ final class OwnedPartition {
     return isOld;
   }
 
-  /** The broker takes commits up to there: it knows of nothing more that the consumer got. */
+  /** The highest offset that the broker accepts in a commit: the end of what it has sent. */
   long reachOffset() {
     return reachOffset;
   }
@@ -407,7 +410,7 @@ final class OwnedPartition {
     changed();
   }
 
-  /** It is the member's no more. */
+  /** Marks the partition as no longer owned. */
   void end() {
     drop(null);
     revoking = true;

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Reads lists that brokers give in pages. */
+/** Reads all pages of a paginated listing. */
 final class Pages {
   private Pages() {}
 

@@ -16,9 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records on their way together. Owned by its producer, under the producer's lock; only {@link
- * #make} runs outside of it, and {@link #acknowledge} and {@link #fail}, when nobody else holds the
- * batch any more.
+ * A batch from its first record until its acknowledgement or failure. Under the producer's lock,
+ * except for {@link #make}, and for {@link #acknowledge} and {@link #fail}, which run once the
+ * producer has released the batch.
  */
 final class PendingBatch {
   /** Partition that all records go to; null if the server chooses. */
@@ -45,16 +45,16 @@ final class PendingBatch {
   /** How often it was sent. */
   int sends;
 
-  /** An earlier sending of it ended without a word: it may be in the log. */
+  /** Whether an earlier attempt got no response, so the batch may be in the log. */
   boolean maybeApplied;
 
-  /** Of an idempotent producer: sequence of its first record; 0 until it gets one. */
+  /** Sequence of its first record; 0 until an idempotent producer assigns it. */
   long firstSequence;
 
-  /** It may be in the log, and nobody can tell any more: it must not be sent again. */
+  /** Whether its outcome can no longer be determined. It must not be resent then. */
   boolean unsettled;
 
-  /** Number of partitions among which the producer chose this one; 0 if the caller did. */
+  /** The partition count that the producer routed it with; 0 if the caller chose the partition. */
   int routedAmong;
 
   private final Codec codec;
@@ -118,9 +118,8 @@ final class PendingBatch {
   }
 
   /**
-   * The same records as several batches, still to be made, in order and with the same numbers: the
-   * log cannot tell the difference, also if it has them already. A record that fits into no batch
-   * is one of its own.
+   * Splits it into unserialized batches with the same order and sequences. The log cannot tell the
+   * difference, even if it already has the records. An oversized record gets a batch of its own.
    */
   List<PendingBatch> divide(BatchLimits limits) {
     List<PendingBatch> parts = new ArrayList<>();

@@ -8,7 +8,7 @@ import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordSet;
 import java.util.List;
 
-/** A batch that is serialized and under its checksum, to be sent once or many times. Immutable. */
+/** A serialized, checksummed batch that can be sent any number of times. Immutable. */
 public final class PreparedBatch {
   private final OpaqueRecordBatch opaque;
 
@@ -16,15 +16,15 @@ public final class PreparedBatch {
     this.opaque = opaque;
   }
 
-  /** A plain batch of these records, at least one. */
+  /** Builds an uncompressed batch of one or more records. */
   public static PreparedBatch of(List<Record> records) {
     return of(records, Codec.CODEC_UNSPECIFIED);
   }
 
   /**
-   * A batch of these records, at least one.
+   * Builds a batch of one or more records.
    *
-   * @param codec how to compress it; CODEC_UNSPECIFIED for not at all
+   * @param codec the compression; CODEC_UNSPECIFIED for none
    */
   public static PreparedBatch of(List<Record> records, Codec codec) {
     if (records.isEmpty()) {

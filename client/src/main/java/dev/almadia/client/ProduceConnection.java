@@ -17,11 +17,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ProduceStream. {@link #send}, {@link #halfClose} and {@link #cancel} under the producer's
- * lock; reports come on gRPC threads, one after the other.
+ * One ProduceStream. Call {@link #send}, {@link #halfClose} and {@link #cancel} under the
+ * producer's lock. The listener runs on gRPC threads, one call at a time.
  */
 final class ProduceConnection {
-  /** Hears what the stream does. */
+  /** Receives the stream's events. */
   interface Listener {
     /** The stream is open, has room again, or its window changed. */
     void mayProceed(ProduceConnection from);
@@ -29,16 +29,16 @@ final class ProduceConnection {
     /** A batch was applied. */
     void acknowledged(ProduceConnection from, ProduceStreamAck ack);
 
-    /** The broker asks to be left. */
+    /** The broker asks the client to move to another broker. */
     void goingAway(ProduceConnection from, GoingAway asked);
 
     /** Nothing more comes. */
     void ended(ProduceConnection from, AlmadiaException failure);
   }
 
-  private final Brokers.Target target;
+  private final BrokerConnections.Target target;
   private final ClientCall<OpaqueProduceStreamRequest, ProduceStreamResponse> call;
-  private final LeftProcess left;
+  private final RequestSentTracer sent;
   private final long openedNanos = System.nanoTime();
   // Written on a gRPC thread, read under the producer's lock.
   private volatile @Nullable ProduceWindow window;
@@ -50,31 +50,33 @@ final class ProduceConnection {
   private final Map<Integer, Long> lastSent = new HashMap<>();
 
   private ProduceConnection(
-      Brokers.Target target,
+      BrokerConnections.Target target,
       ClientCall<OpaqueProduceStreamRequest, ProduceStreamResponse> call,
-      LeftProcess left) {
+      RequestSentTracer sent) {
     this.target = target;
     this.call = call;
-    this.left = left;
+    this.sent = sent;
   }
 
   static ProduceConnection open(
-      Brokers.Target target, OpaqueProduceStreamOpen opening, Listener listener) {
-    LeftProcess left = new LeftProcess();
+      BrokerConnections.Target target, OpaqueProduceStreamOpen opening, Listener listener) {
+    RequestSentTracer sent = new RequestSentTracer();
     ProduceConnection made =
         new ProduceConnection(
             target,
             target
                 .streams()
-                .newCall(Methods.PRODUCE_STREAM, CallOptions.DEFAULT.withStreamTracerFactory(left)),
-            left);
+                .newCall(
+                    OpaqueMethods.PRODUCE_STREAM,
+                    CallOptions.DEFAULT.withStreamTracerFactory(sent)),
+            sent);
     made.call.start(made.new Inbound(listener), new Metadata());
     made.call.sendMessage(OpaqueProduceStreamRequest.newBuilder().setOpen(opening).build());
     made.call.request(2);
     return made;
   }
 
-  Brokers.Target target() {
+  BrokerConnections.Target target() {
     return target;
   }
 
@@ -108,7 +110,7 @@ final class ProduceConnection {
     return topicId;
   }
 
-  /** Whether a numbered batch goes on where this stream was: on a stream there are no gaps. */
+  /** Whether a batch continues this stream's sequences. A stream allows no gaps. */
   boolean follows(PendingBatch batch) {
     Long last = lastSent.get(batch.partition);
     return last == null || batch.firstSequence == last + 1;
@@ -184,7 +186,7 @@ final class ProduceConnection {
       listener.ended(
           ProduceConnection.this,
           AlmadiaException.ofWrite(
-              told.asRuntimeException(trailers), left.happened(), "ProduceStream", where()));
+              told.asRuntimeException(trailers), sent.happened(), "ProduceStream", where()));
     }
   }
 }

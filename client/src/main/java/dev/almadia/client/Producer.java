@@ -9,81 +9,64 @@ import dev.almadia.v1.Record;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends records to one topic over {@code ProduceStream}s. Any thread.
+ * Appends records to one topic over {@code ProduceStream}s. Thread-safe.
  *
- * <p>Records gather in a batch per partition (one for all records whose partition the server
- * chooses) until it is full, or its linger is over and its lane takes what has gathered ({@link
- * ProducerLane#takesRound}). The thread that completes a batch serializes and compresses it,
- * outside of the lock. Batches go out in order, as far as the server's window allows, and are
- * acknowledged in order: over one stream to the broker in use, or, with {@code direct}, each over a
- * stream to the broker that leads its partition ({@link ProducerRoutes}).
+ * <p>Records accumulate in one batch per partition, plus one for records that the server routes. A
+ * batch is sealed when it is full, or when its linger has expired and its stream is ready for more
+ * ({@link RecordAccumulator}). The sealing thread serializes and compresses it outside the lock.
+ * Batches are sent and acknowledged in order, within the server's window. They go to the current
+ * broker or, with {@code direct}, to their partition's leader ({@link ProducerRoutes}).
  *
- * <p>When a stream fails: batches that were never sent wait for the next stream. A batch that the
- * server named in its error gets the outcome of that error. Every other batch that was sent and not
- * acknowledged is {@link Outcome#UNKNOWN}: it fails, or with {@code resend} is sent again before
- * all others, so the order of what gets acknowledged stays. A refusal that no repetition can change
- * (such as an unknown topic) fails everything that waits.
+ * <p>When a stream fails, unsent batches wait for the next stream. The batch that the error names
+ * gets the error's outcome. Every other unacknowledged batch is {@link Outcome#UNKNOWN}. With
+ * idempotence or {@code resend} it is resent ahead of newer batches, which preserves order;
+ * otherwise it fails. An error that is not retryable, such as an unknown topic, fails all waiting
+ * records.
  *
- * <p>Nothing waits for ever: {@code send} blocks at most the delivery timeout when the buffer is
- * full, a silent stream is given up after the ack timeout, and a record fails at the latest after
- * the delivery timeout plus the ack timeout. Futures complete on a gRPC, timer or sending thread,
- * outside all locks; what hangs on them must not block.
+ * <p>Every wait is bounded. On a full buffer, {@code send} blocks for at most the delivery timeout.
+ * A silent stream is abandoned after the ack timeout. A record completes within the sum of the two.
+ * Futures complete on a gRPC, timer or sending thread, outside all locks. Their callbacks must not
+ * block.
  */
 public final class Producer implements AutoCloseable {
   private static final long TICK_MS = 50;
   static final int SET_FRAME_BYTES = 6;
 
-  /** Slot of records whose partition the server chooses, and no partition; has no route. */
-  private static final int NONE = -1;
-
-  private final ScheduledExecutorService timer;
   private final String topic;
   private final ProducerOptions options;
-  private final SafeListener heard;
+  private final SafeListener listener;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
   // All below: under the lock.
   private final ProducerRoutes routes;
+  private final RecordAccumulator accumulator;
   private final @Nullable ProducerSession session;
-  private final @Nullable ProducerOpening opening;
+  private final @Nullable ProducerOpener opening;
   private final EarlyRecords early = new EarlyRecords();
-  private final Map<Integer, PendingBatch> building = new HashMap<>();
 
-  /** Slots whose linger is over: they go as soon as their lane takes them. */
-  private final Set<Integer> ripe = new LinkedHashSet<>();
-
-  /** The lanes will be asked again whether they take them. */
-  private boolean roundAwaited;
-
-  private final List<PendingBatch> toMake = new ArrayList<>();
+  /** Listener calls and future completions to run after the lock is released. */
   private final List<Runnable> completions = new ArrayList<>();
+
+  /** Bytes of all records that are neither acknowledged nor failed. */
   private long bufferedBytes;
+
+  /** Completions that are running outside the lock; {@link #flush} waits for them. */
   private int completing;
 
-  /** Number of partitions of the topic, once a stream told it; 0 before. */
-  private int partitions;
-
-  private final KeylessPartition keyless = new KeylessPartition();
   private final BatchLimits limits;
 
-  /** Somebody waits for the positions. */
+  /** Whether a thread is waiting in {@link #positions}. */
   private boolean positionsWanted;
 
   /** Why the producer could not be opened the last time. */
@@ -93,29 +76,30 @@ public final class Producer implements AutoCloseable {
   private final Future<?> ticker;
 
   private Producer(ProducerContext context) {
-    this.timer = context.timer();
     this.topic = context.topic();
     this.options = context.options();
-    this.heard = new SafeListener(topic, options.listener());
+    this.listener = new SafeListener(topic, options.listener());
     this.limits = new BatchLimits(topic, options.batchBytes());
     this.session = context.session();
     Lanes lanes = new Lanes();
-    this.opening = session == null ? null : new ProducerOpening(context, session, lanes);
-    Brokers brokers = context.brokers();
+    this.opening = session == null ? null : new ProducerOpener(context, session, lanes);
+    BrokerConnections brokers = context.brokers();
     this.routes =
         new ProducerRoutes(
             new ProducerLane(context, lanes, null),
             endpoint -> {
-              Brokers.Target target = brokers.at(endpoint);
+              BrokerConnections.Target target = brokers.at(endpoint);
               return target == null ? null : new ProducerLane(context, lanes, target);
             });
-    this.ticker = timer.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+    this.accumulator = new RecordAccumulator(context, limits, routes, this::locked);
+    this.ticker =
+        context.timer().scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
   }
 
-  /** A producer that is in use from now on. */
+  /** Creates a producer and notifies its listener. */
   static Producer open(ProducerContext context) {
     Producer producer = new Producer(context);
-    producer.heard.opened(producer);
+    producer.listener.opened(producer);
     return producer;
   }
 
@@ -175,9 +159,9 @@ public final class Producer implements AutoCloseable {
   /**
    * Sends a record. Blocks while the buffer is full.
    *
-   * @param partition from 0, or null for the one that the key belongs to
-   * @return completes with the record's place, or with an {@link AlmadiaException} that has the
-   *     outcome
+   * @param partition the partition, from 0; null to choose it by the key
+   * @return a future that completes with the record's partition and offset, or fails with an {@link
+   *     AlmadiaException} that has the outcome
    * @throws AlmadiaException NOT_APPLIED, if the buffer stayed full for the delivery timeout, the
    *     producer is closed, or the thread was interrupted
    */
@@ -196,10 +180,10 @@ public final class Producer implements AutoCloseable {
         fail(given, tooLarge);
         return future;
       }
-      if (session != null && partitions == 0) {
+      if (session != null && !accumulator.knowsPartitions()) {
         early.add(given);
       } else {
-        isQuiet = gather(given);
+        isQuiet = accumulator.append(given);
       }
       bufferedBytes += recordBytes;
       return future;
@@ -213,64 +197,20 @@ public final class Producer implements AutoCloseable {
   }
 
   /**
-   * Puts a record into the batch of its partition.
-   *
-   * @return whether it only joined others there, so that the lanes have nothing new to do
-   */
-  private boolean gather(EarlyRecords.Early given) {
-    Integer partition = given.partition();
-    int slot = partition == null ? chosen(given.record()) : partition;
-    PendingBatch batch = building.get(slot);
-    while (batch != null && batch.bytes() + given.bytes() > limits.batchBytes()) {
-      seal(slot);
-      // Without a key it goes on elsewhere: left here it would be a batch of its own.
-      slot = partition == null ? chosen(given.record()) : slot;
-      batch = building.get(slot);
-    }
-    if (batch == null) {
-      batch =
-          new PendingBatch(slot == NONE ? null : slot, given.sinceNanos(), options.compression());
-      building.put(slot, batch);
-      lingerFor(batch, slot);
-    }
-    if (partition == null && slot != NONE) {
-      batch.routedAmong = partitions;
-    }
-    batch.add(given.record(), given.bytes(), given.future());
-    if (batch.bytes() >= limits.batchBytes()) {
-      seal(slot);
-    }
-    return batch.count() > 1 && toMake.isEmpty();
-  }
-
-  /** The partition of a record whose caller named none; NONE to leave it to the server. */
-  private int chosen(Record record) {
-    if ((session == null && !options.direct()) || partitions == 0) {
-      return NONE;
-    }
-    if (record.hasKey()) {
-      return KeyHash.partition(record.getKey(), partitions);
-    }
-    if (!record.getRecordId().isEmpty()) {
-      // As the broker does, so that one that is sent again finds its original.
-      return KeyHash.partition(record.getRecordId(), partitions);
-    }
-    return keyless.among(partitions);
-  }
-
-  /**
-   * Sends a batch that was made before, as one batch; for callers that make their own, such as load
+   * Sends a prepared batch as it is. Meant for callers that do their own batching, such as load
    * generators. Blocks while the buffer is full.
    *
-   * @param partition from 0, or null to let the server choose by the keys: such batches keep their
-   *     order among each other, and all others theirs. An idempotent producer needs it
-   * @return completes with the server's acknowledgement, or with an {@link AlmadiaException}
-   * @throws AlmadiaException as {@link #send(Record, Integer)}
+   * @param partition the partition, from 0; required for an idempotent producer. With null the
+   *     server routes by key, and the batch is ordered only relative to other such batches
+   * @return a future that completes with the server's acknowledgement, or fails with an {@link
+   *     AlmadiaException}
+   * @throws AlmadiaException as for {@link #send(Record, Integer)}
    */
   public CompletableFuture<ProduceStreamAck> sendBatch(
       PreparedBatch batch, @Nullable Integer partition) {
     if (session != null && partition == null) {
-      throw new IllegalArgumentException("an idempotent producer's batches name their partition");
+      throw new IllegalArgumentException(
+          "an idempotent producer's batches must name their partition");
     }
     CompletableFuture<ProduceStreamAck> future = new CompletableFuture<>();
     lock.lock();
@@ -294,7 +234,7 @@ public final class Producer implements AutoCloseable {
             "the buffer of " + options.bufferBytes() + " bytes stayed full");
       }
       checkNotEnded();
-      if (isMostlyGathering()) {
+      if (accumulator.holdsHalfOf(bufferedBytes)) {
         sendAll();
         continue;
       }
@@ -312,19 +252,6 @@ public final class Producer implements AutoCloseable {
     checkNotEnded();
   }
 
-  /**
-   * Whether answers to what is under way would not make enough room. Else a batch goes on gathering
-   * while the buffer is full: cut there, it would leave room for a batch of its own size only, and
-   * batches would get smaller and smaller.
-   */
-  private boolean isMostlyGathering() {
-    long gatheringBytes = 0;
-    for (PendingBatch batch : building.values()) {
-      gatheringBytes += batch.bytes();
-    }
-    return gatheringBytes > 0 && 2 * gatheringBytes >= bufferedBytes;
-  }
-
   private void checkNotEnded() {
     AlmadiaException end = session == null ? null : session.end();
     if (end != null) {
@@ -333,8 +260,9 @@ public final class Producer implements AutoCloseable {
   }
 
   /**
-   * Where each partition stood when an idempotent producer was opened, ascending: what its earlier
-   * instances gave there and is behind its last sequence is not in the log. Waits for that.
+   * Waits until this idempotent producer is open, and returns its position in each partition at
+   * that time, sorted by partition. Records that earlier instances sent after a position's last
+   * sequence are not in the log.
    *
    * @throws AlmadiaException if it could not be opened within the delivery timeout
    * @throws IllegalStateException if the producer is not idempotent
@@ -368,83 +296,25 @@ public final class Producer implements AutoCloseable {
       return asked.positions();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw ProducerErrors.notSent(Status.Code.CANCELLED, "interrupted while it was opened");
+      throw ProducerErrors.notSent(Status.Code.CANCELLED, "interrupted while opening the producer");
     } finally {
       positionsWanted = false;
       unlock();
     }
   }
 
-  /** Completes all batches and lets them go; the lock is given back for a moment. */
+  /** Seals and sends all open batches. Releases the lock briefly. */
   private void sendAll() {
-    sealAll();
+    accumulator.sealAll();
     unlock();
     lock.lock();
   }
 
-  /** Also without linger: what the caller gives while the timer wakes up goes along. */
-  private void lingerFor(PendingBatch batch, int slot) {
-    try {
-      var unused =
-          timer.schedule(
-              () -> lingerOver(batch, slot), options.linger().toNanos(), TimeUnit.NANOSECONDS);
-    } catch (RejectedExecutionException e) {
-      building.remove(slot, batch);
-      throw ProducerErrors.notSent(Status.Code.CANCELLED, "the client is closed");
-    }
-  }
-
-  private void lingerOver(PendingBatch batch, int slot) {
-    locked(
-        () -> {
-          if (building.get(slot) == batch) {
-            ripe.add(slot);
-          }
-        });
-  }
-
-  private void seal(int slot) {
-    ripe.remove(slot);
-    PendingBatch batch = building.remove(slot);
-    if (batch != null && batch.count() > 0) {
-      keyless.completed(slot, batch, System.nanoTime());
-      toMake.add(batch);
-      routes.add(batch);
-    }
-  }
-
-  /** Completes what has gathered for lanes that take it; the others are asked again soon. */
-  private void sealRipe() {
-    if (!ripe.isEmpty()) {
-      long nowNanos = System.nanoTime();
-      routes
-          .takeRound(ripe.stream().filter(slot -> !keyless.isHeld(slot, nowNanos)).toList())
-          .forEach(this::seal);
-    }
-    if (!ripe.isEmpty() && !roundAwaited) {
-      roundAwaited = true;
-      try {
-        var unused =
-            timer.schedule(
-                () -> locked(() -> roundAwaited = false),
-                ProducerLane.ROUND_WAIT_MS,
-                TimeUnit.MILLISECONDS);
-      } catch (RejectedExecutionException e) {
-        // The client is closed: nothing is sent any more.
-        ripe.clear();
-      }
-    }
-  }
-
-  private void sealAll() {
-    List.copyOf(building.keySet()).forEach(this::seal);
-  }
-
   /**
-   * Sends all that was given so far and waits until each record is acknowledged or failed, and what
-   * hangs on its future has run.
+   * Sends all buffered records. Waits until each is acknowledged or has failed, and its future's
+   * callbacks have run.
    *
-   * @return false if the time was not enough or the thread was interrupted
+   * @return false on timeout, or if the thread was interrupted
    */
   public boolean flush(Duration timeout) {
     lock.lock();
@@ -463,7 +333,7 @@ public final class Producer implements AutoCloseable {
     }
   }
 
-  /** Bytes given and not yet acknowledged or failed. */
+  /** The bytes of records that are neither acknowledged nor failed yet. */
   public long bufferedBytes() {
     lock.lock();
     try {
@@ -473,7 +343,7 @@ public final class Producer implements AutoCloseable {
     }
   }
 
-  /** Flushes for at most the delivery timeout; what is left then fails. */
+  /** Flushes for at most the delivery timeout, then fails the remaining records. */
   @Override
   public void close() {
     boolean unused = flush(options.deliveryTimeout());
@@ -482,9 +352,9 @@ public final class Producer implements AutoCloseable {
           if (closed) {
             return;
           }
-          sealAll();
+          accumulator.sealAll();
           closed = true;
-          completions.add(() -> heard.closed(this));
+          completions.add(() -> listener.closed(this));
           ticker.cancel(false);
           AlmadiaException over =
               ProducerErrors.notSent(Status.Code.CANCELLED, "the producer was closed");
@@ -493,8 +363,8 @@ public final class Producer implements AutoCloseable {
         });
   }
 
-  /** What the lanes report, under the lock. */
-  private final class Lanes implements ProducerLane.Owner, ProducerOpening.Owner {
+  /** Handles events from the lanes and the opener, under the lock. */
+  private final class Lanes implements ProducerLane.Owner, ProducerOpener.Owner {
     @Override
     public void locked(Runnable step) {
       Producer.this.locked(step);
@@ -503,9 +373,9 @@ public final class Producer implements AutoCloseable {
     @Override
     public void opened() {
       routes.forEachReady(batch -> Producer.this.renumber(batch));
-      if (session != null && partitions == 0) {
-        partitions = session.partitions();
-        early.takeAll().forEach(Producer.this::gather);
+      if (session != null && !accumulator.knowsPartitions()) {
+        accumulator.setPartitions(session.partitions());
+        early.takeAll().forEach(accumulator::append);
       }
       changed.signalAll();
     }
@@ -515,9 +385,8 @@ public final class Producer implements AutoCloseable {
       limits.opened(stream.batchBytesMax());
       if (session != null) {
         session.attached(stream.topicId());
-      } else if (stream.partitions() != partitions) {
-        keyless.forget();
-        partitions = stream.partitions();
+      } else {
+        accumulator.setPartitions(stream.partitions());
       }
       routes.opened(lane);
     }
@@ -530,10 +399,9 @@ public final class Producer implements AutoCloseable {
     @Override
     public void divided(PendingBatch batch, List<PendingBatch> parts) {
       routes.divided(batch, parts.size());
-      keyless.ended(batch);
+      accumulator.divided(batch, parts);
       bufferedBytes -= batch.bytes();
       parts.forEach(part -> bufferedBytes += part.bytes());
-      toMake.addAll(parts);
     }
 
     @Override
@@ -544,7 +412,7 @@ public final class Producer implements AutoCloseable {
       }
       completions.add(
           () -> {
-            heard.acknowledged(batch, ack);
+            listener.acknowledged(batch, ack);
             batch.acknowledge(ack, where);
           });
       if (options.direct()) {
@@ -563,7 +431,7 @@ public final class Producer implements AutoCloseable {
       }
       completions.add(
           () -> {
-            heard.failed(batch, error);
+            listener.failed(batch, error);
             batch.fail(error);
           });
     }
@@ -571,7 +439,7 @@ public final class Producer implements AutoCloseable {
     private void release(PendingBatch batch) {
       bufferedBytes -= batch.bytes();
       routes.ended(batch);
-      keyless.ended(batch);
+      accumulator.ended(batch);
       changed.signalAll();
     }
 
@@ -580,7 +448,7 @@ public final class Producer implements AutoCloseable {
       if (session != null) {
         session.streamFailed(failure);
       }
-      completions.add(() -> heard.streamFailed(failure));
+      completions.add(() -> listener.streamFailed(failure));
     }
 
     @Override
@@ -610,7 +478,9 @@ public final class Producer implements AutoCloseable {
               .takeOlder(oldestNanos)
               .forEach(
                   given -> fail(given, ProducerErrors.expired(options.deliveryTimeout(), last)));
-          routes.tick(ProducerErrors.notSent(Status.Code.CANCELLED, "no partition is led there"));
+          routes.tick(
+              ProducerErrors.notSent(
+                  Status.Code.CANCELLED, "the broker no longer leads any of the partitions"));
         });
   }
 
@@ -620,10 +490,10 @@ public final class Producer implements AutoCloseable {
     }
   }
 
-  /** Fails everything that was given and is not with a direct lane. */
+  /** Fails all waiting records, except those on direct lanes. */
   private void failWaiting(AlmadiaException failure) {
     early.takeAll().forEach(given -> fail(given, failure.withOutcome(Outcome.NOT_APPLIED)));
-    sealAll();
+    accumulator.sealAll();
     routes.failWaiting(failure);
   }
 
@@ -635,7 +505,7 @@ public final class Producer implements AutoCloseable {
     }
     completions.add(
         () -> {
-          heard.failed(given, failure);
+          listener.failed(given, failure);
           given.future().completeExceptionally(failure);
         });
   }
@@ -666,19 +536,18 @@ public final class Producer implements AutoCloseable {
   }
 
   /**
-   * Lets the lanes send what they may, and gives the lock back. What takes long or belongs to the
-   * callers is done after that: completed batches are made, futures complete.
+   * Lets the lanes send, then releases the lock. Slow work and callers' code run after that: sealed
+   * batches are serialized and futures complete.
    */
   private void unlock() {
     while (true) {
       if (!closed) {
         steer();
         routes.pump();
-        sealRipe();
+        accumulator.sealLingered();
         steer();
       }
-      List<PendingBatch> make = List.copyOf(toMake);
-      toMake.clear();
+      List<PendingBatch> make = accumulator.takeSealed();
       List<Runnable> run = List.copyOf(completions);
       completions.clear();
       completing += run.size();

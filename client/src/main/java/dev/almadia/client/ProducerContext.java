@@ -7,16 +7,16 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a producer works with.
+ * The dependencies and settings of a producer.
  *
- * @param brokers connections of the client
- * @param timer timer of the client
+ * @param brokers the client's connections
+ * @param timer the client's timer
  * @param topic name of the topic
- * @param options as the caller chose
- * @param session who an idempotent producer is; null for one that is not
+ * @param options the caller's options
+ * @param session id, epoch and sequences; null if the producer is not idempotent
  */
 record ProducerContext(
-    Brokers brokers,
+    BrokerConnections brokers,
     ScheduledExecutorService timer,
     String topic,
     ProducerOptions options,
@@ -25,7 +25,10 @@ record ProducerContext(
   private static final SecureRandom RANDOM = new SecureRandom();
 
   ProducerContext(
-      Brokers brokers, ScheduledExecutorService timer, String topic, ProducerOptions options) {
+      BrokerConnections brokers,
+      ScheduledExecutorService timer,
+      String topic,
+      ProducerOptions options) {
     this(brokers, timer, topic, options, session(topic, options.producerId()));
   }
 
@@ -34,11 +37,11 @@ record ProducerContext(
       return null;
     }
     return id.equals(ProducerSession.TRANSIENT)
-        ? ProducerSession.ofNobody(topic, ProducerContext::randomName)
+        ? ProducerSession.ofTransient(topic, ProducerContext::randomName)
         : ProducerSession.named(topic, id);
   }
 
-  /** 22 characters that nobody else draws. */
+  /** Returns a unique random name of 22 characters. */
   static String randomName() {
     byte[] bytes = new byte[NAME_BYTES];
     RANDOM.nextBytes(bytes);

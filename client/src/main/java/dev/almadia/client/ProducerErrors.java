@@ -5,7 +5,7 @@ import io.grpc.Status;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** What a producer itself has to say to its callers. Stateless; any thread. */
+/** Builds the errors that originate in the producer. Stateless and thread-safe. */
 final class ProducerErrors {
   private static final String OPERATION = "ProduceStream";
 
@@ -61,7 +61,7 @@ final class ProducerErrors {
   static AlmadiaException otherPartitions(int before, int now) {
     return notSent(
         Status.Code.FAILED_PRECONDITION,
-        "the topic was created anew: it had " + before + " partitions and has " + now);
+        "the topic was recreated: it had " + before + " partitions and has " + now);
   }
 
   static AlmadiaException otherTopic(String topic) {
@@ -81,13 +81,13 @@ final class ProducerErrors {
             + partition
             + " of topic '"
             + topic
-            + "' may have forgotten this producer, which has no lasting name",
+            + "' may have forgotten this transient producer",
         Outcome.UNKNOWN,
         OPERATION,
         "");
   }
 
   static AlmadiaException notMade(RuntimeException problem) {
-    return notSent(Status.Code.INTERNAL, "the batch could not be made: " + problem);
+    return notSent(Status.Code.INTERNAL, "the batch could not be encoded: " + problem);
   }
 }

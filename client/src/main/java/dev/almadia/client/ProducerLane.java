@@ -2,7 +2,6 @@
 package dev.almadia.client;
 
 import dev.almadia.internal.v1.OpaqueProduceStreamOpen;
-import dev.almadia.v1.GetServerInfoResponse;
 import dev.almadia.v1.GoingAway;
 import dev.almadia.v1.ProduceStreamAck;
 import dev.almadia.v1.ProduceWindow;
@@ -19,12 +18,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches that go to one broker, in order, over one stream at a time. All methods under the
- * producer's lock.
+ * Sends batches to one broker, in order, over one stream at a time. Under the producer's lock.
  *
- * <p>A producer has one lane to whichever broker is in use (its home): that lane lives as long as
- * the producer, opens a stream after the other, and moves when a broker asks to be left. A direct
- * lane to a partition's leader has one stream, and gives what is left back when that ends.
+ * <p>The home lane sends to the client's current broker. It lives as long as the producer, reopens
+ * failed streams, and moves when its broker sends GoingAway. A direct lane sends to a partition
+ * leader. When its stream fails, it returns its remaining batches to the producer.
  */
 final class ProducerLane {
   /** The producer. All methods but {@link #locked} are called under its lock. */
@@ -50,68 +48,58 @@ final class ProducerLane {
     /** A stream ended with an error. */
     void streamFailed(AlmadiaException failure);
 
-    /** The stream was refused for good, so everything that waits for it is. */
+    /**
+     * The stream was refused with an error that is not retryable. All waiting batches must fail.
+     */
     void refused(AlmadiaException failure);
 
-    /** The broker of a direct lane asks to be left. */
+    /** The broker of a direct lane sent GoingAway. */
     void leaving(ProducerLane lane);
 
-    /** A direct lane ended; what it had and may be sent elsewhere, in order. */
+    /** A direct lane ended. {@code left} holds the batches that may be sent elsewhere, in order. */
     void lost(ProducerLane lane, AlmadiaException failure, List<PendingBatch> left);
   }
 
-  /**
-   * Before a larger batch is sent, the broker is asked how much it takes: what is above that would
-   * end the stream without a reason, and so without an outcome.
-   */
-  private static final long ASKED_BYTES = 1 << 20;
-
-  /** So long a round waits for the answers to the one before. */
-  static final long ROUND_WAIT_MS = 5;
-
   private final Owner owner;
-  private final Brokers brokers;
+  private final BrokerConnections brokers;
   private final ScheduledExecutorService timer;
   private final String topic;
   private final ProducerOptions options;
   private final @Nullable ProducerSession session;
-  private final Brokers.@Nullable Target direct;
+  private final BrokerConnections.@Nullable Target direct;
 
+  /** Batches waiting to be sent or resent, in order. */
   private final Deque<PendingBatch> ready = new ArrayDeque<>();
-  private final Deque<PendingBatch> inFlight = new ArrayDeque<>();
+
+  private final InFlightBatches inFlight = new InFlightBatches();
+  private final ServerLimitsLookup serverLimits;
   private @Nullable ProduceConnection connection;
-  // Where to go on when the broker asks to be left: used as soon as it is open and nothing is in
-  // flight on the other, because two streams would not keep the order.
+
+  /**
+   * The next stream after GoingAway. It is used once it is open and nothing is in flight, because
+   * two active streams would reorder batches.
+   */
   private @Nullable ProduceConnection successor;
+
+  /** The last stream that was reported to the owner as open. */
   private @Nullable ProduceConnection announced;
-  private final AckDeadlines patience;
+
+  private final AckDeadlines deadlines;
 
   /** When a batch was last acknowledged; System.nanoTime. */
   private long ackedNanos = System.nanoTime();
 
-  private long inFlightBytes;
-  private long nextBatchId = 1;
+  /** Number of batches still to be sent one at a time, to find the one that was refused. */
+  private int oneByOneCount;
 
-  /** Last batch that was sent before the newest round. */
-  private long sentBeforeRound;
-
-  /** Last batch of the newest round; the highest number while some of it is still to be sent. */
-  private long roundEnd;
-
-  private long roundNanos;
-
-  private int singleFile;
+  /** Reconnects since the last acknowledgement; determines the backoff. */
   private int failuresInRow;
 
   /** Why the last stream ended; null if something was acknowledged since. */
   private @Nullable AlmadiaException lastFailure;
 
+  /** Whether a backoff or the cluster check must finish before a stream is opened. */
   private boolean reopening;
-
-  /** The stream whose broker was asked how much it takes. */
-  private @Nullable ProduceConnection asked;
-
-  private boolean asking;
 
   /** The broker of a direct lane said that it is of the same cluster. */
   private boolean isChecked;
@@ -123,7 +111,7 @@ final class ProducerLane {
    *
    * @param direct the one broker that it goes to; null for whichever is in use
    */
-  ProducerLane(ProducerContext context, Owner owner, Brokers.@Nullable Target direct) {
+  ProducerLane(ProducerContext context, Owner owner, BrokerConnections.@Nullable Target direct) {
     this.owner = owner;
     this.brokers = context.brokers();
     this.timer = context.timer();
@@ -131,7 +119,8 @@ final class ProducerLane {
     this.options = context.options();
     this.session = context.session();
     this.direct = direct;
-    this.patience = new AckDeadlines(options.ackTimeout().toNanos());
+    this.serverLimits = new ServerLimitsLookup(owner.limits(), owner::locked);
+    this.deadlines = new AckDeadlines(options.ackTimeout().toNanos());
   }
 
   /** Address of the broker that it sends to, host:port; empty if there is none at present. */
@@ -145,32 +134,19 @@ final class ProducerLane {
     return connection != null && connection.window() != null;
   }
 
-  /** Whether it has nothing to send and nothing to hear. */
+  /** Whether no batch is queued or in flight. */
   boolean isIdle() {
     return ready.isEmpty() && inFlight.isEmpty();
   }
 
-  /**
-   * Whether batches that are not full should come now, or rather go on gathering. They go in
-   * rounds, each when the one before is answered: a record that comes alone never waits, and
-   * thousands a second share what a message, a write and an answer cost. Where an answer takes
-   * longer than {@link #ROUND_WAIT_MS}, for one because the broker is far away, a second round goes
-   * without it.
-   */
+  /** Whether partial batches should be sealed now; see {@link InFlightBatches#allowsRound}. */
   boolean takesRound() {
-    PendingBatch head = inFlight.peek();
-    return ready.isEmpty()
-        && (head == null
-            || head.batchId > roundEnd
-            || (head.batchId > sentBeforeRound
-                && System.nanoTime() - roundNanos >= TimeUnit.MILLISECONDS.toNanos(ROUND_WAIT_MS)));
+    return ready.isEmpty() && inFlight.allowsRound();
   }
 
-  /** What comes now is a round. */
+  /** Starts a round with the batches that are added next. */
   void beginRound() {
-    sentBeforeRound = nextBatchId - 1;
-    roundEnd = Long.MAX_VALUE;
-    roundNanos = System.nanoTime();
+    inFlight.beginRound();
   }
 
   /** Takes a batch; it goes out when the lanes are pumped. */
@@ -179,13 +155,13 @@ final class ProducerLane {
   }
 
   /**
-   * Takes batches of a lane that was lost; one after the other, if it is not known which of them a
-   * refusal meant.
+   * Takes over a failed lane's batches. {@code oneByOne} sends them singly, to find which of them
+   * was refused.
    */
   void takeOver(List<PendingBatch> batches, boolean oneByOne) {
     ready.addAll(batches);
     if (oneByOne && !batches.isEmpty()) {
-      singleFile = Math.max(singleFile, inFlight.size() + ready.size());
+      oneByOneCount = Math.max(oneByOneCount, inFlight.size() + ready.size());
     }
   }
 
@@ -201,13 +177,13 @@ final class ProducerLane {
     } else {
       reopening = true;
       var unused =
-          Leaders.isOfSameCluster(brokers, direct)
+          LeaderLocator.isOfSameCluster(brokers, direct)
               .whenComplete(
                   (same, failure) -> owner.locked(() -> checked(Boolean.TRUE.equals(same))));
     }
   }
 
-  /** The address that was told may be another broker's here, with a topic of the same name. */
+  /** A hinted address may reach another cluster from here, with a topic of the same name. */
   private void checked(boolean isOfSameCluster) {
     reopening = false;
     if (closed) {
@@ -222,7 +198,7 @@ final class ProducerLane {
     }
   }
 
-  private ProduceConnection connect(Brokers.Target target) {
+  private ProduceConnection connect(BrokerConnections.Target target) {
     OpaqueProduceStreamOpen.Builder opening =
         session == null ? OpaqueProduceStreamOpen.newBuilder() : session.attach();
     return ProduceConnection.open(target, opening.setTopic(topic).build(), new Events());
@@ -238,7 +214,7 @@ final class ProducerLane {
     ProduceConnection open = connection;
     while (open != null && !ready.isEmpty() && mayStart(open, ready.element())) {
       PendingBatch batch = ready.element();
-      if (batch.bytes() > ASKED_BYTES && !isLimitKnown(open)) {
+      if (serverLimits.mustWait(batch, open)) {
         return;
       }
       if (batch.isDivisible() && !owner.limits().fits(batch)) {
@@ -267,13 +243,9 @@ final class ProducerLane {
         }
       }
       ready.remove();
-      batch.batchId = nextBatchId++;
-      batch.sentNanos = System.nanoTime();
-      batch.sends++;
       inFlight.add(batch);
-      inFlightBytes += batch.bytes();
       if (ready.isEmpty()) {
-        roundEnd = Math.min(roundEnd, batch.batchId);
+        inFlight.endRound();
       }
       open.send(batch);
     }
@@ -281,23 +253,6 @@ final class ProducerLane {
 
   private boolean maySend() {
     return session == null || session.isOpen();
-  }
-
-  private boolean isLimitKnown(ProduceConnection open) {
-    GetServerInfoResponse info = open.target().info();
-    if (info != null) {
-      owner.limits().learn(info.getLimits());
-      return true;
-    }
-    if (asked != open) {
-      asked = open;
-      asking = true;
-      var unused =
-          Leaders.whoIs(open.target())
-              .whenComplete((told, failure) -> owner.locked(() -> asking = false));
-    }
-    // One that does not say it gets the batch all the same.
-    return !asking;
   }
 
   private @Nullable AlmadiaException misfit(PendingBatch batch, ProduceConnection open) {
@@ -309,8 +264,8 @@ final class ProducerLane {
   }
 
   /**
-   * Some of a partition went elsewhere since this stream had it: its next batch would be a gap
-   * here, and so needs a new stream, once nothing is under way on this one.
+   * Replaces the stream once nothing is in flight. Some of a partition's batches took another lane,
+   * so its next batch would be a sequence gap on this stream.
    */
   private void renew(ProduceConnection open) {
     if (inFlight.isEmpty()) {
@@ -321,7 +276,7 @@ final class ProducerLane {
     }
   }
 
-  /** Ends the streams, and takes back what was sent and not answered, before what was not sent. */
+  /** Cancels the streams. Returns the unacknowledged batches, followed by the unsent ones. */
   List<PendingBatch> interrupt() {
     ProduceConnection open = connection;
     connection = null;
@@ -332,12 +287,10 @@ final class ProducerLane {
       successor.cancel("the producer is opened again");
       successor = null;
     }
-    inFlight.forEach(batch -> batch.maybeApplied = true);
-    List<PendingBatch> all = new ArrayList<>(inFlight);
+    List<PendingBatch> all = inFlight.takeAll();
+    all.forEach(batch -> batch.maybeApplied = true);
     all.addAll(ready);
-    inFlight.clear();
-    inFlightBytes = 0;
-    singleFile = 0;
+    oneByOneCount = 0;
     ready.clear();
     if (direct == null) {
       ready.addAll(all);
@@ -347,12 +300,12 @@ final class ProducerLane {
     return all;
   }
 
-  /** What waits here, in order. */
+  /** Visits the queued batches in order. */
   void forEachReady(Consumer<PendingBatch> step) {
     ready.forEach(step);
   }
 
-  /** Goes on with the successor if that is open and the other stream has no more to say. */
+  /** Switches to the successor once it is open and nothing is in flight. */
   private void move() {
     ProduceConnection next = successor;
     if (next != null && next.window() != null && inFlight.isEmpty()) {
@@ -373,11 +326,8 @@ final class ProducerLane {
     if (inFlight.isEmpty()) {
       return true;
     }
-    // Who was refused twice sends one batch ahead, not a window full each time.
-    return singleFile == 0
-        && failuresInRow < 2
-        && inFlight.size() < window.getMaxUnackedBatches()
-        && inFlightBytes + batch.bytes() <= window.getMaxUnackedBytes();
+    // After two failures in a row, probe with one batch instead of a full window.
+    return oneByOneCount == 0 && failuresInRow < 2 && inFlight.hasRoom(batch, window);
   }
 
   /** What a stream reports. Each method takes the lock; reports of an old stream do nothing. */
@@ -416,7 +366,7 @@ final class ProducerLane {
               owner.leaving(ProducerLane.this);
               return;
             }
-            Brokers.Target next = brokers.leave(from.target(), asked.getEndpointsList());
+            BrokerConnections.Target next = brokers.leave(from.target(), asked.getEndpointsList());
             if (next != null) {
               successor = connect(next);
             }
@@ -439,30 +389,29 @@ final class ProducerLane {
   }
 
   private void acknowledged(ProduceConnection from, ProduceStreamAck ack) {
-    PendingBatch head = inFlight.peek();
+    PendingBatch head = inFlight.oldest();
     if (head == null || head.batchId != ack.getBatchId()) {
       from.cancel("acknowledgement out of order");
       broken(from, ProducerErrors.outOfOrder(ack.getBatchId()));
       return;
     }
-    inFlight.remove();
-    inFlightBytes -= head.bytes();
-    singleFile = Math.max(0, singleFile - 1);
+    inFlight.removeOldest();
+    oneByOneCount = Math.max(0, oneByOneCount - 1);
     failuresInRow = 0;
     lastFailure = null;
     ackedNanos = System.nanoTime();
-    patience.acknowledged(ackedNanos - head.sentNanos);
+    deadlines.acknowledged(ackedNanos - head.sentNanos);
     owner.acknowledged(head, ack, from.where());
     move();
   }
 
-  /** The stream is gone: decides what becomes of every batch. */
+  /** Handles a failed stream: resends, hands over or fails each batch. */
   private void broken(ProduceConnection from, AlmadiaException failure) {
     connection = successor;
     successor = null;
     lastFailure = failure;
     owner.streamFailed(failure);
-    Integer refused = refusedPartition(failure);
+    Integer refused = inFlight.refusedPartition(failure);
     List<PendingBatch> again = unanswered(failure);
     if (direct != null) {
       again.addAll(ready);
@@ -476,7 +425,7 @@ final class ProducerLane {
     }
     yieldToOthers(refused);
     // A refusal that names no batch: one at a time, so that the next refusal can only mean one.
-    singleFile = failure.isTransient() ? 0 : again.size();
+    oneByOneCount = failure.isTransient() ? 0 : again.size();
     if (from.window() == null && !failure.isTransient()) {
       owner.refused(failure);
       return;
@@ -489,20 +438,9 @@ final class ProducerLane {
     }
   }
 
-  /** The partition that cannot be written to at present; null if it is not known. */
-  private @Nullable Integer refusedPartition(AlmadiaException failure) {
-    long named = failure.isTransient() ? namedBatch(failure) : 0;
-    for (PendingBatch batch : inFlight) {
-      if (batch.batchId == named) {
-        return batch.partition;
-      }
-    }
-    return null;
-  }
-
   /**
-   * Puts what is for this partition behind all else: it ends each stream while it has no leader,
-   * and what stands behind it would never be acknowledged. Each partition keeps its order.
+   * Moves a partition's batches to the end of the queue, in order. While it has no leader it fails
+   * every stream, so batches queued after it would never be acknowledged.
    */
   private void yieldToOthers(@Nullable Integer partition) {
     if (partition == null) {
@@ -519,13 +457,11 @@ final class ProducerLane {
     ready.addAll(last);
   }
 
-  /** Gives up what was sent, but for what may be sent again, which it returns. */
+  /** Returns the in-flight batches that may be resent, and fails the others. */
   private List<PendingBatch> unanswered(AlmadiaException failure) {
-    long named = namedBatch(failure);
-    List<PendingBatch> sent = new ArrayList<>(inFlight);
+    long named = inFlight.namedBatch(failure);
+    List<PendingBatch> sent = inFlight.takeAll();
     List<PendingBatch> again = new ArrayList<>();
-    inFlight.clear();
-    inFlightBytes = 0;
     owner.limits().learn(failure);
     for (PendingBatch batch : sent) {
       boolean isNamed = batch.batchId == named;
@@ -547,19 +483,6 @@ final class ProducerLane {
     return again;
   }
 
-  /** The batch that a failure is about, or 0 if nobody can know. */
-  private long namedBatch(AlmadiaException failure) {
-    if (failure.reason().isEmpty()) {
-      return 0;
-    }
-    String named = failure.metadata().get("batch_id");
-    if (named != null && named.matches("[0-9]{1,18}")) {
-      return Long.parseLong(named);
-    }
-    PendingBatch head = inFlight.peek();
-    return inFlight.size() == 1 && head != null ? head.batchId : 0;
-  }
-
   private void scheduleReopen(AlmadiaException failure) {
     failuresInRow++;
     reopening = true;
@@ -567,7 +490,7 @@ final class ProducerLane {
       var unused =
           timer.schedule(
               () -> owner.locked(() -> reopening = false),
-              Calls.pauseMs(failuresInRow, failure),
+              UnaryCalls.pauseMs(failuresInRow, failure),
               TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       failReady(failure);
@@ -586,7 +509,7 @@ final class ProducerLane {
     ProduceConnection open = connection;
     long limitNanos = open == null ? 0 : silenceMax(open);
     if (open != null && limitNanos > 0) {
-      patience.silent();
+      deadlines.silent();
       open.cancel("silent");
       brokers.failed(open.target());
       broken(open, ProducerErrors.silent(Duration.ofNanos(limitNanos), open.where()));
@@ -607,20 +530,20 @@ final class ProducerLane {
                 Outcome.NOT_APPLIED));
   }
 
-  /** The limit that a silent stream is beyond, in nanoseconds; 0 if it is not. */
+  /** The timeout that the stream has exceeded, in nanoseconds; 0 if none. */
   private long silenceMax(ProduceConnection open) {
-    PendingBatch head = inFlight.peek();
+    PendingBatch head = inFlight.oldest();
     long now = System.nanoTime();
     if (head == null) {
       boolean opens = open.window() == null && (direct != null || !ready.isEmpty());
-      return opens && now - open.openedNanos() > patience.nanos() ? patience.nanos() : 0;
+      return opens && now - open.openedNanos() > deadlines.nanos() ? deadlines.nanos() : 0;
     }
     if (now - head.sentNanos > options.ackTimeout().toNanos()) {
       return options.ackTimeout().toNanos();
     }
-    // Without numbers a batch that is sent again may be there twice.
-    boolean isHasty = session != null && now - head.sentNanos > patience.nanos();
-    return isHasty && now - ackedNanos > patience.nanos() ? patience.nanos() : 0;
+    // Only an idempotent producer fails over early: other resends may create duplicates.
+    boolean isHasty = session != null && now - head.sentNanos > deadlines.nanos();
+    return isHasty && now - ackedNanos > deadlines.nanos() ? deadlines.nanos() : 0;
   }
 
   private boolean isExpired(PendingBatch batch) {
@@ -641,8 +564,7 @@ final class ProducerLane {
     } else if (open != null) {
       open.cancel("closed");
     }
-    List<PendingBatch> sent = new ArrayList<>(inFlight);
-    inFlight.clear();
+    List<PendingBatch> sent = inFlight.takeAll();
     sent.forEach(batch -> owner.finish(batch, failure, Outcome.UNKNOWN));
     failReady(failure);
   }

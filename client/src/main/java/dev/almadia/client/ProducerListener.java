@@ -2,30 +2,29 @@
 package dev.almadia.client;
 
 /**
- * Hears what producers do, for metrics and logs. Called on the callers', gRPC's and timer threads,
- * several at once, outside all locks; must not block. What it throws is logged and goes nowhere.
+ * Receives producer events, for metrics and logs. Methods run concurrently on caller, gRPC and
+ * timer threads, outside all locks. They must not block. Their exceptions are logged and ignored.
  *
- * <p>One listener may serve many producers.
+ * <p>Producers may share a listener.
  */
 public interface ProducerListener {
-  /** Hears nothing. */
+  /** Ignores all events. */
   ProducerListener NONE = new ProducerListener() {};
 
-  /** A producer was made. */
+  /** A producer was created. */
   default void opened(Producer producer) {}
 
   /** A producer was closed. */
   default void closed(Producer producer) {}
 
-  /** A batch was acknowledged or given up; called before the futures of its records complete. */
+  /** A batch was acknowledged or has failed. Called before its records' futures complete. */
   default void batchEnded(BatchReport report) {}
 
   /**
-   * A stream to a broker ended with an error; the producer goes on with another one if that can
-   * help.
+   * A stream to a broker failed. The producer opens another if a retry can help.
    *
-   * @param topic the topic of the producer
-   * @param failure what happened, and at which broker
+   * @param topic the producer's topic
+   * @param failure the error, with the broker's address
    */
   default void streamFailed(String topic, AlmadiaException failure) {}
 }

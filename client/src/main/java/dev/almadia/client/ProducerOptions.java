@@ -9,25 +9,25 @@ import java.util.regex.Pattern;
 /**
  * Settings of a {@link Producer}. Immutable.
  *
- * @param batchBytes a batch is sent when it has this many bytes; 1 to 3 MiB
- * @param linger a smaller batch is sent after this time, or when at most one round of earlier ones
- *     has no answer yet; 0 to 1 min
- * @param bufferBytes most bytes not yet acknowledged in this process; {@code send} blocks beyond
- *     it; at least batchBytes, at most 1 GiB
- * @param ackTimeout a stream on which a batch waits longer is given up; 1 ms to 1 h. An idempotent
- *     producer leaves a silent broker sooner, if acknowledgements do not take long anyway
- * @param deliveryTimeout a record that was not sent, or not sent again, by then fails; one that is
- *     under way fails with its stream, so after at most ackTimeout more; 1 ms to 24 h
- * @param resend at least once: batches whose outcome is unknown are sent again, and may then be in
- *     the log twice. Means nothing to an idempotent producer, which always sends again
- * @param compression how batches are compressed, by the thread that completes them;
- *     CODEC_UNSPECIFIED for not at all
- * @param listener hears what becomes of batches
- * @param direct whether batches go straight to the brokers that lead their partitions, where those
- *     can be reached, instead of through the broker in use. The producer then hashes keys itself
- * @param producerId name of an idempotent producer: 1 to 128 characters of a-z, A-Z, 0-9, dot,
- *     underscore and minus, not starting with a dot; {@code ~} for one that nobody needs to know
- *     later; empty for a producer that is not idempotent
+ * @param batchBytes the size at which a batch is sent; 1 byte to 3 MiB
+ * @param linger how long a smaller batch waits for more records; 0 to 1 min. It waits longer while
+ *     earlier partial batches are unacknowledged: at most two rounds of them are in flight
+ * @param bufferBytes limit on unacknowledged bytes, beyond which {@code send} blocks; from
+ *     batchBytes to 1 GiB
+ * @param ackTimeout how long a sent batch may go unacknowledged before its stream is abandoned; 1
+ *     ms to 1 h. An idempotent producer fails over sooner if acknowledgements are usually fast
+ * @param deliveryTimeout how long a record may wait to be sent or resent before it fails; 1 ms to
+ *     24 h. A record in flight fails with its stream, at most ackTimeout later
+ * @param resend whether batches with an unknown outcome are resent, which may duplicate them (at
+ *     least once). An idempotent producer ignores this and always resends
+ * @param compression the codec, applied by the thread that seals a batch; CODEC_UNSPECIFIED for
+ *     none
+ * @param listener receives the result of each batch
+ * @param direct whether batches go directly to reachable partition leaders instead of through the
+ *     current broker. The producer then hashes keys itself
+ * @param producerId id of an idempotent producer: 1 to 128 characters of a-z, A-Z, 0-9, dot,
+ *     underscore and minus, not starting with a dot. {@code ~} generates a transient id; empty
+ *     disables idempotence
  */
 public record ProducerOptions(
     int batchBytes,
@@ -46,9 +46,11 @@ public record ProducerOptions(
 
   /** Checks the values. */
   public ProducerOptions {
-    check(batchBytes >= 1 && batchBytes <= BATCH_BYTES_MAX, "batchBytes: 1 to 3 MiB");
+    check(batchBytes >= 1 && batchBytes <= BATCH_BYTES_MAX, "batchBytes: 1 byte to 3 MiB");
     check(!linger.isNegative() && linger.toMillis() <= 60_000, "linger: 0 to 1 min");
-    check(bufferBytes >= batchBytes && bufferBytes <= BUFFER_BYTES_MAX, "bufferBytes: to 1 GiB");
+    check(
+        bufferBytes >= batchBytes && bufferBytes <= BUFFER_BYTES_MAX,
+        "bufferBytes: batchBytes to 1 GiB");
     check(ackTimeout.toMillis() >= 1 && ackTimeout.toHours() <= 1, "ackTimeout: 1 ms to 1 h");
     check(
         deliveryTimeout.toMillis() >= 1 && deliveryTimeout.toHours() <= 24,
@@ -71,8 +73,8 @@ public record ProducerOptions(
   }
 
   /**
-   * 128 KiB batches, 5 ms linger, 32 MiB buffer, 10 s and 60 s, no compression, idempotent under a
-   * transient name, straight to the leaders.
+   * Returns the defaults: 128 KiB batches, 5 ms linger, 32 MiB buffer, 10 s ack timeout, 60 s
+   * delivery timeout, no compression, idempotence with a transient id, and direct sends to leaders.
    */
   public static ProducerOptions defaults() {
     return new ProducerOptions(
@@ -88,7 +90,7 @@ public record ProducerOptions(
         ProducerSession.TRANSIENT);
   }
 
-  /** With another batch size; the buffer grows if it must. */
+  /** Sets the batch size, and enlarges the buffer if it is smaller. */
   public ProducerOptions withBatchBytes(int bytes) {
     return new ProducerOptions(
         bytes,
@@ -103,7 +105,7 @@ public record ProducerOptions(
         producerId);
   }
 
-  /** With another linger. */
+  /** Sets how long a partial batch waits for more records. */
   public ProducerOptions withLinger(Duration duration) {
     return new ProducerOptions(
         batchBytes,
@@ -118,7 +120,7 @@ public record ProducerOptions(
         producerId);
   }
 
-  /** With another bound on unacknowledged bytes. */
+  /** Sets the limit on unacknowledged bytes. */
   public ProducerOptions withBufferBytes(long bytes) {
     return new ProducerOptions(
         batchBytes,
@@ -133,7 +135,7 @@ public record ProducerOptions(
         producerId);
   }
 
-  /** With other timeouts. */
+  /** Sets {@link #ackTimeout} and {@link #deliveryTimeout}. */
   public ProducerOptions withTimeouts(Duration ack, Duration delivery) {
     return new ProducerOptions(
         batchBytes,
@@ -148,7 +150,7 @@ public record ProducerOptions(
         producerId);
   }
 
-  /** With or without resending. */
+  /** Sets whether a non-idempotent producer resends batches with an unknown outcome. */
   public ProducerOptions withResend(boolean on) {
     return new ProducerOptions(
         batchBytes,
@@ -163,7 +165,7 @@ public record ProducerOptions(
         producerId);
   }
 
-  /** With another compression. */
+  /** Sets the compression codec. */
   public ProducerOptions withCompression(Codec codec) {
     return new ProducerOptions(
         batchBytes,
@@ -178,7 +180,7 @@ public record ProducerOptions(
         producerId);
   }
 
-  /** With another listener. */
+  /** Sets the listener. */
   public ProducerOptions withListener(ProducerListener hears) {
     return new ProducerOptions(
         batchBytes,
@@ -193,7 +195,7 @@ public record ProducerOptions(
         producerId);
   }
 
-  /** With or without going straight to the leaders. */
+  /** Sets whether batches go directly to partition leaders. */
   public ProducerOptions withDirect(boolean on) {
     return new ProducerOptions(
         batchBytes,
@@ -208,29 +210,32 @@ public record ProducerOptions(
         producerId);
   }
 
-  /** Whether each record is in the log once, however often it had to be sent. */
+  /** Whether each record is stored only once, even if it is resent. */
   public boolean isIdempotent() {
     return !producerId.isEmpty();
   }
 
   /**
-   * Idempotent, with a name of the caller's choice, which no other running producer of the topic
-   * has: the one that is opened last ends the others. The producer goes on where its name stood
-   * ({@link Producer#positions}), and ends with the first record that fails.
+   * Enables idempotence with a stable id. The id must be unique among the topic's running
+   * producers, because the one opened last fences the others. The producer continues from the id's
+   * last sequences ({@link Producer#positions}). It stops permanently when a record fails.
    */
   public ProducerOptions withProducerId(String id) {
-    check(!id.isEmpty() && !id.equals(ProducerSession.TRANSIENT), "producerId: a name");
+    check(
+        !id.isEmpty() && !id.equals(ProducerSession.TRANSIENT),
+        "producerId: must not be empty or ~");
     return withId(id);
   }
 
-  /** Idempotent, under a name that the producer makes for itself and that nobody knows later. */
+  /** Enables idempotence with a random id that lasts only as long as the producer. */
   public ProducerOptions withTransientProducerId() {
     return withId(ProducerSession.TRANSIENT);
   }
 
   /**
-   * Not idempotent: what had no answer fails, or with {@code resend} may be in the log twice. Keys
-   * are hashed by the broker in use, unless {@code direct} is set again.
+   * Disables idempotence and {@code direct}. A batch without a response fails, or may be duplicated
+   * with {@code resend}. The current broker hashes the keys, unless {@code direct} is enabled
+   * again.
    */
   public ProducerOptions withoutIdempotence() {
     return withId("").withDirect(false);

@@ -16,24 +16,25 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which lane the batches of each partition take. All methods under the producer's lock.
+ * Maps each partition to a lane. Under the producer's lock.
  *
- * <p>Everything begins on the home lane, whose broker passes it on. Acknowledgements name the
- * leaders; a lane to a leader is tried in the background, and its partitions move to it once it is
- * open. A partition moves only while nothing of it is under way: what comes meanwhile is held here,
- * so that the order stays. When a direct lane ends, its partitions are back on the home lane.
+ * <p>Every partition starts on the home lane, whose broker forwards batches. Acknowledgements name
+ * the leaders. A direct lane to each leader opens in the background, and the leader's partitions
+ * then move to it. To preserve order, a partition moves only when none of its batches are in
+ * flight; new batches are held here meanwhile. When a direct lane ends, its partitions return to
+ * the home lane.
  */
 final class ProducerRoutes {
-  /** A leader that could not be reached directly is not tried again for so long. */
+  /** Backoff before an unreachable leader is tried again. */
   private static final long AVOIDED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** A direct lane that no partition takes is closed after so long. */
+  /** Idle time after which a direct lane without partitions is closed. */
   private static final long UNUSED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** More leaders than that are spoken to through the home lane. */
+  /** Maximum number of direct lanes. Further leaders are reached through the home lane. */
   private static final int LANES_MAX = 256;
 
-  /** The way of one partition. */
+  /** The routing state of one partition. */
   private static final class Route {
     private ProducerLane lane;
     private String leader = "";
@@ -41,7 +42,7 @@ final class ProducerRoutes {
     /** Batches on the lane. */
     private int pending;
 
-    /** Where it goes when nothing is pending; batches wait in held until then. */
+    /** The lane to switch to when pending reaches 0. New batches wait in held until then. */
     private @Nullable ProducerLane next;
 
     private final Deque<PendingBatch> held = new ArrayDeque<>();
@@ -56,7 +57,7 @@ final class ProducerRoutes {
     private final ProducerLane lane;
     private long usedNanos = System.nanoTime();
 
-    /** Its broker asked to be left: no partition goes there any more. */
+    /** Whether its broker sent GoingAway. No more partitions move to it. */
     private boolean isLeft;
 
     private Direct(ProducerLane lane) {
@@ -70,7 +71,7 @@ final class ProducerRoutes {
   private final Map<String, Direct> direct = new HashMap<>();
   private final Map<String, Long> avoidedNanos = new HashMap<>();
 
-  /** Batches under way whose partition the server chooses: it could be any. */
+  /** Pending batches that the server routes. They may write to any partition. */
   private int unrouted;
 
   /**
@@ -100,8 +101,8 @@ final class ProducerRoutes {
   }
 
   /**
-   * Those of these partitions whose lane takes a round now ({@link ProducerLane#takesRound}): it
-   * takes what has gathered for all of them. What has no route goes over the home lane.
+   * Starts a round on each lane that accepts one ({@link ProducerLane#takesRound}), and returns the
+   * given partitions that use those lanes. A partition without a route uses the home lane.
    */
   List<Integer> takeRound(Collection<Integer> partitions) {
     Set<ProducerLane> free = new HashSet<>();
@@ -130,7 +131,7 @@ final class ProducerRoutes {
     return taken;
   }
 
-  /** A batch goes on as so many. */
+  /** Records that a batch was split into parts. */
   void divided(PendingBatch batch, int parts) {
     Route route = batch.partition == null ? null : routes.get(batch.partition);
     if (route == null) {
@@ -211,7 +212,7 @@ final class ProducerRoutes {
     avoidedNanos.put(endpoint, System.nanoTime());
   }
 
-  /** Sends a partition over another lane from the next moment on in which nothing is under way. */
+  /** Moves a partition to another lane as soon as none of its batches are pending. */
   private void move(Route route, ProducerLane lane) {
     // What the server routes may be for this partition too, and goes over the home lane.
     if (unrouted > 0 && lane != home) {

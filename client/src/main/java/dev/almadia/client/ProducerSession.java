@@ -15,36 +15,37 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who an idempotent producer is to the brokers, and how it numbers its batches. Under the
- * producer's lock; no clock, chance, I/O or threads.
+ * State machine for an idempotent producer's id, epoch and sequences. Under the producer's lock;
+ * uses no clock, randomness, I/O or threads.
  *
- * <p>The producer names the partition of each batch, and numbers the records of each partition by
- * themselves, without gaps. That way a resend keeps its partition whatever becomes of the topic's
- * other partitions, leaders can be spoken to directly, and each leader can check the numbers alone.
- * A batch gets its numbers when it is sent for the first time, and keeps them.
+ * <p>The producer names each batch's partition and keeps consecutive sequences per partition. A
+ * resend is thus independent of other partitions, batches can go directly to leaders, and each
+ * leader can check sequences alone. A batch gets its sequences when it is first sent, and keeps
+ * them.
  *
  * <pre>
- *   NEW      nothing is sent
- *    | begin
- *   OPENING  the epoch is being raised       -- refused, or no answer --> NEW
- *    | opened
- *   OPEN     streams attach to the epoch     -- the numbers do not go on --> NEW
- *   ENDED    from everywhere: nothing is sent any more
+ * NEW      nothing is sent
+ *  | begin
+ * OPENING  the epoch is being raised    -- refused, or no response --> NEW
+ *  | opened
+ * OPEN     streams attach to the epoch  -- sequence gap --> NEW
+ *
+ * ENDED    reachable from every state; nothing is sent any more
  * </pre>
  *
- * <p>The numbers do not go on when a batch that has some is given up: the brokers would refuse all
- * behind it as a gap. What follows depends on the name:
+ * <p>If a batch with sequences fails, it leaves a gap, and brokers would refuse all later batches.
+ * The next step depends on the id:
  *
  * <ul>
- *   <li>A name that the caller chose: the producer ends. So what is in each partition is always the
- *       beginning of what was given to it, and who opens the producer next can go on from the
- *       position that the broker tells.
- *   <li>A transient name, which nobody else has: the producer is opened again. That ends everything
- *       that is still under way, and tells what is there; what is not gets new numbers.
+ *   <li>With an id that the caller chose, the producer ends. Each partition thus always holds a
+ *       prefix of the records sent to it, and the next instance can continue from the broker's
+ *       position.
+ *   <li>With a transient id, the producer is reopened. That fences all batches in flight and shows
+ *       which are stored. The others get new sequences.
  * </ul>
  */
 final class ProducerSession {
-  /** What the name of a transient producer begins with. */
+  /** Prefix of transient producer ids. */
   static final String TRANSIENT = "~";
 
   private static final Set<String> ENDING =
@@ -68,15 +69,23 @@ final class ProducerSession {
   private final @Nullable Supplier<String> names;
   private State state = State.NEW;
   private String id;
+
+  /** The epoch of the latest opening; 0 before the first. */
   private long epoch;
+
+  /** Id of the opened topic, used to detect that the topic was recreated. */
   private long topicId;
+
   private List<ProducerPosition> positions = List.of();
 
   /** Sequence of the next record of each partition. */
   private long[] next = new long[0];
 
   private boolean wasOpen;
+
+  /** Set on leaving OPEN, and cleared by {@link #takeInterrupt}. */
   private boolean interrupts;
+
   private int failuresInRow;
 
   /** Openings without an answer, which may yet come and raise the epoch above ours. */
@@ -97,11 +106,11 @@ final class ProducerSession {
   }
 
   /**
-   * A producer that nobody needs to know later.
+   * Creates the session of a transient producer.
    *
-   * @param names gives names that nobody else has, without the prefix
+   * @param names supplies unique names, without the prefix
    */
-  static ProducerSession ofNobody(String topic, Supplier<String> names) {
+  static ProducerSession ofTransient(String topic, Supplier<String> names) {
     return new ProducerSession(topic, TRANSIENT + names.get(), names);
   }
 
@@ -128,7 +137,7 @@ final class ProducerSession {
     return state == State.OPEN;
   }
 
-  /** Why nothing is sent any more; null while it is. */
+  /** The error that ended the producer; null while it runs. */
   @Nullable AlmadiaException end() {
     return end;
   }
@@ -179,7 +188,7 @@ final class ProducerSession {
     for (int partition = 0; partition < after.length; partition++) {
       ProducerPosition position = answer.getPositions(partition);
       if (position.getPartition() != partition || position.getLastSequence() < 0) {
-        finish(ProducerErrors.badAnswer("positions that are none"));
+        finish(ProducerErrors.badAnswer("invalid positions"));
         return;
       }
       after[partition] = position.getLastSequence() + 1;
@@ -206,11 +215,11 @@ final class ProducerSession {
    */
   boolean refused(AlmadiaException failure, boolean mayAskNext) {
     failed(failure);
-    // Whoever has a name that nobody else has was in its own way.
+    // A transient id is unique, so the conflict was with one of our own calls.
     boolean mayPass = failure.isTransient() || mayAskNext || (names != null && isFencing(failure));
     if (failure.outcome() == Outcome.UNKNOWN) {
       if (names != null && !wasOpen) {
-        // The lost call may come late: let it open a producer that nobody is.
+        // The lost call may come late: switch ids, so that it opens an unused producer.
         id = TRANSIENT + names.get();
       } else {
         openingsInDoubt++;
@@ -233,7 +242,7 @@ final class ProducerSession {
     lastFailure = failure;
   }
 
-  /** What a stream says first. */
+  /** The open message that attaches a stream to this epoch. */
   OpaqueProduceStreamOpen.Builder attach() {
     return OpaqueProduceStreamOpen.newBuilder().setProducerId(id).setProducerEpoch(epoch);
   }
@@ -287,12 +296,13 @@ final class ProducerSession {
   }
 
   /**
-   * Settles a batch that was sent before the producer was opened again: what is in the log keeps
-   * its numbers, and is sent once more to hear where it is. What is not can never get there any
-   * more, because its epoch is over, and is numbered anew. To be called before anything is sent.
+   * Reconciles a batch that was sent before the producer was reopened. Call it before sending
+   * anything. A stored batch keeps its sequences, and is resent to learn its offsets. Any other
+   * batch gets new sequences; the old epoch is fenced, so the earlier attempt cannot be stored any
+   * more.
    *
-   * <p>A partition that knows no record of a transient producer may have known some, and have
-   * forgotten it since for newer ones. What may be there is left alone then.
+   * <p>A partition without records of a transient producer may have evicted it. A batch that may
+   * have been applied is then not resent.
    */
   void renumber(PendingBatch batch) {
     long after = next[partitionOf(batch)];

@@ -8,15 +8,15 @@ import dev.almadia.v1.SubscribeRequest;
 import java.time.Duration;
 
 /**
- * How a {@link Subscription} reads. Immutable.
+ * Settings of a {@link Subscription}. Immutable.
  *
- * @param onDataLoss what to do when records are removed before they were read: fail, or skip them
- *     and say how many, in {@link Subscription.Chunk#lostRecords}
- * @param filter which records to read; the brokers leave out the others
- * @param maxStaleness the broker in use may answer from a replica that does not lead, if that is
- *     not older: 100 ms to 1 day. Zero to read at the leaders
- * @param direct each partition is read straight at its leader, where that can be reached from here;
- *     else, and always with staleness, through the broker in use
+ * @param onDataLoss whether to fail or skip when unread records are removed. {@link
+ *     Subscription.Chunk#lostRecords} reports the number skipped
+ * @param filter selects the records; brokers do not send the others
+ * @param maxStaleness lets the current broker serve reads from a follower that is at most this
+ *     stale; 100 ms to 1 day. Zero reads from leaders only
+ * @param direct whether to connect directly to reachable leaders. Otherwise, and always with
+ *     maxStaleness, reads go through the current broker
  */
 public record ReadOptions(
     OnDataLoss onDataLoss, Filter filter, Duration maxStaleness, boolean direct) {
@@ -35,28 +35,28 @@ public record ReadOptions(
     }
   }
 
-  /** All records, straight from the leaders, and no loss is passed over. */
+  /** Returns the defaults: no filter, direct reads from leaders, and failure on data loss. */
   public static ReadOptions defaults() {
     return new ReadOptions(
         OnDataLoss.ON_DATA_LOSS_FAIL, Filter.getDefaultInstance(), Duration.ZERO, true);
   }
 
-  /** With another answer to retention that was faster. */
+  /** Sets what happens when retention removes unread records. */
   public ReadOptions withOnDataLoss(OnDataLoss choice) {
     return new ReadOptions(choice, filter, maxStaleness, direct);
   }
 
-  /** With only these records. */
+  /** Reads only matching records. */
   public ReadOptions withFilter(Filter wanted) {
     return new ReadOptions(onDataLoss, wanted, maxStaleness, direct);
   }
 
-  /** With answers that may be so old. */
+  /** Allows reads from followers that are at most this stale. */
   public ReadOptions withMaxStaleness(Duration age) {
     return new ReadOptions(onDataLoss, filter, age, direct);
   }
 
-  /** With or without going straight to the leaders. */
+  /** Sets whether to connect directly to partition leaders. */
   public ReadOptions withDirect(boolean on) {
     return new ReadOptions(onDataLoss, filter, maxStaleness, on);
   }
@@ -66,7 +66,7 @@ public record ReadOptions(
     return direct && maxStaleness.isZero();
   }
 
-  /** Says all of this in a request. */
+  /** Copies these options into a request. */
   SubscribeRequest.Builder addTo(SubscribeRequest.Builder request) {
     request.setOnDataLoss(onDataLoss).setFilter(filter);
     return maxStaleness.isZero()

@@ -5,9 +5,9 @@ import dev.almadia.v1.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record with its place.
+ * A record with its partition and offset.
  *
- * @param partition partition that it was read from
+ * @param partition its partition
  * @param offset its offset
  * @param appendTimeMs when the leader appended it, in milliseconds since 1970
  * @param record the record as it was produced

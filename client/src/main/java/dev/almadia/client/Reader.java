@@ -8,28 +8,28 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads one stretch at a time with {@code Fetch}. Any thread. */
+/** Reads from one partition with single {@code Fetch} calls. Thread-safe. */
 public final class Reader {
   private static final int WAIT_MS_MAX = 30_000;
 
-  private final Calls calls;
+  private final UnaryCalls calls;
   private final Duration timeout;
 
-  Reader(Calls calls, Duration timeout) {
+  Reader(UnaryCalls calls, Duration timeout) {
     this.calls = calls;
     this.timeout = timeout;
   }
 
   /**
-   * What a fetch brought.
+   * The result of a fetch.
    *
-   * @param records in order; may be empty, also where there is more to come behind nextOffset: with
-   *     a filter
-   * @param nextOffset where to read on
-   * @param highWatermark end of what is readable (exclusive)
-   * @param logStartOffset first offset that is kept
+   * @param records the records in order. With a filter this may be empty although more records
+   *     follow
+   * @param nextOffset the offset for the next fetch
+   * @param highWatermark end of the readable records (exclusive)
+   * @param logStartOffset first retained offset
    * @param servedBy id of the broker whose replica was read
-   * @param stalenessMs so old the answer was at most, in milliseconds; 0 from a leader
+   * @param stalenessMs upper bound of the response's staleness, in milliseconds; 0 from a leader
    */
   public record Fetched(
       List<ReadRecord> records,
@@ -40,17 +40,17 @@ public final class Reader {
       int stalenessMs) {}
 
   /**
-   * Fetches once; compressed batches are inflated, whatever the request accepts. Blocks for the
-   * request's wait plus at most the client's timeout.
+   * Fetches once, and decompresses batches regardless of the request's {@code accept_codecs}.
+   * Blocks for at most {@code max_wait_ms} plus the client's timeout.
    *
-   * @throws AlmadiaException if it failed
+   * @throws AlmadiaException on failure
    */
   public Fetched fetch(FetchRequest request) {
     Duration waiting = Duration.ofMillis(Math.min(WAIT_MS_MAX, request.getMaxWaitMs()));
     Duration deadline = timeout.plus(waiting);
     OpaqueFetchResponse answer =
         calls.read(
-            Methods.FETCH,
+            OpaqueMethods.FETCH,
             request.toBuilder().clearAcceptCodecs().addAllAcceptCodecs(Batches.ACCEPTED).build(),
             deadline,
             deadline);

@@ -8,7 +8,9 @@ import dev.almadia.v1.RetryClass;
 import java.util.Map;
 import java.util.Optional;
 
-/** What the API says about each {@link ErrorReason}. Stateless; any thread. */
+/**
+ * Looks up the name, retry class and outcome of an {@link ErrorReason}. Stateless and thread-safe.
+ */
 public final class Reasons {
   private static final String PREFIX = "ERROR_REASON_";
   private static final String RETRY_PREFIX = "RETRY_CLASS_";
@@ -17,12 +19,12 @@ public final class Reasons {
 
   private Reasons() {}
 
-  /** Name of a reason as it travels, such as {@code NO_LEADER}. */
+  /** The wire name of a reason, such as {@code NO_LEADER}. */
   public static String name(ErrorReason reason) {
     return reason.name().substring(PREFIX.length());
   }
 
-  /** The reason with this name as it travels; empty for names that this client does not know. */
+  /** The reason with this wire name; empty if this client does not know it. */
   public static Optional<ErrorReason> find(String name) {
     for (ErrorReason reason : ErrorReason.values()) {
       if (reason != ErrorReason.UNRECOGNIZED
@@ -34,19 +36,19 @@ public final class Reasons {
     return Optional.empty();
   }
 
-  /** The annotation of a reason: its gRPC code, what to do, and the outcome of a write. */
+  /** The annotation of a reason: its gRPC code, retry class and write outcome. */
   public static ReasonInfo info(ErrorReason reason) {
     return reason.getValueDescriptor().getOptions().getExtension(ErrorsProto.reason);
   }
 
-  /** What a caller does about this reason; unspecified for names that this client does not know. */
+  /** The retry class of a reason; unspecified if this client does not know it. */
   public static RetryClass retryClass(String name) {
     return find(name).map(r -> info(r).getRetry()).orElse(RetryClass.RETRY_CLASS_UNSPECIFIED);
   }
 
   /**
-   * What a caller does about an error: what the broker says of it, else what this client knows of
-   * the reason. A newer broker has reasons that this client lacks, and may judge others anew.
+   * The retry class from the error's metadata, or else from this client's table. A newer broker may
+   * have new reasons, or classify old ones differently.
    */
   static RetryClass retryClass(String name, Map<String, String> metadata) {
     String told = metadata.get(RETRY_CLASS);
@@ -58,7 +60,7 @@ public final class Reasons {
     return retryClass(name);
   }
 
-  /** What is known of a write: what the broker says, else what this client knows of the reason. */
+  /** The write outcome from the error's metadata, or else from this client's table. */
   static Outcome outcome(String name, Map<String, String> metadata) {
     String told = metadata.get(OUTCOME);
     return told == null
@@ -66,7 +68,7 @@ public final class Reasons {
         : told.equals(Outcome.NOT_APPLIED.name()) ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
   }
 
-  /** What is known of a write that failed with this reason. Unknown names give UNKNOWN. */
+  /** The outcome of a write that failed with this reason; UNKNOWN for unknown reasons. */
   public static Outcome outcome(String name) {
     return find(name)
         .filter(r -> info(r).getOutcome().equals("NOT_APPLIED"))

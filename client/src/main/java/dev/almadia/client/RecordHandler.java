@@ -2,15 +2,15 @@
 package dev.almadia.client;
 
 /**
- * Processes the records of a {@link GroupConsumer}: those of a partition one after the other, those
- * of several partitions at the same time. A record counts as processed when the handler returned.
+ * Processes the records of a {@link GroupConsumer}: sequentially within a partition, and
+ * concurrently across partitions. A record counts as processed when the handler returns.
  */
 @FunctionalInterface
 public interface RecordHandler {
   /**
-   * Processes a record. May block for as long as it takes.
+   * Processes a record. May block indefinitely.
    *
-   * @throws Exception if it was not processed: then {@link ConsumerOptions#retry} says what happens
+   * @throws Exception if processing failed; {@link ConsumerOptions#retry} decides what happens next
    */
   void handle(ConsumedRecord record) throws Exception;
 }

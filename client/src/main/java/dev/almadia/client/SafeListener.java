@@ -5,7 +5,10 @@ import dev.almadia.v1.ProduceStreamAck;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A listener whose errors stay here: records must be acknowledged whatever it does. Any thread. */
+/**
+ * Wraps a {@link ProducerListener} and logs its exceptions, so that they cannot keep records from
+ * completing. Thread-safe.
+ */
 final class SafeListener {
   private static final Logger LOG = LoggerFactory.getLogger(SafeListener.class);
 

@@ -17,11 +17,11 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
- * Connections to one broker for calls that last: streams and long polls. Any thread.
+ * A pool of connections to one broker, for streams and long polls. Thread-safe.
  *
- * <p>A broker takes a limited number of calls at once on a connection. gRPC holds back what is
- * above, without a word, until another call ends; a stream may never end. So there are as many
- * connections as the streams need, and short calls have one of their own.
+ * <p>A broker limits the concurrent calls on a connection. gRPC silently queues further calls until
+ * one ends, and a stream may never end. The pool therefore grows as needed, and short calls use a
+ * separate connection.
  */
 final class StreamConnections extends Channel {
   /** Streams on a connection: HTTP/2 recommends that a server takes at least so many. */

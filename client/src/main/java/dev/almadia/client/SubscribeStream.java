@@ -16,18 +16,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@code Subscribe} stream, which reads one partition or several. Reading thread only; what
- * gRPC reports on its own threads becomes an event, for the reading thread to take.
+ * One {@code Subscribe} stream for one or more partitions. Reading thread only; gRPC callbacks are
+ * queued as events for that thread.
  *
- * <p>At most one message waits to be taken: the next is asked for when it is.
+ * <p>At most one message is buffered. The next is requested when it is taken.
  */
 final class SubscribeStream {
-  /** A stream that sends nothing at all for so many intervals of progress lost its broker. */
+  /** A stream is abandoned after this many progress intervals of silence. */
   private static final int SILENT_INTERVALS = 3;
 
   /**
-   * Twice as many each time that leaving did not help. Brokers of the first release say nothing for
-   * 10 s where there is nothing to read.
+   * The silence timeout doubles whenever a failover did not help. Brokers of version 0.1.0 stay
+   * silent for 10 s on idle partitions.
    */
   private static final int DOUBLINGS_MAX = 2;
 
@@ -42,9 +42,9 @@ final class SubscribeStream {
       @Nullable OpaqueSubscribeResponse message,
       @Nullable AlmadiaException failure) {}
 
-  private final Brokers.Target target;
+  private final BrokerConnections.Target target;
   private final boolean isDirect;
-  private final List<FollowedPartition> partitions;
+  private final List<SubscribedPartition> partitions;
   private final boolean isShared;
   private final int progressMs;
   private final int silenceMsMax;
@@ -66,9 +66,9 @@ final class SubscribeStream {
    * @param progressMs the broker says something at least so often, in milliseconds
    */
   SubscribeStream(
-      Brokers.Target target,
+      BrokerConnections.Target target,
       boolean isDirect,
-      List<FollowedPartition> partitions,
+      List<SubscribedPartition> partitions,
       int progressMs,
       Consumer<Event> events) {
     this.target = target;
@@ -77,32 +77,32 @@ final class SubscribeStream {
     this.isShared = partitions.size() > 1;
     this.progressMs = progressMs;
     int failuresInRow =
-        partitions.stream().mapToInt(FollowedPartition::failuresInRow).max().orElse(0);
+        partitions.stream().mapToInt(SubscribedPartition::failuresInRow).max().orElse(0);
     this.silenceMsMax = (SILENT_INTERVALS * progressMs) << Math.min(DOUBLINGS_MAX, failuresInRow);
     this.events = events;
   }
 
   /** The broker that it reads from. */
-  Brokers.Target target() {
+  BrokerConnections.Target target() {
     return target;
   }
 
-  /** Whether it is at a leader for the way's sake. */
+  /** Whether this broker was chosen because it is the leader. */
   boolean isDirect() {
     return isDirect;
   }
 
   /** What it still reads. */
-  List<FollowedPartition> partitions() {
+  List<SubscribedPartition> partitions() {
     return partitions;
   }
 
   /** The partition that a message is about; null if this stream does not read it any more. */
-  @Nullable FollowedPartition partition(int number) {
+  @Nullable SubscribedPartition partition(int number) {
     if (!isShared) {
       return partitions.get(0);
     }
-    for (FollowedPartition each : partitions) {
+    for (SubscribedPartition each : partitions) {
       if (each.number() == number) {
         return each;
       }
@@ -115,7 +115,7 @@ final class SubscribeStream {
     return call != null;
   }
 
-  /** Whether what it still reports means nothing. */
+  /** Whether the stream has ended, so its remaining events are ignored. */
   boolean isOver() {
     return isOver;
   }
@@ -123,7 +123,7 @@ final class SubscribeStream {
   /** Asks the broker first what it can do; an event without message and failure is the answer. */
   void ask() {
     var unused =
-        Leaders.whoIs(target)
+        LeaderLocator.fetchServerInfo(target)
             .whenComplete(
                 (told, error) ->
                     events.accept(new Event(this, null, error == null ? null : failure(error))));
@@ -143,20 +143,20 @@ final class SubscribeStream {
     }
     request.setProgressIntervalMs(progressMs).addAllAcceptCodecs(Batches.ACCEPTED);
     if (!isShared) {
-      FollowedPartition only = partitions.get(0);
+      SubscribedPartition only = partitions.get(0);
       request.addPartitions(only.number()).setStart(offset(only.nextOffset()));
       if (only.endOffset() != Stretch.NO_END) {
         request.setStop(offset(only.endOffset()));
       }
     } else {
-      for (FollowedPartition each : partitions) {
+      for (SubscribedPartition each : partitions) {
         request
             .addPartitions(each.number())
             .addStartOffsets(each.nextOffset())
             .addStopOffsets(each.endOffset() == Stretch.NO_END ? -1 : each.endOffset());
       }
     }
-    var opened = target.streams().newCall(Methods.SUBSCRIBE, CallOptions.DEFAULT);
+    var opened = target.streams().newCall(OpaqueMethods.SUBSCRIBE, CallOptions.DEFAULT);
     call = opened;
     askedNanos.set(System.nanoTime() | 1);
     opened.start(new Inbound(), new Metadata());
@@ -177,13 +177,13 @@ final class SubscribeStream {
     }
   }
 
-  /** A broker with nothing to say tells of progress. What waits to be taken is no silence. */
+  /** Whether even progress messages have stopped. Time with a buffered message does not count. */
   boolean isSilent() {
     long asked = askedNanos.get();
     return asked != 0 && System.nanoTime() - asked > TimeUnit.MILLISECONDS.toNanos(silenceMsMax());
   }
 
-  /** So long it may say nothing, in milliseconds. */
+  /** The silence timeout, in milliseconds. */
   int silenceMsMax() {
     return silenceMsMax;
   }

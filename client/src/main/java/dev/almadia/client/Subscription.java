@@ -25,30 +25,33 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows stretches of partitions over {@code Subscribe}, and carries on at the next broker after
- * an interruption exactly where it stopped. One reading thread.
+ * Reads offset ranges of partitions over {@code Subscribe}. After an interruption it resumes at the
+ * same offsets on the next broker. Read it from one thread.
  *
- * <p>Each partition has a stream of its own, unless there are more than {@value #STREAMS_MAX}: then
- * several share one. Each stream has at most one message in memory that was not taken yet (3.5 MiB
- * as the server cuts them, more only if a single record set is larger): the next is asked for when
- * it is taken. Interruptions are bridged for two minutes without a word from any broker; then, and
- * at once after a failure that no repetition can change (such as records that were removed before
- * they were read, unless the options skip them), {@link #poll} throws.
+ * <p>Each partition has its own stream; above {@value #STREAMS_MAX} partitions, streams are shared.
+ * Each stream buffers at most one message, and requests the next when that one is taken. A message
+ * has at most 3.5 MiB, unless a single record set is larger.
  *
- * <p>A stream begins at the broker in use, so that the first records wait for nothing. They name
- * the leader; as soon as there is a way to it ({@link Leaders}), the partition goes on there. When
- * something is wrong with that stream, it is back at the broker in use at once, and only what that
- * one says counts as a failure. Partitions that share streams are sorted by their leaders once a
- * second at most, as that begins streams anew.
+ * <p>{@link #poll} throws after two minutes without a response from any broker. It throws at once
+ * for an error that is not retryable, such as the removal of unread records, unless the options
+ * skip them.
+ *
+ * <p>A stream starts on the current broker, so the first records arrive without a lookup. They name
+ * the leader, and the partition moves there once {@link LeaderLocator} has found it. If the direct
+ * stream fails, the partition returns to the current broker at once; only errors from that broker
+ * count as failures. Shared streams are regrouped by leader at most once a second, because that
+ * restarts them.
  */
 public final class Subscription implements AutoCloseable {
   /** Beyond so many streams, partitions share them. */
   static final int STREAMS_MAX = 64;
 
-  /** So many streams any broker takes on a connection; before more, it is asked what it can do. */
+  /**
+   * Streams that every broker accepts on one connection. Beyond this, its limits are queried first.
+   */
   private static final int CALLS_SURE = 10;
 
-  /** What a server has that reads several partitions on a stream, each from its own offset. */
+  /** The server feature that allows several partitions on a stream, each from its own offset. */
   static final String SHARED_STREAMS = "subscribe-offsets";
 
   private static final long SILENCE_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
@@ -57,37 +60,39 @@ public final class Subscription implements AutoCloseable {
 
   private static final int PROGRESS_INTERVAL_MS_MAX = 10_000;
 
-  /** So many partitions tell of progress each second; if there are more, each does less often. */
+  /** Up to this many partitions report progress every second. With more, the interval grows. */
   private static final int PROGRESS_PARTITIONS = 1_000;
 
   private final SubscriptionContext context;
-  private final Brokers brokers;
+  private final BrokerConnections brokers;
   private final LinkedBlockingQueue<SubscribeStream.Event> queue = new LinkedBlockingQueue<>();
   private final Set<SubscribeStream> streams = ConcurrentHashMap.newKeySet();
   private final int partitionsPerStream;
   private final int progressMs;
   private int unfinished;
 
-  /** Programs may close from another thread, such as one that ends them. */
+  /** Volatile because another thread, such as a shutdown hook, may close the subscription. */
   private volatile boolean closed;
 
   private long sortedNanos = System.nanoTime();
 
-  /** Whether records came yet: a program that wants no more is to pay for nothing else. */
+  /**
+   * Whether records have arrived. A program that reads only once should not pay for leader lookups.
+   */
   private boolean hasRead;
 
   /**
-   * What came of one partition.
+   * Records or progress of one partition.
    *
    * @param partition the partition
-   * @param records in order; empty for news of progress
-   * @param nextOffset next offset to come
-   * @param highWatermark end of what is readable
-   * @param caughtUp everything readable was given
-   * @param lostRecords so many records before nextOffset were removed before they were read, and
-   *     maybe fewer on a compacted topic; 0 unless the options skip them
+   * @param records the records in order; empty for a progress update
+   * @param nextOffset the next offset to be read
+   * @param highWatermark end of the readable records (exclusive)
+   * @param caughtUp whether all readable records have been delivered
+   * @param lostRecords number of records before nextOffset that were removed unread; an upper bound
+   *     on a compacted topic. 0 unless the options skip data loss
    * @param servedBy id of the broker whose replica was read; 0 without records
-   * @param stalenessMs so old the answer was at most, in milliseconds; 0 from a leader
+   * @param stalenessMs upper bound of the response's staleness, in milliseconds; 0 from a leader
    */
   public record Chunk(
       int partition,
@@ -103,13 +108,13 @@ public final class Subscription implements AutoCloseable {
     this.context = context;
     this.brokers = context.brokers();
     Set<Integer> seen = new HashSet<>();
-    List<FollowedPartition> partitions = new ArrayList<>();
+    List<SubscribedPartition> partitions = new ArrayList<>();
     for (Stretch stretch : stretches) {
       if (!seen.add(stretch.partition())) {
         throw new IllegalArgumentException("partition " + stretch.partition() + " named twice");
       }
       if (stretch.startOffset() < stretch.endOffset()) {
-        partitions.add(new FollowedPartition(stretch));
+        partitions.add(new SubscribedPartition(stretch));
       }
     }
     this.unfinished = partitions.size();
@@ -121,16 +126,16 @@ public final class Subscription implements AutoCloseable {
     open(partitions);
   }
 
-  /** Whether every stretch was read to its end. */
+  /** Whether every range has been read to its end. */
   public boolean isDone() {
     return unfinished == 0;
   }
 
   /**
-   * Takes what comes next. Blocks at most the given time.
+   * Returns the next chunk, waiting up to the timeout.
    *
-   * @return null if nothing came, all is done, or the thread was interrupted
-   * @throws AlmadiaException if a partition cannot be read on
+   * @return null on timeout, when all ranges are done, or if the thread was interrupted
+   * @throws AlmadiaException if a partition cannot be read any further
    */
   public @Nullable Chunk poll(Duration timeout) {
     long endNanos = System.nanoTime() + timeout.toNanos();
@@ -164,11 +169,12 @@ public final class Subscription implements AutoCloseable {
   }
 
   /** Reads partitions at the broker in use, which reads any. */
-  private void open(List<FollowedPartition> partitions) {
+  private void open(List<SubscribedPartition> partitions) {
     open(brokers.current(), false, partitions);
   }
 
-  private void open(Brokers.Target target, boolean isDirect, List<FollowedPartition> partitions) {
+  private void open(
+      BrokerConnections.Target target, boolean isDirect, List<SubscribedPartition> partitions) {
     GetServerInfoResponse info = target.info();
     if (info == null && partitions.size() > CALLS_SURE) {
       start(target, isDirect, partitions).ask();
@@ -183,7 +189,7 @@ public final class Subscription implements AutoCloseable {
   }
 
   private SubscribeStream start(
-      Brokers.Target target, boolean isDirect, List<FollowedPartition> partitions) {
+      BrokerConnections.Target target, boolean isDirect, List<SubscribedPartition> partitions) {
     var stream = new SubscribeStream(target, isDirect, partitions, progressMs, queue::add);
     streams.add(stream);
     if (closed) {
@@ -208,7 +214,7 @@ public final class Subscription implements AutoCloseable {
             stream,
             AlmadiaException.local(
                 Status.Code.UNAVAILABLE,
-                "no word for " + stream.silenceMsMax() + " ms",
+                "no message from the broker for " + stream.silenceMsMax() + " ms",
                 Outcome.NOT_APPLIED,
                 "Subscribe",
                 stream.target().address()));
@@ -237,16 +243,16 @@ public final class Subscription implements AutoCloseable {
     Chunk chunk = null;
     switch (message.getMessageCase()) {
       case RECORDS -> {
-        FollowedPartition of = from.partition(message.getRecords().getPartition());
+        SubscribedPartition of = from.partition(message.getRecords().getPartition());
         chunk = of == null ? null : records(from, of, message.getRecords());
       }
       case PROGRESS -> {
-        FollowedPartition of = from.partition(message.getProgress().getPartition());
+        SubscribedPartition of = from.partition(message.getProgress().getPartition());
         chunk = of == null ? null : progress(from, of, message.getProgress());
       }
       case DATA_LOSS -> {
         DataLoss loss = message.getDataLoss();
-        FollowedPartition of = from.partition(loss.getPartition());
+        SubscribedPartition of = from.partition(loss.getPartition());
         if (of != null) {
           of.heard();
           of.taken(loss.getNextOffset());
@@ -263,7 +269,7 @@ public final class Subscription implements AutoCloseable {
   }
 
   private Chunk records(
-      SubscribeStream from, FollowedPartition of, OpaqueSubscribedRecords records) {
+      SubscribeStream from, SubscribedPartition of, OpaqueSubscribedRecords records) {
     List<ReadRecord> list = new ArrayList<>();
     for (ByteString batch : records.getBatchesList()) {
       Batches.unpack(of.number(), batch, of.nextOffset(), of.endOffset(), list);
@@ -287,7 +293,7 @@ public final class Subscription implements AutoCloseable {
         records.getStalenessMs());
   }
 
-  private Chunk progress(SubscribeStream from, FollowedPartition of, SubscribeProgress progress) {
+  private Chunk progress(SubscribeStream from, SubscribedPartition of, SubscribeProgress progress) {
     of.heard();
     of.servedBy(progress.getServedBy());
     of.taken(progress.getNextOffset(), progress.getHighWatermark());
@@ -297,12 +303,12 @@ public final class Subscription implements AutoCloseable {
     return news(of, progress.getCaughtUp(), 0);
   }
 
-  private static Chunk news(FollowedPartition of, boolean caughtUp, long lostRecords) {
+  private static Chunk news(SubscribedPartition of, boolean caughtUp, long lostRecords) {
     return new Chunk(
         of.number(), List.of(), of.nextOffset(), of.highWatermark(), caughtUp, lostRecords, 0, 0);
   }
 
-  private void finish(SubscribeStream from, FollowedPartition of) {
+  private void finish(SubscribeStream from, SubscribedPartition of) {
     unfinished--;
     from.partitions().remove(of);
     if (from.partitions().isEmpty()) {
@@ -311,23 +317,23 @@ public final class Subscription implements AutoCloseable {
   }
 
   /** Carries on at the leader if that is another broker than this one, and there is a way. */
-  private void follow(SubscribeStream from, FollowedPartition of) {
+  private void follow(SubscribeStream from, SubscribedPartition of) {
     boolean isFirst = !hasRead;
     hasRead = true;
-    Brokers.Target way = isFirst || partitionsPerStream > 1 ? null : wayTo(of);
+    BrokerConnections.Target way = isFirst || partitionsPerStream > 1 ? null : wayTo(of);
     if (way != null && !way.equals(from.target())) {
       end(from);
       open(way, true, from.partitions());
     }
   }
 
-  private Brokers.@Nullable Target wayTo(FollowedPartition of) {
+  private BrokerConnections.@Nullable Target wayTo(SubscribedPartition of) {
     return context.options().isDirect()
         ? context.leaders().find(of.leader(), context.topic(), of.number())
         : null;
   }
 
-  /** Begins shared streams anew that read what is led elsewhere, where there is a way. */
+  /** Restarts the shared streams whose partitions have a reachable leader on another broker. */
   private void sortByLeader() {
     long nowNanos = System.nanoTime();
     if (partitionsPerStream == 1 || nowNanos - sortedNanos < SORT_NANOS) {
@@ -335,11 +341,11 @@ public final class Subscription implements AutoCloseable {
     }
     sortedNanos = nowNanos;
     Set<SubscribeStream> torn = new LinkedHashSet<>();
-    Set<Brokers.Target> gaining = new HashSet<>();
+    Set<BrokerConnections.Target> gaining = new HashSet<>();
     List<SubscribeStream> running = streams.stream().filter(SubscribeStream::isBegun).toList();
     for (SubscribeStream stream : running) {
-      for (FollowedPartition each : stream.partitions()) {
-        Brokers.Target way = wayTo(each);
+      for (SubscribedPartition each : stream.partitions()) {
+        BrokerConnections.Target way = wayTo(each);
         if (way != null && !way.equals(stream.target())) {
           torn.add(stream);
           gaining.add(way);
@@ -353,12 +359,12 @@ public final class Subscription implements AutoCloseable {
         torn.add(stream);
       }
     }
-    List<FollowedPartition> back = new ArrayList<>();
-    Map<Brokers.Target, List<FollowedPartition>> led = new LinkedHashMap<>();
+    List<SubscribedPartition> back = new ArrayList<>();
+    Map<BrokerConnections.Target, List<SubscribedPartition>> led = new LinkedHashMap<>();
     for (SubscribeStream stream : torn) {
       end(stream);
-      for (FollowedPartition each : stream.partitions()) {
-        Brokers.Target way = wayTo(each);
+      for (SubscribedPartition each : stream.partitions()) {
+        BrokerConnections.Target way = wayTo(each);
         (way == null ? back : led.computeIfAbsent(way, w -> new ArrayList<>())).add(each);
       }
     }
@@ -386,26 +392,27 @@ public final class Subscription implements AutoCloseable {
       return;
     }
     long nowNanos = System.nanoTime();
-    List<FollowedPartition> blamed = blamed(from, failure);
+    List<SubscribedPartition> blamed = blamed(from, failure);
     blamed.forEach(each -> each.failed(nowNanos));
     boolean isLong =
         blamed.stream().anyMatch(each -> each.failingNanos(nowNanos) > SILENCE_NANOS_MAX);
     if (!failure.isTransient() || isLong) {
-      // Who polls on gets the others.
+      // Later polls continue with the other partitions.
       from.partitions().removeAll(blamed);
       open(from.partitions());
       throw failure;
     }
     brokers.failed(from.target());
     SubscribeStream next = start(from.target(), false, from.partitions());
-    int failuresInRow = blamed.stream().mapToInt(FollowedPartition::failuresInRow).max().orElse(1);
+    int failuresInRow =
+        blamed.stream().mapToInt(SubscribedPartition::failuresInRow).max().orElse(1);
     try {
       var unused =
           context
               .timer()
               .schedule(
                   () -> queue.add(new SubscribeStream.Event(next, null, null)),
-                  Calls.pauseMs(failuresInRow, failure),
+                  UnaryCalls.pauseMs(failuresInRow, failure),
                   TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       throw failure;
@@ -413,10 +420,10 @@ public final class Subscription implements AutoCloseable {
   }
 
   /** The partition that an error names, if it is one of the stream's; else all of them. */
-  private static List<FollowedPartition> blamed(SubscribeStream from, AlmadiaException failure) {
+  private static List<SubscribedPartition> blamed(SubscribeStream from, AlmadiaException failure) {
     String named = failure.metadata().getOrDefault("partition", "");
-    List<FollowedPartition> all = List.copyOf(from.partitions());
-    List<FollowedPartition> fitting =
+    List<SubscribedPartition> all = List.copyOf(from.partitions());
+    List<SubscribedPartition> fitting =
         all.stream().filter(each -> named.equals(String.valueOf(each.number()))).toList();
     return fitting.isEmpty() ? all : fitting;
   }

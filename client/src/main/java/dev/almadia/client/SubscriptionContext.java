@@ -4,17 +4,17 @@ package dev.almadia.client;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * What a subscription works with.
+ * The dependencies and settings of a subscription.
  *
- * @param brokers connections of the client
- * @param leaders ways of the client to brokers that lead
- * @param timer timer of the client
+ * @param brokers the client's connections
+ * @param leaders the client's direct routes to leaders
+ * @param timer the client's timer
  * @param topic name of the topic
- * @param options as the caller chose
+ * @param options the caller's options
  */
 record SubscriptionContext(
-    Brokers brokers,
-    Leaders leaders,
+    BrokerConnections brokers,
+    LeaderLocator leaders,
     ScheduledExecutorService timer,
     String topic,
     ReadOptions options) {}

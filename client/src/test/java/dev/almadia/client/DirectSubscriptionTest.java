@@ -222,10 +222,11 @@ class DirectSubscriptionTest {
     var nanos = new AtomicLong();
     try (var cluster = new ReadCluster(2, 2);
         var brokers =
-            new Brokers(ClientOptions.to(List.of(cluster.node(1).server.address())).build())) {
-      var leaders = new Leaders(brokers, nanos::get);
+            new BrokerConnections(
+                ClientOptions.to(List.of(cluster.node(1).server.address())).build())) {
+      var leaders = new LeaderLocator(brokers, nanos::get);
       await().until(() -> leaders.find(2, "t", 1) != null);
-      Brokers.Target target = leaders.find(2, "t", 1);
+      BrokerConnections.Target target = leaders.find(2, "t", 1);
       assertThat(target).isNotNull();
       leaders.avoid(target);
       nanos.addAndGet(TimeUnit.SECONDS.toNanos(9));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ProducerSessionTest {
   private final AtomicInteger drawn = new AtomicInteger();
   private final ProducerSession nobody =
-      ProducerSession.ofNobody("t", () -> "x" + drawn.incrementAndGet());
+      ProducerSession.ofTransient("t", () -> "x" + drawn.incrementAndGet());
   private final ProducerSession named = ProducerSession.named("t", "orders-writer");
 
   /** The answer of a topic whose partitions have these last sequences. */

@@ -145,7 +145,7 @@ class ProducerTest {
     var service = new ScriptedProducerService(20, 1 << 20, (stream, batch) -> null);
     var timer = new ScheduledThreadPoolExecutor(1);
     try (var server = new ScriptedServer(service);
-        var brokers = new Brokers(ClientOptions.to(List.of(server.address())).build());
+        var brokers = new BrokerConnections(ClientOptions.to(List.of(server.address())).build());
         var producer = Producer.open(new ProducerContext(brokers, timer, "t", NO_LINGER))) {
       CountDownLatch given = new CountDownLatch(1);
       var busy = timer.submit(() -> given.await(10, TimeUnit.SECONDS));

@@ -83,8 +83,8 @@ class ReadOptionsTest {
   @Test
   void patienceGrowsWhereLeavingASilentBrokerDidNotHelp() throws Exception {
     try (var server = new ScriptedServer();
-        var brokers = new Brokers(ClientOptions.to(List.of(server.address())).build())) {
-      var partition = new FollowedPartition(new Stretch(0, 0, Stretch.NO_END));
+        var brokers = new BrokerConnections(ClientOptions.to(List.of(server.address())).build())) {
+      var partition = new SubscribedPartition(new Stretch(0, 0, Stretch.NO_END));
       List<Integer> patience = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
         var stream =

@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Every metric of {@link ProducerMetrics} and {@link ConsumerMetrics}. Names are API: a released
- * one stays as it is.
+ * Every metric of {@link ProducerMetrics} and {@link ConsumerMetrics}. Released names are API and
+ * never change.
  */
 public enum ClientMetric {
-  /** Records by what became of them. */
+  /** Completed records, by outcome. */
   PRODUCER_RECORDS(
       Kind.COUNTER,
       "almadia.producer.records",
@@ -40,14 +40,14 @@ public enum ClientMetric {
   /** Batches that were sent again. */
   PRODUCER_RESENDS(
       Kind.COUNTER, "almadia.producer.resends", "batches", "Batches that were sent again", "topic"),
-  /** From the last sending to the acknowledgement. */
+  /** Time from a batch's last attempt to its acknowledgement. */
   PRODUCER_ACK(
       Kind.TIMER,
       "almadia.producer.ack",
       "seconds",
       "Time from the last sending of a batch to its acknowledgement",
       "topic"),
-  /** From the first record to the acknowledgement. */
+  /** Time from a batch's first record to its acknowledgement. */
   PRODUCER_DELIVERY(
       Kind.TIMER,
       "almadia.producer.delivery",
@@ -73,7 +73,7 @@ public enum ClientMetric {
   /** Processed records. */
   CONSUMER_RECORDS(
       Kind.COUNTER, "almadia.consumer.records", "records", "Processed records", "topic"),
-  /** Work on records. */
+  /** Time spent processing records. */
   CONSUMER_PROCESSING(
       Kind.TIMER,
       "almadia.consumer.processing",
@@ -101,7 +101,7 @@ public enum ClientMetric {
       "partitions",
       "Partitions taken from the consumer before all was committed",
       "topic"),
-  /** Records that were removed too early. */
+  /** Records that were removed before they were read. */
   CONSUMER_LOST_RECORDS(
       Kind.COUNTER,
       "almadia.consumer.lost.records",
@@ -123,14 +123,14 @@ public enum ClientMetric {
       "Streams to brokers that ended with an error",
       "group",
       "reason"),
-  /** Partitions of the consumers here. */
+  /** Partitions assigned to this process's consumers. */
   CONSUMER_PARTITIONS(
       Kind.GAUGE,
       "almadia.consumer.partitions",
       "partitions",
       "Partitions assigned to the consumers of this process",
       "group"),
-  /** Lag of the consumers here. */
+  /** Lag of this process's consumers. */
   CONSUMER_LAG_RECORDS(
       Kind.GAUGE,
       "almadia.consumer.lag.records",
@@ -138,11 +138,11 @@ public enum ClientMetric {
       "Records in these partitions that can be read and are not processed",
       "group");
 
-  /** What a metric measures. */
+  /** The type of a meter. */
   public enum Kind {
     /** Only rises. */
     COUNTER,
-    /** A value of now. */
+    /** A current value. */
     GAUGE,
     /** Number, sum and recent maximum of durations. */
     TIMER,
@@ -166,7 +166,7 @@ public enum ClientMetric {
     this.tagNames = List.of(tagNames);
   }
 
-  /** What it measures. */
+  /** The meter's type. */
   public Kind kind() {
     return kind;
   }
@@ -176,12 +176,12 @@ public enum ClientMetric {
     return meterName;
   }
 
-  /** What is counted or measured. */
+  /** The unit of its values. */
   public String unit() {
     return unit;
   }
 
-  /** One line for people. */
+  /** A one-line description. */
   public String description() {
     return description;
   }

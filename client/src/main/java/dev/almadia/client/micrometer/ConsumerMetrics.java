@@ -16,17 +16,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
 /**
- * What consumers of groups do, as meters whose names begin with {@code almadia.consumer.}; {@link
- * ClientMetric} has them all.
+ * Records consumer events as the {@code almadia.consumer.*} meters listed in {@link ClientMetric}.
  *
- * <p>Any thread; one may serve all consumers.
+ * <p>Thread-safe; all consumers may share one instance.
  */
 public final class ConsumerMetrics implements ConsumerListener {
   private final MeterRegistry registry;
   private final Map<String, OfTopic> topics = new ConcurrentHashMap<>();
   private final Map<String, Set<GroupConsumer>> groups = new ConcurrentHashMap<>();
 
-  /** Metrics in a registry. */
+  /** Creates a listener that records to this registry. */
   public ConsumerMetrics(MeterRegistry registry) {
     this.registry = registry;
   }

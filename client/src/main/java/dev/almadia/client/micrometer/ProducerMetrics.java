@@ -15,16 +15,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What producers do, as meters whose names begin with {@code almadia.producer.}; {@link
- * ClientMetric} has them all.
+ * Records producer events as the {@code almadia.producer.*} meters listed in {@link ClientMetric}.
  *
- * <p>Any thread; one may serve all producers.
+ * <p>Thread-safe; all producers may share one instance.
  */
 public final class ProducerMetrics implements ProducerListener {
   private final MeterRegistry registry;
   private final Map<String, OfTopic> topics = new ConcurrentHashMap<>();
 
-  /** Metrics in a registry. */
+  /** Creates a listener that records to this registry. */
   public ProducerMetrics(MeterRegistry registry) {
     this.registry = registry;
   }

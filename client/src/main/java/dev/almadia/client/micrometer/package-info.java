@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Metrics of the client through Micrometer, for programs that have it. */
+/** Optional client metrics for programs that use Micrometer. */
 @NullMarked
 package dev.almadia.client.micrometer;
 

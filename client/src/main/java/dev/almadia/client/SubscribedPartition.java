@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
-/** How far a subscription is with one partition. Reading thread only. */
-final class FollowedPartition {
+/** A subscription's position and failure state for one partition. Reading thread only. */
+final class SubscribedPartition {
   private final Stretch stretch;
   private long nextOffset;
   private long highWatermark;
@@ -10,7 +10,7 @@ final class FollowedPartition {
   private int failuresInRow;
   private long firstFailureNanos;
 
-  FollowedPartition(Stretch stretch) {
+  SubscribedPartition(Stretch stretch) {
     this.stretch = stretch;
     this.nextOffset = stretch.startOffset();
   }
@@ -32,13 +32,13 @@ final class FollowedPartition {
     return highWatermark;
   }
 
-  /** Everything before an offset was taken, and so much is readable. */
+  /** Advances the position and updates the high watermark. */
   void taken(long toOffset, long readableTo) {
     nextOffset = Math.max(nextOffset, toOffset);
     highWatermark = readableTo;
   }
 
-  /** Everything before an offset was taken, or is lost. */
+  /** Advances the position past delivered or lost records. */
   void taken(long toOffset) {
     taken(toOffset, highWatermark);
   }
@@ -56,7 +56,7 @@ final class FollowedPartition {
     leader = brokerId == 0 ? leader : brokerId;
   }
 
-  /** A broker had something to say of it. */
+  /** Records that a message for this partition arrived. */
   void heard() {
     failuresInRow = 0;
   }
@@ -68,7 +68,7 @@ final class FollowedPartition {
     }
   }
 
-  /** Failures since a broker last had something to say of it. */
+  /** Failures since the last message for this partition. */
   int failuresInRow() {
     return failuresInRow;
   }

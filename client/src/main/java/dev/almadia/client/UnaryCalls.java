@@ -19,22 +19,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Unary calls with a deadline, and retry where a retry is safe. Any thread.
+ * Makes unary calls with a deadline and safe retries. Thread-safe.
  *
- * <p>A read is tried again, at the next broker, when the answer was UNAVAILABLE, an overloaded
- * broker, or silence. A write is tried again only if it certainly was not applied: it never left
- * this process, or the server said so with a reason. Everything ends at the deadline.
+ * <p>A read is retried on the next broker after UNAVAILABLE, overload or a timeout. A write is
+ * retried only if it was certainly not applied: it never left this process, or the server's reason
+ * says so. The deadline covers all attempts.
  */
-final class Calls {
+final class UnaryCalls {
   private static final long PAUSE_MS_MIN = 20;
   private static final long PAUSE_MS_MAX = 1_000;
 
   /** Before a larger request is sent, the broker is asked how much it takes. */
   private static final int ASKED_BYTES = 1 << 20;
 
-  private final Brokers brokers;
+  private final BrokerConnections brokers;
 
-  Calls(Brokers brokers) {
+  UnaryCalls(BrokerConnections brokers) {
     this.brokers = brokers;
   }
 
@@ -59,10 +59,9 @@ final class Calls {
   }
 
   /**
-   * Writes what does no harm if it is done twice, because the request has an id. It is tried again
-   * also if it may have been applied.
+   * Makes a write that its request id makes idempotent. Retries even if the outcome is unknown.
    *
-   * @throws AlmadiaException with the outcome of all tries together
+   * @throws AlmadiaException with the combined outcome of all attempts
    */
   <Q, R> R writeOnce(
       MethodDescriptor<Q, R> method, Q request, Duration deadline, Duration attempt) {
@@ -95,37 +94,37 @@ final class Calls {
     long endNanos = System.nanoTime() + deadline.toNanos();
     for (int tries = 1; ; tries++) {
       long leftNanos = Math.max(1, endNanos - System.nanoTime());
-      Brokers.Target target = brokers.current();
+      BrokerConnections.Target target = brokers.current();
       if (isToAsk(target, request)) {
-        var unused = Leaders.whoIs(target).handle((told, error) -> told).join();
+        var unused = LeaderLocator.fetchServerInfo(target).handle((told, error) -> told).join();
       }
       AlmadiaException tooLarge = tooLarge(target, method, request);
       if (tooLarge != null) {
         throw tooLarge;
       }
-      LeftProcess left = new LeftProcess();
+      RequestSentTracer sent = new RequestSentTracer();
       AlmadiaException failure;
       boolean isAnswered = false;
       // Reads are given up soon enough, and some may take their time.
       if (isWrite) {
-        target.answering().asked();
+        target.silence().asked();
       }
       try {
         CallOptions options =
             CallOptions.DEFAULT
                 .withDeadlineAfter(Math.min(leftNanos, attempt.toNanos()), TimeUnit.NANOSECONDS)
-                .withStreamTracerFactory(left);
+                .withStreamTracerFactory(sent);
         // A fetch may wait for records, and must not keep others waiting.
-        Channel channel = method == Methods.FETCH ? target.streams() : target.channel();
+        Channel channel = method == OpaqueMethods.FETCH ? target.streams() : target.channel();
         R answer = ClientCalls.blockingUnaryCall(channel, method, options, request);
         isAnswered = true;
         return answer;
       } catch (StatusRuntimeException e) {
-        failure = failure(e, isWrite, left.happened(), method, target);
+        failure = failure(e, isWrite, sent.happened(), method, target);
         isAnswered = !failure.reason().isEmpty();
       } finally {
         if (isWrite) {
-          target.answering().ended(isAnswered);
+          target.silence().ended(isAnswered);
         }
       }
       boolean again = effect.mayRepeat(failure) || mayAskNext(failure, tries);
@@ -154,16 +153,19 @@ final class Calls {
    * fails with an {@link AlmadiaException}. It completes on a gRPC thread.
    */
   <Q, R> CompletableFuture<R> once(MethodDescriptor<Q, R> method, Q request, Duration deadline) {
-    Brokers.Target target = brokers.current();
+    BrokerConnections.Target target = brokers.current();
     return isToAsk(target, request)
-        ? Leaders.whoIs(target)
+        ? LeaderLocator.fetchServerInfo(target)
             .handle((told, error) -> told)
             .thenCompose(unused -> once(target, method, request, deadline))
         : once(target, method, request, deadline);
   }
 
   private <Q, R> CompletableFuture<R> once(
-      Brokers.Target target, MethodDescriptor<Q, R> method, Q request, Duration deadline) {
+      BrokerConnections.Target target,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      Duration deadline) {
     AlmadiaException tooLarge = tooLarge(target, method, request);
     if (tooLarge != null) {
       return CompletableFuture.failedFuture(tooLarge);
@@ -180,7 +182,7 @@ final class Calls {
         });
   }
 
-  private static boolean isToAsk(Brokers.Target target, Object request) {
+  private static boolean isToAsk(BrokerConnections.Target target, Object request) {
     return target.info() == null && bytesOf(request) > ASKED_BYTES;
   }
 
@@ -189,11 +191,11 @@ final class Calls {
   }
 
   /**
-   * Why a request would not be read; null if it would. What is too large ends without a reason, and
-   * so without an outcome.
+   * The error for a request above the broker's message limit, or null. If sent, it would fail
+   * without a reason, and so with an unknown outcome.
    */
   private static @Nullable AlmadiaException tooLarge(
-      Brokers.Target target, MethodDescriptor<?, ?> method, Object request) {
+      BrokerConnections.Target target, MethodDescriptor<?, ?> method, Object request) {
     GetServerInfoResponse info = target.info();
     long limit = info == null ? 0 : info.getLimits().getMaxMessageBytes();
     int size = limit == 0 ? 0 : bytesOf(request);
@@ -205,23 +207,26 @@ final class Calls {
 
   /** One try at a certain broker, without waiting. A failure changes nothing else. */
   static <Q, R> CompletableFuture<R> ask(
-      Brokers.Target target, MethodDescriptor<Q, R> method, Q request, Duration deadline) {
+      BrokerConnections.Target target,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      Duration deadline) {
     return begin(target, method, request, deadline, failure -> {});
   }
 
   private static <Q, R> CompletableFuture<R> begin(
-      Brokers.Target target,
+      BrokerConnections.Target target,
       MethodDescriptor<Q, R> method,
       Q request,
       Duration deadline,
       Consumer<AlmadiaException> failed) {
-    LeftProcess left = new LeftProcess();
+    RequestSentTracer sent = new RequestSentTracer();
     CallOptions options =
         CallOptions.DEFAULT
             .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS)
-            .withStreamTracerFactory(left);
+            .withStreamTracerFactory(sent);
     CompletableFuture<R> result = new CompletableFuture<>();
-    target.answering().asked();
+    target.silence().asked();
     ClientCalls.asyncUnaryCall(
         target.channel().newCall(method, options),
         request,
@@ -235,8 +240,8 @@ final class Calls {
 
           @Override
           public void onError(Throwable error) {
-            AlmadiaException failure = failure(error, true, left.happened(), method, target);
-            target.answering().ended(!failure.reason().isEmpty());
+            AlmadiaException failure = failure(error, true, sent.happened(), method, target);
+            target.silence().ended(!failure.reason().isEmpty());
             failed.accept(failure);
             result.completeExceptionally(failure);
           }
@@ -244,7 +249,7 @@ final class Calls {
           @Override
           public void onCompleted() {
             if (answer != null) {
-              target.answering().ended(true);
+              target.silence().ended(true);
               result.complete(answer);
             } else {
               onError(Status.INTERNAL.withDescription("no answer").asRuntimeException());
@@ -259,7 +264,7 @@ final class Calls {
       boolean isWrite,
       boolean sent,
       MethodDescriptor<?, ?> method,
-      Brokers.Target target) {
+      BrokerConnections.Target target) {
     String operation = String.valueOf(method.getBareMethodName());
     return isWrite
         ? AlmadiaException.ofWrite(error, sent, operation, target.address())
@@ -274,17 +279,14 @@ final class Calls {
         : retry == RetryClass.RETRY_CLASS_BACKOFF;
   }
 
-  /**
-   * What is no broker never becomes one, and an older one does not learn a method; but the other
-   * addresses may be right.
-   */
+  /** Retrying a server that lacks the method is useless, but another address may work. */
   private boolean mayAskNext(AlmadiaException failure, int tries) {
     return (failure.isStranger() || failure.code() == Status.Code.UNIMPLEMENTED)
         && failure.outcome() == Outcome.NOT_APPLIED
         && tries < brokers.count();
   }
 
-  /** Doubling pause with a random part, so that many clients do not come back in one moment. */
+  /** Exponential backoff with jitter, so that clients do not all retry at once. */
   static long pauseMs(int tries, AlmadiaException failure) {
     long pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN << Math.min(tries - 1, 10));
     long askedMs = Math.min(PAUSE_MS_MAX, failure.retryDelay().map(Duration::toMillis).orElse(0L));

@@ -12,8 +12,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Opens an idempotent producer, as often as needed. All methods under the producer's lock. */
-final class ProducerOpening {
+/**
+ * Calls OpenProducer, with retries, whenever the session needs an epoch. Under the producer's lock.
+ */
+final class ProducerOpener {
   /** The producer. All methods but {@link #locked} are called under its lock. */
   interface Owner {
     /** Takes the lock, runs the step, and gives it back. */
@@ -22,27 +24,27 @@ final class ProducerOpening {
     /** The session is open. */
     void opened();
 
-    /** It was refused for good, and so is everything that waits for it. */
+    /** Opening failed with an error that is not retryable. All waiting records must fail. */
     void refused(AlmadiaException failure);
   }
 
   private final ProducerSession session;
-  private final Brokers brokers;
-  private final Calls calls;
+  private final BrokerConnections brokers;
+  private final UnaryCalls calls;
   private final ScheduledExecutorService timer;
   private final ProducerOptions options;
   private final Owner owner;
   private int strangersInRow;
 
-  /** Of the opening that has had no answer yet, so that its calls are one; 0 if there is none. */
+  /** Idempotency key shared by all attempts of the pending opening; 0 if none is pending. */
   private long openingId;
 
   private boolean pausing;
 
-  ProducerOpening(ProducerContext context, ProducerSession session, Owner owner) {
+  ProducerOpener(ProducerContext context, ProducerSession session, Owner owner) {
     this.session = session;
     this.brokers = context.brokers();
-    this.calls = new Calls(brokers);
+    this.calls = new UnaryCalls(brokers);
     this.timer = context.timer();
     this.options = context.options();
     this.owner = owner;
@@ -63,7 +65,7 @@ final class ProducerOpening {
       var unused =
           timer.schedule(
               () -> owner.locked(this::pauseOver),
-              Calls.pauseMs(session.failuresInRow(), last),
+              UnaryCalls.pauseMs(session.failuresInRow(), last),
               TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       // The client is closed; what waits fails with its producer.
@@ -84,17 +86,17 @@ final class ProducerOpening {
     OpenProducerRequest request = session.begin().toBuilder().setOpeningId(openingId).build();
     var unused =
         calls
-            .once(ProducerServiceGrpc.getOpenProducerMethod(), request, patience())
+            .once(ProducerServiceGrpc.getOpenProducerMethod(), request, attemptTimeout())
             .whenComplete((answer, error) -> owner.locked(() -> done(answer, error)));
   }
 
-  /** It may be repeated, so a broker that does not answer is left soon, at first. */
-  private Duration patience() {
-    AckDeadlines patience = new AckDeadlines(options.ackTimeout().toNanos());
+  /** Timeout of one attempt. It starts short, because the call is safe to retry. */
+  private Duration attemptTimeout() {
+    AckDeadlines deadlines = new AckDeadlines(options.ackTimeout().toNanos());
     for (int i = 0; i < session.failuresInRow(); i++) {
-      patience.silent();
+      deadlines.silent();
     }
-    return Duration.ofNanos(patience.nanos());
+    return Duration.ofNanos(deadlines.nanos());
   }
 
   private void done(@Nullable OpenProducerResponse answer, @Nullable Throwable error) {

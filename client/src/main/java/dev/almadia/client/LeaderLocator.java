@@ -19,24 +19,24 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ways to brokers that lead, by broker id, for readers that want to save the hop. Any thread;
- * nothing blocks.
+ * Finds direct connections to leaders by broker id, so that readers save a hop. Thread-safe and
+ * non-blocking.
  *
- * <p>Records come with the id of the broker whose replica was read. Where it is, is found out in
- * the background, while the broker in use passes on what that one leads:
+ * <p>Records carry the id of the broker that served them. The current broker keeps forwarding while
+ * that id is resolved in the background:
  *
  * <ol>
- *   <li>The broker in use tells who it is, and of which cluster.
- *   <li>The partition's leader tells its public address, through the broker in use.
- *   <li>Who answers there has to be that broker of that cluster. An address such as 127.0.0.1:9400
- *       means another one on each machine, and may lead to a topic of the same name.
+ *   <li>Get the current broker's id and cluster id.
+ *   <li>Get the leader's public address through the current broker.
+ *   <li>Verify the broker id and cluster id at that address. An address such as 127.0.0.1:9400
+ *       reaches a different broker on each machine, which may have a topic of the same name.
  * </ol>
  */
-final class Leaders {
-  /** A broker that was not found, or that failed, is looked for again after so long. */
+final class LeaderLocator {
+  /** Backoff before a failed or unresolved broker is looked up again. */
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** For each of the three answers; a search ends before the next one may begin. */
+  /** Timeout of each of the three calls. A lookup ends before the next one may start. */
   private static final Duration ANSWER = Duration.ofSeconds(3);
 
   /**
@@ -45,9 +45,9 @@ final class Leaders {
    * @param target null while it is looked for, and after that was in vain
    * @param sinceNanos since when
    */
-  private record Way(Brokers.@Nullable Target target, long sinceNanos) {}
+  private record Way(BrokerConnections.@Nullable Target target, long sinceNanos) {}
 
-  private final Brokers brokers;
+  private final BrokerConnections brokers;
   private final LongSupplier nanoTime;
   private final Map<Integer, Way> ways = new HashMap<>();
 
@@ -56,7 +56,7 @@ final class Leaders {
    *
    * @param nanoTime as System.nanoTime
    */
-  Leaders(Brokers brokers, LongSupplier nanoTime) {
+  LeaderLocator(BrokerConnections brokers, LongSupplier nanoTime) {
     this.brokers = brokers;
     this.nanoTime = nanoTime;
   }
@@ -67,7 +67,7 @@ final class Leaders {
    * @param brokerId its id; 0 if that is not known
    * @return null if there is no way yet
    */
-  synchronized Brokers.@Nullable Target find(int brokerId, String topic, int partition) {
+  synchronized BrokerConnections.@Nullable Target find(int brokerId, String topic, int partition) {
     Way known = ways.get(brokerId);
     if (known != null && known.target != null && isConnected(known.target)) {
       return known.target;
@@ -80,24 +80,24 @@ final class Leaders {
     return null;
   }
 
-  private static boolean isConnected(Brokers.Target target) {
+  private static boolean isConnected(BrokerConnections.Target target) {
     return target.channel().getState(true) == ConnectivityState.READY;
   }
 
   /** Notes that a broker failed, or wants to be left: there is no way to it for a while. */
-  synchronized void avoid(Brokers.Target target) {
+  synchronized void avoid(BrokerConnections.Target target) {
     Way none = new Way(null, nanoTime.getAsLong());
     ways.replaceAll((id, way) -> target.equals(way.target) ? none : way);
   }
 
-  private synchronized void found(int brokerId, Brokers.Target target) {
+  private synchronized void found(int brokerId, BrokerConnections.Target target) {
     ways.put(brokerId, new Way(target, nanoTime.getAsLong()));
   }
 
   private void seek(int brokerId, String topic, int partition) {
-    Brokers.Target inUse = brokers.current();
+    BrokerConnections.Target inUse = brokers.current();
     var unused =
-        whoIs(inUse)
+        fetchServerInfo(inUse)
             .thenCompose(
                 own ->
                     own.getBrokerId() == brokerId
@@ -112,16 +112,20 @@ final class Leaders {
    *
    * @return completes within seconds, with an error if one of them does not answer
    */
-  static CompletableFuture<Boolean> isOfSameCluster(Brokers brokers, Brokers.Target there) {
-    return whoIs(brokers.current())
-        .thenCombine(whoIs(there), (own, other) -> own.getClusterId().equals(other.getClusterId()));
+  static CompletableFuture<Boolean> isOfSameCluster(
+      BrokerConnections brokers, BrokerConnections.Target there) {
+    return fetchServerInfo(brokers.current())
+        .thenCombine(
+            fetchServerInfo(there),
+            (own, other) -> own.getClusterId().equals(other.getClusterId()));
   }
 
   /**
-   * Asks a broker who it is and what it can do; {@link Brokers.Target#info} has it from then on.
+   * Asks a broker who it is and what it can do; {@link BrokerConnections.Target#info} has it from
+   * then on.
    */
-  static CompletableFuture<GetServerInfoResponse> whoIs(Brokers.Target target) {
-    return Calls.ask(
+  static CompletableFuture<GetServerInfoResponse> fetchServerInfo(BrokerConnections.Target target) {
+    return UnaryCalls.ask(
             target,
             ClusterServiceGrpc.getGetServerInfoMethod(),
             GetServerInfoRequest.getDefaultInstance(),
@@ -137,10 +141,10 @@ final class Leaders {
    * Reads nothing, at the end of the partition: the answer says who leads it, and where that is.
    */
   private static CompletableFuture<OpaqueFetchResponse> ask(
-      Brokers.Target target, String topic, int partition) {
-    return Calls.ask(
+      BrokerConnections.Target target, String topic, int partition) {
+    return UnaryCalls.ask(
         target,
-        Methods.FETCH,
+        OpaqueMethods.FETCH,
         FetchRequest.newBuilder()
             .setTopic(topic)
             .setPartition(partition)
@@ -149,16 +153,16 @@ final class Leaders {
         ANSWER);
   }
 
-  private CompletableFuture<Optional<Brokers.Target>> check(
+  private CompletableFuture<Optional<BrokerConnections.Target>> check(
       int brokerId, String clusterId, OpaqueFetchResponse answer) {
     var hint = answer.getHint();
     // If another one leads by now, its records will say so.
-    Brokers.Target there =
+    BrokerConnections.Target there =
         hint.getLeaderBrokerId() == brokerId ? brokers.at(hint.getEndpoint()) : null;
     if (there == null) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    return whoIs(there)
+    return fetchServerInfo(there)
         .thenApply(
             who ->
                 who.getBrokerId() == brokerId && who.getClusterId().equals(clusterId)

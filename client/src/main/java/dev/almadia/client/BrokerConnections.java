@@ -19,16 +19,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to each bootstrap address, and which of them is in use. Any thread.
+ * Holds the connections to brokers and chooses the current bootstrap broker. Thread-safe.
  *
- * <p>All calls go to one address until a call says that it failed there; then the next address is
- * used, round and round. A late failure of an address that is no longer in use changes nothing.
+ * <p>All calls use one address until a call fails there. Then the next address is used,
+ * round-robin. A late failure from an earlier address is ignored.
  */
-final class Brokers implements AutoCloseable {
+final class BrokerConnections implements AutoCloseable {
   /** Room for one stored batch of 3 MiB and its frame, and for the largest listing. */
   private static final int INBOUND_BYTES_MAX = 16 << 20;
 
-  /** A broker that asked its clients to go is not chosen for so long, if there is another. */
+  /** How long a broker that sent GoingAway is avoided, if there is another. */
   private static final long LEAVING_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** Number of a broker that is no bootstrap address. */
@@ -40,13 +40,13 @@ final class Brokers implements AutoCloseable {
   private final ClientOptions options;
   private final List<Target> targets;
 
-  /** Brokers that others named, by address; also the lock of closed. */
+  /** Brokers learned from routing hints, by address. Also guards {@code closed}. */
   private final Map<String, Target> named = new HashMap<>();
 
   private boolean closed;
   private final AtomicInteger current = new AtomicInteger();
 
-  /** Number of a target to when it asked to be left, System.nanoTime. */
+  /** When each bootstrap broker last sent GoingAway, by its number; System.nanoTime. */
   private final Map<Integer, Long> askedNanos = new ConcurrentHashMap<>();
 
   /** A broker to talk to, with the connections to it. */
@@ -55,19 +55,19 @@ final class Brokers implements AutoCloseable {
     private final String address;
     private final ManagedChannel channel;
     private final StreamConnections streams;
-    private final Answering answering = new Answering();
+    private final SilenceDetector silence = new SilenceDetector();
 
-    /** What the broker last said of itself; null if it is not known, or may have changed. */
+    /** Cached GetServerInfo response; null if unknown or possibly outdated. */
     private volatile @Nullable GetServerInfoResponse info;
 
     private Target(int number, String address, ClientOptions options) {
       HostAndPort at = HostAndPort.parse(address);
       this.number = number;
       this.address = address;
-      this.channel = Brokers.channel(at, options);
+      this.channel = BrokerConnections.channel(at, options);
       this.streams =
           new StreamConnections(
-              channel.authority(), () -> Brokers.channel(at, options), this::callsMax);
+              channel.authority(), () -> BrokerConnections.channel(at, options), this::callsMax);
     }
 
     private int callsMax() {
@@ -95,9 +95,9 @@ final class Brokers implements AutoCloseable {
       return streams;
     }
 
-    /** Whether it answers writes. */
-    Answering answering() {
-      return answering;
+    /** Tracks whether the broker responds to writes. */
+    SilenceDetector silence() {
+      return silence;
     }
 
     /** What it said of itself; null if it must be asked. */
@@ -119,7 +119,7 @@ final class Brokers implements AutoCloseable {
     }
   }
 
-  Brokers(ClientOptions options) {
+  BrokerConnections(ClientOptions options) {
     this.options = options;
     List<Target> made = new ArrayList<>();
     for (HostAndPort address : options.servers()) {
@@ -128,7 +128,7 @@ final class Brokers implements AutoCloseable {
     targets = List.copyOf(made);
   }
 
-  /** Brokers show the name to people who ask who began an operation. */
+  /** Brokers record the name as the requester of operations. */
   private static String userAgent(String name) {
     return "almadia-java (" + name.replaceAll("[^\\x21-\\x7e]", "_") + ")";
   }
@@ -150,12 +150,12 @@ final class Brokers implements AutoCloseable {
   }
 
   /**
-   * The broker in use; from now on the next one, if that leaves writes without an answer. Wakes its
-   * connection if it is in back-off.
+   * Returns the current broker, after failing over if it has stopped responding to writes. Ends its
+   * connection's backoff.
    */
   Target current() {
     Target used = targets.get(current.get());
-    if (used.answering().isSilent()) {
+    if (used.silence().isSilent()) {
       failed(used);
       used = targets.get(current.get());
     }
@@ -227,7 +227,7 @@ final class Brokers implements AutoCloseable {
     return isLeft(used) ? targets.get(next) : targets.get(used);
   }
 
-  /** The next one round; rather one that did not ask to be left, best one that was named. */
+  /** The next broker, round-robin. Avoids brokers that are going away and prefers the endpoints. */
   private int next(Target from, List<String> endpoints) {
     int simply = (from.number() + 1) % targets.size();
     int willing = -1;

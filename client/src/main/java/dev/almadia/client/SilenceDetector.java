@@ -2,16 +2,16 @@
 package dev.almadia.client;
 
 /**
- * Whether a broker answers calls. One that is frozen or cut off keeps its connections for many
- * seconds, and the calls on them wait; others should not begin to. Any thread.
+ * Detects a broker that has stopped responding, so that new calls avoid it. A frozen or partitioned
+ * broker keeps its connections for many seconds, and calls on them hang. Thread-safe.
  */
-final class Answering {
+final class SilenceDetector {
   private int underWay;
 
-  /** When the last answer came, or the first call was made that has none; System.nanoTime. */
+  /** Time of the last response, or of the first call after an idle period; System.nanoTime. */
   private long sinceNanos;
 
-  /** A call leaves. */
+  /** Records the start of a call. */
   synchronized void asked() {
     if (underWay++ == 0) {
       sinceNanos = System.nanoTime();

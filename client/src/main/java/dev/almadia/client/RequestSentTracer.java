@@ -6,11 +6,11 @@ import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 
 /**
- * Finds out whether a request got as far as a connection. gRPC gives UNAVAILABLE both for a refused
- * connection, where certainly nothing happened, and for one that broke after the request was sent.
- * Any thread; one per call.
+ * Records whether a request reached a connection. gRPC reports UNAVAILABLE both for a refused
+ * connection, where nothing was sent, and for one that broke after the request was sent.
+ * Thread-safe; one instance per call.
  */
-final class LeftProcess extends ClientStreamTracer.Factory {
+final class RequestSentTracer extends ClientStreamTracer.Factory {
   // Written on a transport thread, read by the caller.
   private volatile boolean happened;
 

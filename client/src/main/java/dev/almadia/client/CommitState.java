@@ -4,25 +4,31 @@ package dev.almadia.client;
 import dev.almadia.v1.CommitResult;
 import org.jspecify.annotations.Nullable;
 
-/** Up to where a partition is to be committed, and is. Offsets never go back. Under a lock. */
-final class CommitMark {
+/** The commit state of one partition. Commits never move backward. Under the membership's lock. */
+final class CommitState {
+  /** Highest offset requested for commit; never decreases. */
   private long wantedOffset;
+
+  /** Last offset sent on this stream. Reset to committedOffset to trigger a retry. */
   private long sentOffset;
+
+  /** The offset that the broker has confirmed. */
   private long committedOffset;
+
   private @Nullable AlmadiaException refusal;
 
-  CommitMark(long committedOffset) {
+  CommitState(long committedOffset) {
     this.wantedOffset = committedOffset;
     over(committedOffset);
   }
 
-  /** Another stream, which knows nothing of commits that were on their way. */
+  /** Resets the state for a new stream; commits in flight on the old one are forgotten. */
   void over(long knownOffset) {
     committedOffset = knownOffset;
     sentOffset = knownOffset;
   }
 
-  /** Records below are processed. */
+  /** Requests a commit up to this offset (exclusive). */
   void want(long offset) {
     wantedOffset = Math.max(wantedOffset, offset);
   }

@@ -17,10 +17,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.protobuf.ProtoUtils;
 
 /**
- * The calls that carry records, with the records as one byte string: they are serialized once, and
- * their checksum is over exactly the bytes that travel.
+ * Descriptors of the RPCs that carry records, with the records as opaque bytes. Records are thus
+ * serialized once, and the checksum covers exactly the bytes on the wire.
  */
-final class Methods {
+final class OpaqueMethods {
   static final MethodDescriptor<OpaqueProduceRequest, ProduceResponse> PRODUCE =
       ProducerServiceGrpc.getProduceMethod().toBuilder(
               ProtoUtils.marshaller(OpaqueProduceRequest.getDefaultInstance()),
@@ -51,5 +51,5 @@ final class Methods {
               ProtoUtils.marshaller(OpaqueConsumeResponse.getDefaultInstance()))
           .build();
 
-  private Methods() {}
+  private OpaqueMethods() {}
 }

@@ -6,17 +6,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a producer's records without a key go: to one partition until its batch is complete, then
- * to another. All methods under the producer's lock; times are those of System.nanoTime.
+ * Sends records without a key to one partition until its batch is sealed, then picks a partition at
+ * random. Under the producer's lock; times are System.nanoTime.
  *
- * <p>Batches that are not full go one after the other, also where different brokers lead their
- * partitions. Each costs the brokers nearly what a full one does; side by side they would be twice
- * as many of half the size, and the answers no sooner.
+ * <p>Partial batches are sent one at a time, even to different leaders. A partial batch costs the
+ * brokers almost as much as a full one. Sending them in parallel would double their number and
+ * halve their size, without lowering latency.
  */
-final class KeylessPartition {
+final class StickyPartitioner {
   private @Nullable Integer chosen;
 
-  /** The batch that was completed last, until it has its answer. */
+  /** The last sealed batch, until it is acknowledged or fails. */
   private @Nullable PendingBatch before;
 
   private long beforeNanos;
@@ -53,13 +53,13 @@ final class KeylessPartition {
   }
 
   /**
-   * Whether what gathers for a partition should not go yet, as the batch before it has no answer.
-   * Like a lane's round it waits {@link ProducerLane#ROUND_WAIT_MS} for that, and no longer.
+   * Whether the partition's open batch must wait for the previous batch's response. It waits at
+   * most {@link InFlightBatches#ROUND_WAIT_MS}.
    */
   boolean isHeld(int partition, long nowNanos) {
     return isChosen(partition)
         && before != null
-        && nowNanos - beforeNanos < TimeUnit.MILLISECONDS.toNanos(ProducerLane.ROUND_WAIT_MS);
+        && nowNanos - beforeNanos < TimeUnit.MILLISECONDS.toNanos(InFlightBatches.ROUND_WAIT_MS);
   }
 
   private boolean isChosen(int partition) {

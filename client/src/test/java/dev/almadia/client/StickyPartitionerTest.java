@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-class KeylessPartitionTest {
-  private static final long WAIT = TimeUnit.MILLISECONDS.toNanos(ProducerLane.ROUND_WAIT_MS);
+class StickyPartitionerTest {
+  private static final long WAIT = TimeUnit.MILLISECONDS.toNanos(InFlightBatches.ROUND_WAIT_MS);
 
-  private final KeylessPartition keyless = new KeylessPartition();
+  private final StickyPartitioner keyless = new StickyPartitioner();
 
   @Test
   void staysWithAPartitionUntilItsBatchIsComplete() {

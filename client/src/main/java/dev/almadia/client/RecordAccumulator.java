@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.client;
+
+import dev.almadia.v1.Record;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Chooses each record's partition and collects records into batches. Under the producer's lock.
+ *
+ * <p>Each slot has at most one open batch. A slot is a partition, or {@link #NONE}. A batch is
+ * sealed when it is full, or when its linger has expired and its lane accepts a round. Sealing
+ * queues it in {@link ProducerRoutes}, which fixes its order. The producer serializes it later,
+ * outside the lock.
+ */
+final class RecordAccumulator {
+  /** Slot of the records whose partition the server chooses. It has no route. */
+  private static final int NONE = -1;
+
+  private final ScheduledExecutorService timer;
+  private final ProducerOptions options;
+  private final boolean choosesPartitions;
+  private final BatchLimits limits;
+  private final ProducerRoutes routes;
+  private final Consumer<Runnable> underLock;
+  private final StickyPartitioner keyless = new StickyPartitioner();
+
+  /** The open batch of each slot. */
+  private final Map<Integer, PendingBatch> building = new HashMap<>();
+
+  /** Slots whose linger has expired; a subset of the keys of building. */
+  private final Set<Integer> lingered = new LinkedHashSet<>();
+
+  /** Sealed batches that still have to be serialized. */
+  private final List<PendingBatch> sealed = new ArrayList<>();
+
+  /** Whether a timer is set to offer the lingered slots to their lanes again. */
+  private boolean roundAwaited;
+
+  /** The topic's partition count; 0 until a broker reports it. */
+  private int partitions;
+
+  /**
+   * Creates an empty accumulator.
+   *
+   * @param underLock runs a timer's step under the producer's lock, then calls {@link
+   *     #sealLingered}
+   */
+  RecordAccumulator(
+      ProducerContext context,
+      BatchLimits limits,
+      ProducerRoutes routes,
+      Consumer<Runnable> underLock) {
+    this.timer = context.timer();
+    this.options = context.options();
+    this.choosesPartitions = context.session() != null || options.direct();
+    this.limits = limits;
+    this.routes = routes;
+    this.underLock = underLock;
+  }
+
+  boolean knowsPartitions() {
+    return partitions != 0;
+  }
+
+  /** Sets the partition count, which can change if the topic is recreated. */
+  void setPartitions(int count) {
+    if (count != partitions) {
+      keyless.forget();
+      partitions = count;
+    }
+  }
+
+  /**
+   * Adds a record to its partition's batch.
+   *
+   * @return true if no batch was opened or sealed, so the lanes have no new work
+   */
+  boolean append(EarlyRecords.Early given) {
+    Integer partition = given.partition();
+    int slot = partition == null ? choosePartition(given.record()) : partition;
+    PendingBatch batch = building.get(slot);
+    while (batch != null && batch.bytes() + given.bytes() > limits.batchBytes()) {
+      seal(slot);
+      // A keyless record moves to the next partition; here it would be alone in its batch.
+      slot = partition == null ? choosePartition(given.record()) : slot;
+      batch = building.get(slot);
+    }
+    if (batch == null) {
+      batch =
+          new PendingBatch(slot == NONE ? null : slot, given.sinceNanos(), options.compression());
+      building.put(slot, batch);
+      lingerFor(batch, slot);
+    }
+    if (partition == null && slot != NONE) {
+      batch.routedAmong = partitions;
+    }
+    batch.add(given.record(), given.bytes(), given.future());
+    if (batch.bytes() >= limits.batchBytes()) {
+      seal(slot);
+    }
+    return batch.count() > 1 && sealed.isEmpty();
+  }
+
+  /** Chooses a partition for a record; NONE leaves the choice to the server. */
+  private int choosePartition(Record record) {
+    if (!choosesPartitions || partitions == 0) {
+      return NONE;
+    }
+    if (record.hasKey()) {
+      return KeyHash.partition(record.getKey(), partitions);
+    }
+    if (!record.getRecordId().isEmpty()) {
+      // Hash like the broker, so that a resend reaches the original's partition.
+      return KeyHash.partition(record.getRecordId(), partitions);
+    }
+    return keyless.among(partitions);
+  }
+
+  /**
+   * Whether open batches hold at least half of the buffered bytes, so that acknowledgements would
+   * not free enough room. Only then does a full buffer seal them. Otherwise each batch sealed early
+   * would free room only for one of its own size, and batches would keep shrinking.
+   */
+  boolean holdsHalfOf(long bufferedBytes) {
+    long openBytes = 0;
+    for (PendingBatch batch : building.values()) {
+      openBytes += batch.bytes();
+    }
+    return openBytes > 0 && 2 * openBytes >= bufferedBytes;
+  }
+
+  /** Uses the timer even with zero linger: records sent before it fires join the batch. */
+  private void lingerFor(PendingBatch batch, int slot) {
+    try {
+      var unused =
+          timer.schedule(
+              () -> lingerOver(batch, slot), options.linger().toNanos(), TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      building.remove(slot, batch);
+      throw ProducerErrors.notSent(Status.Code.CANCELLED, "the client is closed");
+    }
+  }
+
+  private void lingerOver(PendingBatch batch, int slot) {
+    underLock.accept(
+        () -> {
+          if (building.get(slot) == batch) {
+            lingered.add(slot);
+          }
+        });
+  }
+
+  private void seal(int slot) {
+    lingered.remove(slot);
+    PendingBatch batch = building.remove(slot);
+    if (batch != null && batch.count() > 0) {
+      keyless.completed(slot, batch, System.nanoTime());
+      sealed.add(batch);
+      routes.add(batch);
+    }
+  }
+
+  /** Seals the lingered batches whose lanes accept a round. Sets a timer for the others. */
+  void sealLingered() {
+    if (!lingered.isEmpty()) {
+      long nowNanos = System.nanoTime();
+      routes
+          .takeRound(lingered.stream().filter(slot -> !keyless.isHeld(slot, nowNanos)).toList())
+          .forEach(this::seal);
+    }
+    if (!lingered.isEmpty() && !roundAwaited) {
+      roundAwaited = true;
+      try {
+        var unused =
+            timer.schedule(
+                () -> underLock.accept(() -> roundAwaited = false),
+                InFlightBatches.ROUND_WAIT_MS,
+                TimeUnit.MILLISECONDS);
+      } catch (RejectedExecutionException e) {
+        // The client is closed: nothing is sent any more.
+        lingered.clear();
+      }
+    }
+  }
+
+  void sealAll() {
+    List.copyOf(building.keySet()).forEach(this::seal);
+  }
+
+  /** Removes and returns the batches that need {@link PendingBatch#make}. */
+  List<PendingBatch> takeSealed() {
+    List<PendingBatch> taken = List.copyOf(sealed);
+    sealed.clear();
+    return taken;
+  }
+
+  /** Records that a batch was split. Its parts have to be serialized. */
+  void divided(PendingBatch batch, List<PendingBatch> parts) {
+    keyless.ended(batch);
+    sealed.addAll(parts);
+  }
+
+  /** Records that a batch was acknowledged or has failed. */
+  void ended(PendingBatch batch) {
+    keyless.ended(batch);
+  }
+}
