@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -11,6 +10,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.NamePattern;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.read.OffsetLookup;
+import dev.almadia.broker.partition.read.Positions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.FoundPlace;
@@ -90,10 +90,7 @@ final class OffsetResets {
     if (request.hasFromGroup()) {
       CheckedGroupCalls.checkName("from_group", request.getFromGroup());
     }
-    BrokerError badPosition = OffsetLookup.refusalOf("position", request.getPosition());
-    if (badPosition != null) {
-      throw new BrokerException(badPosition);
-    }
+    Positions.check("position", request.getPosition()).require();
     if (request.getPartitionsCount() > 0
         && (request.getTopicsCount() != 1 || NamePattern.isPattern(request.getTopics(0)))) {
       throw refused(

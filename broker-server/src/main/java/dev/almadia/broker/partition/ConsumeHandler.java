@@ -7,9 +7,9 @@ import dev.almadia.v1.ConsumeRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-/** Takes the streams of Consume. On gRPC's event loops; must not block. */
+/** Accepts Consume streams. Runs on gRPC's event loops and must not block. */
 public interface ConsumeHandler {
-  /** A stream begins. Returns what takes its messages. */
+  /** Starts a stream and returns the observer for the client's messages. */
   StreamObserver<ConsumeRequest> consume(
       CallContext call, ServerCallStreamObserver<OpaqueConsumeResponse> out);
 }

@@ -12,7 +12,7 @@ import dev.almadia.broker.partition.produce.ProduceStreamOpener;
 import dev.almadia.broker.partition.produce.ProduceStreamSession;
 import dev.almadia.broker.partition.produce.ProducerQueries;
 import dev.almadia.broker.partition.read.FetchHandler;
-import dev.almadia.broker.partition.read.Freshness;
+import dev.almadia.broker.partition.read.LeaderEndOffsets;
 import dev.almadia.broker.partition.read.LocalOffsetLookup;
 import dev.almadia.broker.partition.read.LogReader;
 import dev.almadia.broker.partition.read.OffsetLookup;
@@ -26,15 +26,11 @@ import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
-import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueProduceStreamRequest;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.internal.v1.OpeningServiceGrpc;
 import dev.almadia.internal.v1.PlaceServiceGrpc;
-import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.ProduceStreamResponse;
-import dev.almadia.v1.ResolveOffsetsRequest;
-import dev.almadia.v1.ResolveOffsetsResponse;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -49,8 +45,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
 /**
- * ProducerService and ConsumerService of a broker, to be served on the public and on the internal
- * port. Made once; closed when the broker stops, after its ports.
+ * Wires ProducerService and ConsumerService, which a broker serves on its public and internal
+ * ports. A broker has one instance and closes it after its ports.
  */
 public final class DataServices implements AutoCloseable {
   private static final long TICK_MS = 100;
@@ -61,10 +57,10 @@ public final class DataServices implements AutoCloseable {
   private final OpenProducerHandler openings;
   private final ProducerQueries queries;
   private final ProduceStreamContext streaming;
-  private final FetchHandler fetching;
-  private final ResolveOffsetsHandler resolving;
-  private final SubscribeHandler subscribing;
-  private final OffsetLookup places;
+  private final FetchHandler fetches;
+  private final PartitionReads reads;
+  private final SubscribeHandler subscriptions;
+  private final OffsetLookup offsetLookup;
   private final Queue<ProduceStreamSession> streams = new ConcurrentLinkedQueue<>();
   private final Future<?> ticker;
 
@@ -80,15 +76,17 @@ public final class DataServices implements AutoCloseable {
     openings = new OpenProducerHandler(leaders, topics);
     queries = new ProducerQueries(leaders, topics);
     streaming = new ProduceStreamContext(new ProduceStreamOpener(topics, openings), writer, budget);
-    resolving = new ResolveOffsetsHandler(leaders, topics, reader);
-    Freshness freshness = new Freshness(broker, resolving);
-    fetching = new FetchHandler(leaders, topics, reader, freshness);
-    subscribing = new SubscribeHandler(broker, topics, resolving, fetching);
-    places = new OffsetLookup(leaders, topics, new LocalOffsetLookup(broker, reader));
+    var resolver = new ResolveOffsetsHandler(leaders, topics, reader);
+    reads =
+        new PartitionReads(
+            leaders, topics, reader, resolver, new LeaderEndOffsets(broker, resolver));
+    fetches = new FetchHandler(reads);
+    subscriptions = new SubscribeHandler(reads);
+    offsetLookup = new OffsetLookup(leaders, topics, new LocalOffsetLookup(broker, reader));
     ticker =
         broker.timers().scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
     Metric.PRODUCE_HELD_BYTES.read(broker.meters(), budget, ByteBudget::taken);
-    Metric.SUBSCRIPTIONS.read(broker.meters(), subscribing, SubscribeHandler::sessionCount);
+    Metric.SUBSCRIPTIONS.read(broker.meters(), subscriptions, SubscribeHandler::sessionCount);
   }
 
   /**
@@ -102,33 +100,22 @@ public final class DataServices implements AutoCloseable {
 
   /** Reads for the sessions of other services. */
   public PartitionReads reads() {
-    return new PartitionReads() {
-      @Override
-      public CompletableFuture<OpaqueFetchResponse> fetch(FetchRequest request, CallContext call) {
-        return fetching.fetch(request, call);
-      }
-
-      @Override
-      public CompletableFuture<ResolveOffsetsResponse> resolve(
-          ResolveOffsetsRequest request, CallContext call) {
-        return resolving.resolve(request, call);
-      }
-    };
+    return reads;
   }
 
-  /** The way to places in partitions of any topics, for other services of this broker. */
-  public OffsetLookup places() {
-    return places;
+  /** The offset look-up across topics, for other services of this broker. */
+  public OffsetLookup offsetLookup() {
+    return offsetLookup;
   }
 
-  /** What only brokers may call, for the internal port. */
+  /** The services that only brokers may call, for the internal port. */
   public List<ServerServiceDefinition> forBrokers() {
     return List.of(
         opening(),
         ServerServiceDefinition.builder(PlaceServiceGrpc.getServiceDescriptor())
             .addMethod(
                 PlaceServiceGrpc.getFindPlacesMethod(),
-                unary((request, call) -> places.findHere(request)))
+                unary((request, call) -> offsetLookup.findHere(request)))
             .build());
   }
 
@@ -145,8 +132,8 @@ public final class DataServices implements AutoCloseable {
   }
 
   private void tick() {
-    fetching.tick();
-    subscribing.tick();
+    fetches.tick();
+    subscriptions.tick();
     streams.forEach(ProduceStreamSession::tick);
     streams.removeIf(ProduceStreamSession::ended);
   }
@@ -186,12 +173,12 @@ public final class DataServices implements AutoCloseable {
 
   private ServerServiceDefinition consumer(ConsumeHandler consumes) {
     return ServerServiceDefinition.builder(DataMethods.consumerService())
-        .addMethod(DataMethods.FETCH, unary(fetching::poll))
+        .addMethod(DataMethods.FETCH, unary(fetches::fetch))
         .addMethod(
             DataMethods.SUBSCRIBE,
             ServerCalls.asyncServerStreamingCall(
                 (request, observer) ->
-                    subscribing.subscribe(
+                    subscriptions.subscribe(
                         request,
                         CallContext.current(),
                         (ServerCallStreamObserver<OpaqueSubscribeResponse>) observer)))
@@ -202,7 +189,7 @@ public final class DataServices implements AutoCloseable {
                     consumes.consume(
                         CallContext.current(),
                         (ServerCallStreamObserver<OpaqueConsumeResponse>) out)))
-        .addMethod(DataMethods.RESOLVE, unary(resolving::resolve))
+        .addMethod(DataMethods.RESOLVE, unary(reads.offsets()::resolve))
         .build();
   }
 }

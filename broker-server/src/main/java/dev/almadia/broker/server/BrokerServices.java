@@ -55,7 +55,7 @@ public final class BrokerServices implements AutoCloseable {
       open.add(service.bindService());
     }
     open.add(
-        new GroupServiceImpl(running, running.waits()::until, groups.calls(), data.places())
+        new GroupServiceImpl(running, running.waits()::until, groups.calls(), data.offsetLookup())
             .bindService());
     List<ServerServiceDefinition> internal = new ArrayList<>(open);
     internal.addAll(data.forBrokers());

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.read.PartitionReads;
+import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
 import dev.almadia.broker.routing.Later;
@@ -19,108 +20,105 @@ import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.ConsumeOpened;
 import dev.almadia.v1.ConsumeRequest;
 import dev.almadia.v1.GoingAway;
-import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Counter;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * One Consume stream: joins the group, and is the member until it ends. Everything happens in the
- * synchronization context, one step at a time, on whichever thread brought the step.
+ * One Consume stream: joins the group and runs a {@link Member} until the stream ends. Any thread
+ * may call; all steps run on the {@link StreamExecutor}.
  *
- * <p>A message of the client is asked for only when the one before is taken and not too much is
- * unanswered, so a client that commits without reading the answers is held by gRPC.
+ * <p>The session requests the client's next message only when the previous one is handled and few
+ * bytes are unanswered. So gRPC's flow control blocks a client that commits without reading the
+ * responses.
  */
 final class ConsumeSession implements StreamObserver<ConsumeRequest> {
-  private static final Logger LOG = LoggerFactory.getLogger(ConsumeSession.class);
-
-  /** Commits without an answer, and answers that the client has not read, in bytes. */
+  /** Limit on unanswered commits plus responses that the client has not read. */
   private static final long UNANSWERED_BYTES_MAX = 1 << 20;
 
   /** How long a join is tried. */
   private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private enum State {
-    /** Nothing was asked for. */
+    /** The client has not sent {@code open}. */
     NEW,
-    /** The group is being asked. */
+    /** The coordinator has not answered the join. */
     JOINING,
     /** The client is a member. */
     OPEN,
-    /** It is over. */
+    /** The stream has ended. */
     ENDED
   }
 
   /**
-   * What sessions are made of.
+   * The services that all sessions share.
    *
    * @param delivered counts records that were sent
    */
-  record Surroundings(
+  record Services(
       BrokerContext broker, PartitionReads reads, GroupCalls calls, Counter delivered) {}
 
-  private final Surroundings around;
+  private final Services services;
   private final BrokerContext broker;
   private final CallContext call;
   private final ServerCallStreamObserver<OpaqueConsumeResponse> out;
   private final Outbox outbox;
-  private final GoAwayNotifier farewell;
-  private final SynchronizationContext sync =
-      new SynchronizationContext((thread, thrown) -> broke(thrown));
-  private @Nullable Member member;
-  private boolean owesRequest;
-  private boolean halfClosed;
-  // Written in the synchronization context; others look at it to forget the session.
+  private final GoAwayNotifier goAway;
+  private final StreamExecutor executor;
+  private @Nullable Member member; // null until joined
+  private boolean owesRequest; // the client's next message is not requested yet
+  private boolean halfClosed; // the client has closed its side
+
+  // Written on the stream executor; others look at it to forget the session.
   private volatile State state = State.NEW;
   private volatile boolean stalled;
 
   ConsumeSession(
-      Surroundings around, CallContext call, ServerCallStreamObserver<OpaqueConsumeResponse> out) {
-    this.around = around;
-    this.broker = around.broker();
+      Services services, CallContext call, ServerCallStreamObserver<OpaqueConsumeResponse> out) {
+    this.services = services;
+    this.broker = services.broker();
     // Reads go to the leaders for the client, wherever it is connected.
     this.call = call.ofSession();
     this.out = out;
+    this.executor = new StreamExecutor(broker, this::fail);
     this.outbox = new Outbox(out);
-    this.farewell = new GoAwayNotifier(broker);
+    this.goAway = new GoAwayNotifier(broker);
   }
 
   boolean ended() {
     return state == State.ENDED;
   }
 
-  /** Whether the client holds records and gives no sign. */
+  /** Whether the client has uncommitted records and has been silent for too long. */
   boolean isStalled() {
     return stalled;
   }
 
-  /** Asks for the first message; in the method's handler. */
+  /** Requests the first message. Must be called in the gRPC handler. */
   void begin() {
     out.disableAutoRequest();
-    out.setOnCancelHandler(() -> sync.execute(this::gone));
-    out.setOnReadyHandler(() -> sync.execute(this::ready));
+    out.setOnCancelHandler(() -> executor.execute(this::disconnected));
+    out.setOnReadyHandler(() -> executor.execute(this::ready));
     out.request(1);
   }
 
   @Override
   public void onNext(ConsumeRequest request) {
-    sync.execute(() -> take(request));
+    executor.execute(() -> handle(request));
   }
 
   @Override
   public void onError(Throwable thrown) {
-    sync.execute(this::gone);
+    executor.execute(this::disconnected);
   }
 
   /** As if the client had sent leave. */
   @Override
   public void onCompleted() {
-    sync.execute(
+    executor.execute(
         () -> {
           halfClosed = true;
           if (state == State.NEW) {
@@ -133,16 +131,16 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
 
   /** To be called a few times a second. */
   void tick() {
-    sync.execute(
+    executor.execute(
         () -> {
           if (state != State.OPEN || member == null) {
             endIfStopping();
             return;
           }
-          GoingAway message = farewell.turn();
+          GoingAway message = goAway.turn();
           if (message != null) {
-            outbox.say(OpaqueConsumeResponse.newBuilder().setGoingAway(message).build());
-          } else if (farewell.isOver()) {
+            outbox.send(OpaqueConsumeResponse.newBuilder().setGoingAway(message).build());
+          } else if (goAway.isOver()) {
             fail(Errors.stopping(broker.brokerId()));
             return;
           }
@@ -152,14 +150,14 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
         });
   }
 
-  /** There is no membership to wind up yet, and there may be nobody who could grant one. */
+  /** A stopping broker ends a stream that has not joined: no coordinator may be left to answer. */
   private void endIfStopping() {
     if (broker.isStopping()) {
       fail(Errors.stopping(broker.brokerId()));
     }
   }
 
-  private void take(ConsumeRequest request) {
+  private void handle(ConsumeRequest request) {
     if (state == State.ENDED) {
       return;
     }
@@ -168,12 +166,12 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
       if (state == State.NEW) {
         open(request.getOpen());
       } else {
-        fail(Errors.invalid("message", "open", "must be the first message, and only that"));
+        fail(Errors.invalid("message", "open", "must be the first message, sent only once"));
       }
     } else if (member == null) {
       fail(Errors.invalid("message", nameOf(request), "the first must be open"));
     } else {
-      member.take(request);
+      member.handle(request);
       requestNext();
     }
   }
@@ -184,14 +182,15 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
 
   private void open(ConsumeOpen request) {
     Decision<ConsumeOpen> decision = MemberOptions.of(request);
-    if (decision instanceof Decision.Refused<ConsumeOpen> refused) {
-      fail(refused.error());
+    if (decision.isRefused()) {
+      fail(decision.error());
       return;
     }
-    ConsumeOpen terms = ((Decision.Accepted<ConsumeOpen>) decision).value();
-    boolean isNamed = !terms.getMemberId().isEmpty();
-    ConsumeOpen named = isNamed ? terms : terms.toBuilder().setMemberId(newMemberId()).build();
-    SessionParts parts = new SessionParts(broker, around.reads(), call, named, outbox, sync);
+    ConsumeOpen options = decision.value();
+    boolean isNamed = !options.getMemberId().isEmpty();
+    ConsumeOpen named = isNamed ? options : options.toBuilder().setMemberId(newMemberId()).build();
+    SessionContext context =
+        new SessionContext(broker, services.reads(), call, named, outbox, executor);
     state = State.JOINING;
     long beganNanos = broker.nanoTime();
     GroupCommand join =
@@ -203,15 +202,15 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
                     .setMetadataRevision(broker.image().revision()))
             .build();
     Later.whenDone(
-        new GroupChanges(broker, around.calls())
+        new GroupCommandSender(broker, services.calls())
             .change(
                 join,
                 () ->
                     state == State.JOINING
                         && !broker.isCutOff()
                         && broker.nanoTime() - beganNanos < JOIN_NANOS),
-        result -> parts.enter(() -> joined(parts, isNamed, result)),
-        error -> parts.enter(() -> fail(error)));
+        result -> executor.handOff(() -> joined(context, isNamed, result)),
+        error -> executor.handOff(() -> fail(error)));
   }
 
   private String newMemberId() {
@@ -222,26 +221,26 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
         broker.random(Integer.MAX_VALUE));
   }
 
-  private void joined(SessionParts parts, boolean isNamed, GroupResult result) {
+  private void joined(SessionContext context, boolean isNamed, GroupResult result) {
     if (result.hasFailure()) {
       fail(Statuses.errorOf(result.getFailure()));
       return;
     }
-    Member joined = new Member(parts, around, result, new EndOfStream());
+    Member joined = new Member(context, services, result, new MemberStream());
     if (state == State.ENDED) {
-      // The client went meanwhile. Without a name of its own it cannot come back.
-      joined.gone(isNamed);
+      // The client has disconnected meanwhile. It can resume only if it chose its member id.
+      joined.disconnected(isNamed);
       return;
     }
     state = State.OPEN;
     member = joined;
-    outbox.say(
+    outbox.send(
         OpaqueConsumeResponse.newBuilder()
             .setOpened(
                 ConsumeOpened.newBuilder()
-                    .setMemberId(parts.terms().getMemberId())
+                    .setMemberId(context.options().getMemberId())
                     .setMemberEpoch(result.getMemberEpoch())
-                    .setResumeWindowMs(parts.terms().getResumeWindowMs()))
+                    .setResumeWindowMs(context.options().getResumeWindowMs()))
             .build());
     joined.begin();
     if (halfClosed) {
@@ -269,13 +268,13 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
     }
   }
 
-  /** The client broke off. */
-  private void gone() {
+  /** The client has disconnected. */
+  private void disconnected() {
     if (state != State.ENDED) {
       state = State.ENDED;
       outbox.close();
       if (member != null) {
-        member.gone(true);
+        member.disconnected(true);
       }
     }
   }
@@ -292,18 +291,13 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
       state = State.ENDED;
       outbox.fail(Statuses.toException(error));
       if (member != null) {
-        member.gone(true);
+        member.disconnected(true);
       }
     }
   }
 
-  private void broke(Throwable thrown) {
-    LOG.error("a consumer's session broke", thrown);
-    sync.execute(() -> fail(Errors.internal(broker.brokerId())));
-  }
-
-  /** What the member may do to the stream. */
-  private final class EndOfStream implements Member.Stream {
+  /** The member's access to the stream. */
+  private final class MemberStream implements Member.Stream {
     @Override
     public void fail(BrokerError error) {
       ConsumeSession.this.fail(error);

@@ -24,14 +24,14 @@ import java.util.concurrent.TimeUnit;
 public final class ConsumeSessions implements ConsumeHandler, AutoCloseable {
   private static final long TICK_MS = 100;
 
-  private final ConsumeSession.Surroundings around;
+  private final ConsumeSession.Services services;
   private final Queue<ConsumeSession> sessions = new ConcurrentLinkedQueue<>();
   private final Future<?> ticker;
 
   /** Sessions of this broker. */
   public ConsumeSessions(BrokerContext broker, PartitionReads reads, GroupCalls calls) {
     Counter delivered = Metric.GROUP_DELIVERED_RECORDS.counter(broker.meters());
-    around = new ConsumeSession.Surroundings(broker, reads, calls, delivered);
+    services = new ConsumeSession.Services(broker, reads, calls, delivered);
     ticker =
         broker.timers().scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
     Metric.GROUP_SESSIONS.read(broker.meters(), sessions, Queue::size);
@@ -41,7 +41,7 @@ public final class ConsumeSessions implements ConsumeHandler, AutoCloseable {
   @Override
   public StreamObserver<ConsumeRequest> consume(
       CallContext call, ServerCallStreamObserver<OpaqueConsumeResponse> out) {
-    ConsumeSession session = new ConsumeSession(around, call, out);
+    ConsumeSession session = new ConsumeSession(services, call, out);
     session.begin();
     sessions.add(session);
     return session;

@@ -5,25 +5,24 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * What a filter left out behind the pieces that a member got. Who has processed the last record of
- * a piece has processed all up to the next one, but a client may know no more than its records:
- * what it commits is one more than the last of them, for ever below the end of the piece. One
- * thread at a time.
+ * Tracks the filtered records at the end of each delivered piece. A client may commit only its last
+ * record's offset plus one, which would stay below the piece's end for ever. Such a commit is
+ * extended over the gap. One thread at a time.
  *
  * <pre>
  *   piece: records 4 and 6, next 10     commit 5 stays 5, 7 becomes 10, 10 stays 10
  * </pre>
  */
 final class FilteredGaps {
-  /** Pieces without a commit that are kept; a commit of an older one stays as it is. */
+  /** Most uncommitted gaps that are kept. A commit before an older gap is not extended. */
   private static final int GAPS_MAX = 10_000;
 
   private record Gap(long recordsEnd, long nextOffset) {}
 
   private final Deque<Gap> gaps = new ArrayDeque<>();
 
-  /** A piece was sent, behind all that were sent before. */
-  void add(HeldBatches.Piece piece) {
+  /** Records a piece that was sent. Pieces come in offset order. */
+  void add(BufferedBatches.Piece piece) {
     if (piece.recordsEnd() < piece.nextOffset()) {
       if (gaps.size() == GAPS_MAX) {
         gaps.remove();
@@ -32,12 +31,12 @@ final class FilteredGaps {
     }
   }
 
-  /** What comes next may lie before what was sent. */
+  /** Forgets all gaps after a seek, which may go backwards. */
   void forget() {
     gaps.clear();
   }
 
-  /** The offset that a commit stands for. Commits never go back. */
+  /** Extends a committed offset over the gap that follows it. Commits never go back. */
   long committed(long offset) {
     while (!gaps.isEmpty() && gaps.element().nextOffset() <= offset) {
       gaps.remove();

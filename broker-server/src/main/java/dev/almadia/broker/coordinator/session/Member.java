@@ -20,11 +20,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A consumer that is in its group: does what the client asks for and what the coordinator says. In
- * the session's synchronization context.
+ * A consumer that has joined its group. Dispatches the client's messages and the coordinator's
+ * assignments to the parts of the session. Stream executor only.
  */
-final class Member implements Membership.Listener, Deliveries.Session {
-  /** A client that leaves and does not read its last answers is waited for so long. */
+final class Member implements Membership.Listener, RecordSender.Session {
+  /** Longest wait for a leaving client to read its last responses. */
   private static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The client's stream. */
@@ -33,56 +33,56 @@ final class Member implements Membership.Listener, Deliveries.Session {
 
     void complete();
 
-    /** Less waits for an answer than before. */
+    /** A command was answered, so there may be room for the client's next message. */
     void answered();
   }
 
-  private final SessionParts parts;
+  private final SessionContext context;
   private final Stream stream;
   private final Membership membership;
-  private final Deliveries deliveries;
-  private final Ownership ownership;
-  private final Commits commits;
-  private final Progress progress;
+  private final RecordSender sender;
+  private final MemberAssignment assignment;
+  private final CommitHandler commits;
+  private final ProgressReporter progress;
   private boolean leaving;
   private long leaveUntilNanos;
 
-  /** It is out of the group, or about to be: nobody has to be told that it is gone. */
+  /** The member's removal is done or under way, so a disconnect need not be reported. */
   private boolean removed;
 
   Member(
-      SessionParts parts, ConsumeSession.Surroundings around, GroupResult joined, Stream stream) {
-    this.parts = parts;
+      SessionContext context, ConsumeSession.Services services, GroupResult joined, Stream stream) {
+    this.context = context;
     this.stream = stream;
-    this.membership = new Membership(parts, around.calls(), joined.getMemberEpoch(), this);
-    this.deliveries = new Deliveries(parts, membership, this, around.delivered());
-    this.ownership = new Ownership(parts, membership, deliveries, joined);
-    this.commits = new Commits(parts, membership, ownership);
-    this.progress = new Progress(parts, deliveries, ownership.partitions());
+    this.membership = new Membership(context, services.calls(), joined.getMemberEpoch(), this);
+    this.sender = new RecordSender(context, membership, this, services.delivered());
+    this.assignment = new MemberAssignment(context, membership, sender, joined);
+    this.commits = new CommitHandler(context, membership, assignment);
+    this.progress = new ProgressReporter(context, sender, assignment.partitions());
   }
 
   void begin() {
     membership.watch();
   }
 
-  /** Does what the client asks for. */
-  void take(ConsumeRequest request) {
+  /** Handles a message from the client. */
+  void handle(ConsumeRequest request) {
     if (leaving) {
       return;
     }
     switch (request.getMessageCase()) {
       case CREDIT -> grant(request.getCredit());
       case COMMIT -> commit(request.getCommit());
-      case REVOKE_DONE -> letGo(request.getRevokeDone().getPartitionSessionIdsList());
+      case REVOKE_DONE -> release(request.getRevokeDone().getPartitionSessionIdsList());
       case PAUSE -> pause(request.getPause().getPartitionSessionIdsList(), true);
       case RESUME -> pause(request.getResume().getPartitionSessionIdsList(), false);
       case SEEK -> seek(request.getSeek());
       case LEAVE -> leave();
       case OPEN, MESSAGE_NOT_SET ->
-          stream.fail(Errors.invalid("message", "", "must be one that this broker knows"));
+          stream.fail(Errors.invalid("message", "", "must be of a type that this broker knows"));
     }
-    progress.sign();
-    deliveries.goOn();
+    progress.clientActive();
+    sender.resume();
   }
 
   private void grant(ConsumeCredit credit) {
@@ -90,52 +90,52 @@ final class Member implements Membership.Listener, Deliveries.Session {
     if (valid.isRefused()) {
       stream.fail(valid.error());
     } else if (credit.getPartitionSessionId() == 0) {
-      deliveries.credit().grant(credit.getRecords(), credit.getBytes());
+      sender.credit().grant(credit.getRecords(), credit.getBytes());
     } else {
       forEach(
           List.of(credit.getPartitionSessionId()),
           partition -> {
             partition.credit().grant(credit.getRecords(), credit.getBytes());
-            deliveries.goOn(partition);
+            sender.resume(partition);
           });
     }
   }
 
   private void commit(ConsumeCommit commit) {
-    BrokerError refusal = Commits.refusalOf(commit);
-    if (refusal != null) {
-      stream.fail(refusal);
+    Decision<Ok> valid = CommitHandler.check(commit);
+    if (valid.isRefused()) {
+      stream.fail(valid.error());
     } else {
-      commits.take(commit);
+      commits.handle(commit);
     }
   }
 
-  private void letGo(List<Long> sessionIds) {
+  private void release(List<Long> sessionIds) {
     forEach(
         sessionIds,
         partition -> {
           if (partition.is(Phase.REVOKING)) {
-            ownership.letGo(partition);
+            assignment.release(partition);
           } else if (partition.is(Phase.READING)) {
             stream.fail(
                 Errors.invalid(
                     "revoke_done.partition_session_ids",
                     String.valueOf(partition.sessionId()),
-                    "must be one that is being revoked"));
+                    "must name a partition that is being revoked"));
           }
         });
   }
 
   private void pause(List<Long> sessionIds, boolean paused) {
     if (sessionIds.isEmpty()) {
-      ownership.pauseAll(paused);
-      ownership.partitions().values().forEach(deliveries::goOn);
+      assignment.pauseAll(paused);
+      assignment.partitions().values().forEach(sender::resume);
     } else {
       forEach(
           sessionIds,
           partition -> {
             partition.pause(paused);
-            deliveries.goOn(partition);
+            sender.resume(partition);
           });
     }
   }
@@ -145,50 +145,50 @@ final class Member implements Membership.Listener, Deliveries.Session {
         List.of(seek.getPartitionSessionId()),
         partition -> {
           if (partition.is(Phase.READING)) {
-            deliveries.seek(partition, seek.getPosition());
+            sender.seek(partition, seek.getPosition());
           }
         });
   }
 
   /**
-   * Does something with partitions that the client names. One that it had is passed over: it was
-   * told that it has it no more, and may not have read that yet. Of those that it never had the
-   * first is told.
+   * Runs a step for each partition that the client names. A revoked partition is ignored, because
+   * the client may not have read the revocation yet. The first id that was never assigned gets an
+   * error.
    */
   private void forEach(List<Long> sessionIds, Consumer<OwnedPartition> step) {
     boolean isTold = false;
     for (long sessionId : sessionIds) {
-      OwnedPartition partition = ownership.find(sessionId);
+      OwnedPartition partition = assignment.find(sessionId);
       if (partition != null) {
         step.accept(partition);
-      } else if (!isTold && !ownership.mayHaveBeen(sessionId)) {
+      } else if (!isTold && !assignment.mayBeRevoked(sessionId)) {
         isTold = true;
-        parts
+        context
             .outbox()
-            .say(
-                Messages.error(
+            .send(
+                ConsumeResponses.error(
                     sessionId,
                     Errors.invalid(
                         "partition_session_id",
                         String.valueOf(sessionId),
-                        "must be one that was assigned on this stream")));
+                        "must name a partition that was assigned on this stream")));
       }
     }
   }
 
-  /** Goes when all is answered; the partitions go on to others at once. */
+  /** Leaves the group once all commands are answered. The partitions are reassigned at once. */
   void leave() {
     if (!leaving) {
       leaving = true;
-      leaveUntilNanos = parts.nanoTime() + LEAVE_NANOS;
-      deliveries.close();
+      leaveUntilNanos = context.nanoTime() + LEAVE_NANOS;
+      sender.close();
       leaveIfSettled();
     }
   }
 
   private void leaveIfSettled() {
-    boolean isSettled = membership.isSettled() && !deliveries.hasPromised();
-    if (leaving && !removed && (isSettled || parts.nanoTime() - leaveUntilNanos >= 0)) {
+    boolean isSettled = membership.isSettled() && !sender.hasPromised();
+    if (leaving && !removed && (isSettled || context.nanoTime() - leaveUntilNanos >= 0)) {
       removed = true;
       membership.remove(
           "left",
@@ -204,8 +204,8 @@ final class Member implements Membership.Listener, Deliveries.Session {
    *
    * @param mayReturn the group keeps the partitions for the resume window
    */
-  void gone(boolean mayReturn) {
-    deliveries.close();
+  void disconnected(boolean mayReturn) {
+    sender.close();
     membership.end();
     if (removed) {
       return;
@@ -217,17 +217,17 @@ final class Member implements Membership.Listener, Deliveries.Session {
     }
   }
 
-  /** The transport takes more. */
+  /** The transport can take more messages. */
   void ready() {
-    deliveries.goOn();
+    sender.resume();
   }
 
   /** To be called a few times a second. */
   void tick() {
-    ownership.tick();
+    assignment.tick();
     progress.tick();
     if (!leaving) {
-      commits.passOver();
+      commits.commitSkipped();
     }
     leaveIfSettled();
     if (!leaving && !removed && progress.isBeyondLimit()) {
@@ -242,10 +242,10 @@ final class Member implements Membership.Listener, Deliveries.Session {
         () ->
             stream.fail(
                 GroupErrors.memberFenced(
-                    parts.terms().getGroup(), parts.terms().getMemberId(), "stalled")));
+                    context.options().getGroup(), context.options().getMemberId(), "stalled")));
   }
 
-  /** Bytes of what the client asked for and has no answer to. */
+  /** Bytes of the client's unanswered commits. */
   long unansweredBytes() {
     return commits.waitingBytes();
   }
@@ -262,27 +262,27 @@ final class Member implements Membership.Listener, Deliveries.Session {
 
   @Override
   public void changed(WatchMemberResponse view) {
-    deliveries.pauseGroup(view.getPaused());
+    sender.pauseGroup(view.getPaused());
     progress.pauseGroup(view.getPaused());
-    ownership.follow(view);
+    assignment.follow(view);
   }
 
   @Override
   public void renewed() {
-    deliveries.goOn();
+    sender.resume();
   }
 
   @Override
   public void notRenewed(BrokerError error) {
     progress.reportAgain();
-    if (parts.broker().isCutOff()) {
+    if (context.broker().isCutOff()) {
       // The client comes back through another broker, which reaches the coordinator.
       stream.fail(error);
     }
   }
 
   @Override
-  public void commanded() {
+  public void commandAnswered() {
     leaveIfSettled();
     stream.answered();
   }
@@ -297,12 +297,12 @@ final class Member implements Membership.Listener, Deliveries.Session {
 
   @Override
   public int partitionCount() {
-    return Math.max(1, ownership.partitions().size());
+    return Math.max(1, assignment.partitions().size());
   }
 
   @Override
-  public void kept(OwnedPartition partition) {
-    ownership.kept(partition);
+  public void promiseSettled(OwnedPartition partition) {
+    assignment.announceRevocation(partition);
     leaveIfSettled();
   }
 

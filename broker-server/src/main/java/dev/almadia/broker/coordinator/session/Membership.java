@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator.session;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.core.MemberCommands;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.DeliveryReport;
@@ -15,20 +16,21 @@ import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.RemoveGroupMember;
 import dev.almadia.internal.v1.WatchMemberRequest;
 import dev.almadia.internal.v1.WatchMemberResponse;
+import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.ErrorReason;
+import io.grpc.Context;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's place in its group: one watch after the other renews it and brings the news, and the
- * member's commands go out one by one. In the session's synchronization context.
+ * A member's link to its coordinator. Consecutive watches renew the lease and return the
+ * assignment; commands are sent one at a time. Stream executor only.
  *
- * <p><b>Lease.</b> The coordinator gives a member's partitions away when it has not heard of it for
- * 6 s. So this side stops sending records 4 s after it sent the last watch that was answered: what
- * the coordinator heard, it heard later than that. A watch takes 1.5 s, so that a renewal is in
- * time though it counts from when it was sent.
+ * <p><b>Lease.</b> The coordinator reassigns a member's partitions after 6 s of silence. The
+ * session stops sending records 4 s after it sent the last answered watch, which the coordinator
+ * can only have received later. A watch takes 1.5 s, so the next renewal arrives in time.
  *
  * <pre>
  *   watch 1 sent 0.0, answered 1.5    held until 4.0
@@ -40,18 +42,18 @@ final class Membership {
   private static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(4_000);
   private static final int WATCH_MS = 1_500;
 
-  /** How long a member that goes tries to say so. */
-  private static final long FAREWELL_NANOS = TimeUnit.SECONDS.toNanos(10);
+  /** How long the command that reports a leave or disconnect is retried. */
+  private static final long LAST_COMMAND_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Hears of the membership, in the synchronization context. */
+  /** Callbacks, on the stream executor. */
   interface Listener {
-    /** What the next watch says of deliveries. */
+    /** The delivery reports for the next watch. */
     List<DeliveryReport> reports();
 
-    /** Whether the member holds records and gives no sign. */
+    /** Whether the client has uncommitted records and has been silent for too long. */
     boolean isStalled();
 
-    /** What the member has now, if that has changed; {@link #renewed} follows. */
+    /** The assignment has changed; {@link #renewed} follows. */
     void changed(WatchMemberResponse view);
 
     /** The membership is renewed. */
@@ -61,52 +63,59 @@ final class Membership {
     void notRenewed(BrokerError error);
 
     /** A command was answered. */
-    void commanded();
+    void commandAnswered();
 
     /** The membership is over. */
     void over(BrokerError error);
   }
 
-  private final SessionParts parts;
+  private final SessionContext context;
+  private final StreamExecutor executor;
+  private final ConsumeOpen options;
   private final GroupCalls calls;
-  private final GroupChanges changes;
+  private final Context callContext;
+  private final GroupCommandSender changes;
   private final Listener listener;
   private final String memberId;
   private final long epoch;
   private final MemberCommands commands;
-  private long revision;
-  private boolean renewedOnce;
-  private long renewedNanos;
-  // Set in the synchronization context; read where a command is tried again.
+  private long revision; // of the last assignment seen
+  private boolean renewedOnce; // a watch has been answered
+  private long renewedNanos; // when the last answered watch was sent
+
+  // Set on the stream executor; read where a command is tried again.
   private volatile boolean ended;
 
-  Membership(SessionParts parts, GroupCalls calls, long epoch, Listener listener) {
-    this.parts = parts;
+  Membership(SessionContext context, GroupCalls calls, long epoch, Listener listener) {
+    this.context = context;
+    this.executor = context.executor();
+    this.options = context.options();
     this.calls = calls;
-    this.changes = new GroupChanges(parts.broker(), calls);
+    this.callContext = context.call().context();
+    this.changes = new GroupCommandSender(context.broker(), calls);
     this.listener = listener;
-    this.memberId = parts.terms().getMemberId();
+    this.memberId = options.getMemberId();
     this.epoch = epoch;
-    this.commands = new MemberCommands(parts.terms().getGroup(), memberId, epoch);
+    this.commands = new MemberCommands(options.getGroup(), memberId, epoch);
   }
 
   /**
-   * Whether the member's partitions are certainly still its own. Not after the end: reads of a call
-   * that is over are answered at once, and would be repeated without a pause.
+   * Whether the member certainly still owns its partitions. False after {@link #end}: reads of a
+   * cancelled call return at once and would repeat in a busy loop.
    */
-  boolean isHeld() {
-    return !ended && renewedOnce && parts.nanoTime() - renewedNanos < LEASE_NANOS;
+  boolean hasLease() {
+    return !ended && renewedOnce && context.nanoTime() - renewedNanos < LEASE_NANOS;
   }
 
-  /** Renews, and goes on doing so until the end. */
+  /** Renews the lease repeatedly until {@link #end}. */
   void watch() {
     if (ended) {
       return;
     }
-    long sentNanos = parts.nanoTime();
+    long sentNanos = context.nanoTime();
     WatchMemberRequest request =
         WatchMemberRequest.newBuilder()
-            .setGroup(parts.terms().getGroup())
+            .setGroup(options.getGroup())
             .setMemberId(memberId)
             .setMemberEpoch(epoch)
             .setKnownRevision(revision)
@@ -114,14 +123,11 @@ final class Membership {
             .addAllReports(listener.reports())
             .setStalled(listener.isStalled())
             .build();
-    parts
-        .call()
-        .context()
-        .run(
-            () ->
-                Later.whenDone(
-                    calls.watch(request),
-                    (answer, thrown) -> parts.enter(() -> watched(sentNanos, answer, thrown))));
+    callContext.run(
+        () ->
+            Later.whenDone(
+                calls.watch(request),
+                (answer, thrown) -> executor.handOff(() -> watched(sentNanos, answer, thrown))));
   }
 
   private void watched(
@@ -136,7 +142,7 @@ final class Membership {
         return;
       }
       listener.notRenewed(error);
-      parts.afterPause(this::watch);
+      executor.afterBackoff(this::watch);
     } else if (answer.hasFailure()) {
       listener.over(Statuses.errorOf(answer.getFailure()));
     } else {
@@ -151,33 +157,35 @@ final class Membership {
     }
   }
 
-  /** Commits; see {@link MemberCommands#commit}. Leaves with {@link #pump}. */
+  /** Queues a commit for {@link #flush}; see {@link MemberCommands#commit}. */
   void commit(List<OffsetToCommit> offsets, Consumer<List<OffsetResult>> answer) {
     commands.commit(offsets, answer);
   }
 
-  /** Lets a partition go; see {@link MemberCommands#letGo}. Leaves with {@link #pump}. */
-  void letGo(long sessionId, Consumer<GroupResult> answer) {
+  /** Queues the release of a partition for {@link #flush}. */
+  void release(long sessionId, Consumer<GroupResult> answer) {
     commands.letGo(sessionId, answer);
   }
 
   /** Sends the next command, unless one is under way. */
-  void pump() {
+  void flush() {
     GroupCommand command = ended ? null : commands.next();
     if (command == null) {
       return;
     }
     Later.whenDone(
         changes.change(command, () -> !ended),
-        result -> parts.enter(() -> commanded(() -> commands.done(result))),
-        error -> parts.enter(() -> commanded(() -> commands.failed(Statuses.toFailure(error)))));
+        result -> executor.handOff(() -> commandAnswered(() -> commands.done(result))),
+        error ->
+            executor.handOff(
+                () -> commandAnswered(() -> commands.failed(Statuses.toFailure(error)))));
   }
 
-  private void commanded(Runnable answer) {
+  private void commandAnswered(Runnable answer) {
     if (!ended) {
       answer.run();
-      pump();
-      listener.commanded();
+      flush();
+      listener.commandAnswered();
     }
   }
 
@@ -186,9 +194,9 @@ final class Membership {
     return commands.isEmpty();
   }
 
-  /** Takes the member out of the group. What follows runs in the synchronization context. */
+  /** Removes the member from the group, then runs {@code next} on the stream executor. */
   void remove(String cause, Runnable next) {
-    farewell(
+    sendLast(
         GroupCommand.newBuilder()
             .setRemove(
                 RemoveGroupMember.newBuilder()
@@ -198,34 +206,34 @@ final class Membership {
         next);
   }
 
-  /** Ends all of this. No call that is under way has any more effect here. */
+  /** Stops watching and sending. Responses to calls in flight are ignored. */
   void end() {
     ended = true;
   }
 
   /**
-   * Says that the stream broke: the partitions wait for the resume window. What the client has
-   * committed and nobody has sent yet still counts; but what the broker was to commit before it
-   * sends records does not, because they are not sent.
+   * Reports a broken stream; the group keeps the partitions for the resume window. The client's
+   * queued commits are still sent. Queued at-most-once commits are dropped, because their records
+   * were not delivered.
    */
   void away() {
     GroupCommand rest = commands.rest();
-    if (rest != null && !parts.isAtMostOnce()) {
+    if (rest != null && !context.isAtMostOnce()) {
       var unused = changes.change(rest, () -> false);
     }
-    farewell(
+    sendLast(
         GroupCommand.newBuilder()
             .setAway(MemberAway.newBuilder().setMemberId(memberId).setMemberEpoch(epoch)),
         () -> {});
   }
 
-  private void farewell(GroupCommand.Builder command, Runnable next) {
-    long beganNanos = parts.nanoTime();
-    // If it fails, nobody hears of the member from now on, and so its coordinator takes it out.
+  private void sendLast(GroupCommand.Builder command, Runnable next) {
+    long beganNanos = context.nanoTime();
+    // If this fails, the coordinator removes the member when its lease expires.
     Later.whenDone(
         changes.change(
-            command.setGroup(parts.terms().getGroup()).build(),
-            () -> parts.nanoTime() - beganNanos < FAREWELL_NANOS),
-        (result, thrown) -> parts.enter(next));
+            command.setGroup(options.getGroup()).build(),
+            () -> context.nanoTime() - beganNanos < LAST_COMMAND_NANOS),
+        (result, thrown) -> executor.handOff(next));
   }
 }

@@ -2,31 +2,38 @@
 package dev.almadia.broker.coordinator.session;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
+import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.Later;
-import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.broker.routing.Retryable;
+import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.v1.Position;
-import dev.almadia.v1.ResolveOffsetsRequest;
 import dev.almadia.v1.ResolvedOffset;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Finds the offset of a position in one partition, however long that takes. In the session's
- * synchronization context, and so are the replies.
+ * Resolves a position in one partition, retrying without a time limit. Calls and callbacks run on
+ * the stream executor.
  */
 final class OffsetFinder {
-  private final SessionParts parts;
+  private final SessionContext context;
+  private final StreamExecutor executor;
+  private final ResolveOffsetsHandler resolver;
 
-  OffsetFinder(SessionParts parts) {
-    this.parts = parts;
+  OffsetFinder(SessionContext context) {
+    this.context = context;
+    this.executor = context.executor();
+    this.resolver = context.reads().offsets();
   }
 
   /**
-   * Finds it.
+   * Starts a look-up.
    *
-   * @param wanted asked before each reply and each repetition; if not, nothing more comes
-   * @param failed hears of what does not pass
+   * @param wanted checked before each callback and retry; false ends the look-up
+   * @param failed gets an error that is not retryable
    */
   void find(
       GroupSource source,
@@ -34,15 +41,9 @@ final class OffsetFinder {
       BooleanSupplier wanted,
       Consumer<ResolvedOffset> found,
       Consumer<BrokerError> failed) {
-    ResolveOffsetsRequest request =
-        ResolveOffsetsRequest.newBuilder()
-            .setTopic(source.getTopic())
-            .addPartitions(source.getPartition())
-            .setPosition(position)
-            .build();
     Consumer<Runnable> ifWanted =
         step ->
-            parts.enter(
+            executor.handOff(
                 () -> {
                   if (wanted.getAsBoolean()) {
                     step.run();
@@ -50,23 +51,17 @@ final class OffsetFinder {
                 });
     Consumer<BrokerError> refused =
         error -> {
-          if (SessionParts.mayPass(error)) {
-            parts.afterPause(
+          if (Retryable.isForRepeatable(error)) {
+            executor.afterBackoff(
                 () -> ifWanted.accept(() -> find(source, position, wanted, found, failed)));
           } else {
             ifWanted.accept(() -> failed.accept(error));
           }
         };
+    CallContext call = context.call().about(source.getTopicId());
     Later.whenDone(
-        parts.reads().resolve(request, parts.call().about(source.getTopicId())),
-        answer -> {
-          ResolvedOffset offset = answer.getOffsets(0);
-          if (offset.hasFailure()) {
-            refused.accept(Statuses.errorOf(offset.getFailure()));
-          } else {
-            ifWanted.accept(() -> found.accept(offset));
-          }
-        },
+        resolver.resolveAll(source.getTopic(), List.of(source.getPartition()), position, call),
+        offsets -> ifWanted.accept(() -> found.accept(offsets.get(0))),
         refused);
   }
 }

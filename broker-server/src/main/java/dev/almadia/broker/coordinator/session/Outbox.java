@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.session;
 
+import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * What a session has to say, in order, until the transport takes it. Records do not wait here: they
- * are sent only while nothing does. So a client that does not read holds no more than what was said
- * of partitions that it knows, and what it asked for itself. One thread at a time.
+ * Queues a session's control messages until the transport takes them. Records are sent only while
+ * this queue is empty. So for a client that does not read, it holds only messages about partitions
+ * that the client knows and responses to its requests. One thread at a time.
  */
 final class Outbox {
-  private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
-
   private record Waiting(long sessionId, OpaqueConsumeResponse message) {}
 
   private final ServerCallStreamObserver<OpaqueConsumeResponse> out;
@@ -27,13 +24,13 @@ final class Outbox {
     this.out = out;
   }
 
-  /** Says something that is about no single partition. */
-  void say(OpaqueConsumeResponse message) {
-    say(0, message);
+  /** Sends or queues a message about the whole session. */
+  void send(OpaqueConsumeResponse message) {
+    send(0, message);
   }
 
-  /** Says something about a partition. */
-  void say(long sessionId, OpaqueConsumeResponse message) {
+  /** Sends or queues a message about one partition. */
+  void send(long sessionId, OpaqueConsumeResponse message) {
     if (ended) {
       return;
     }
@@ -42,7 +39,7 @@ final class Outbox {
     flush();
   }
 
-  /** Gives the transport what it takes. */
+  /** Sends queued messages while the transport is ready. */
   void flush() {
     while (!waiting.isEmpty() && out.isReady()) {
       push();
@@ -52,10 +49,10 @@ final class Outbox {
   private void push() {
     OpaqueConsumeResponse message = waiting.remove().message();
     waitingBytes -= message.getSerializedSize();
-    quietly(() -> out.onNext(message));
+    Answers.quietly(() -> out.onNext(message));
   }
 
-  /** Whether something that is given now leaves at once. */
+  /** Whether a message would be sent at once. */
   boolean isOpen() {
     return !ended && waiting.isEmpty() && out.isReady();
   }
@@ -64,46 +61,37 @@ final class Outbox {
     return waitingBytes;
   }
 
-  /** Whether the client has not heard yet that it has this partition. */
-  boolean isUntold(long sessionId) {
+  /** Whether the partition's {@code assigned} message is still queued. */
+  boolean isAssignmentQueued(long sessionId) {
     return waiting.stream()
         .anyMatch(one -> one.sessionId() == sessionId && one.message().hasAssigned());
   }
 
-  /** Takes back all that was to be said of a partition. */
-  void takeBack(long sessionId) {
+  /** Drops all queued messages about a partition. */
+  void discard(long sessionId) {
     waiting.removeIf(one -> one.sessionId() == sessionId);
     waitingBytes = waiting.stream().mapToLong(one -> one.message().getSerializedSize()).sum();
   }
 
-  /** Ends the stream behind all that waits: it is little, and the transport gets it at once. */
+  /** Hands the few queued messages to the transport, ready or not, and ends the stream. */
   void complete() {
     while (!waiting.isEmpty()) {
       push();
     }
     ended = true;
-    quietly(out::onCompleted);
+    Answers.quietly(out::onCompleted);
   }
 
-  /** Ends the stream with a status. What waits is lost, as it would be if the stream broke. */
+  /** Ends the stream with a status. Queued messages are lost, as on a broken stream. */
   void fail(Throwable status) {
     close();
-    quietly(() -> out.onError(status));
+    Answers.quietly(() -> out.onError(status));
   }
 
-  /** Nobody listens any more. */
+  /** Drops queued and future messages. */
   void close() {
     ended = true;
     waiting.clear();
     waitingBytes = 0;
-  }
-
-  /** The client may be gone, which others hear of in their own way. */
-  private static void quietly(Runnable step) {
-    try {
-      step.run();
-    } catch (RuntimeException e) {
-      LOG.debug("the client is gone", e);
-    }
   }
 }

@@ -2,24 +2,24 @@
 package dev.almadia.broker.coordinator.session;
 
 import dev.almadia.broker.coordinator.core.Credit;
+import dev.almadia.broker.partition.read.PartitionPoller;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.MemberPartition;
 import dev.almadia.v1.RevokeReason;
 import dev.almadia.v1.WaitReason;
-import io.grpc.Context;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition that the member has, from when the coordinator gave it until it is let go or taken
- * away. Holds what is known and changes nothing outside. In the session's synchronization context.
+ * The state of one partition of a member, from its assignment until it is released or lost. Stream
+ * executor only.
  *
  * <pre>
- *   STARTING  its start is looked for and committed; the client does not know of it
- *   READING   assigned: records are sent
- *   REVOKING  to go to another member: no more records, the client finishes what it has
- *   LET_GO    nothing of it counts any more here; the coordinator is being told
+ *   STARTING  the start offset is being resolved and committed; the client is not told yet
+ *   READING   records are sent
+ *   REVOKING  no more records are sent; the client finishes those that it has
+ *   RELEASED  the ownership has ended; the coordinator is being told
  *
- *   STARTING -> READING -> REVOKING -> LET_GO, and any -> LET_GO
+ *   STARTING -> READING -> REVOKING -> RELEASED, and any -> RELEASED
  * </pre>
  */
 final class OwnedPartition {
@@ -28,7 +28,7 @@ final class OwnedPartition {
     STARTING,
     READING,
     REVOKING,
-    LET_GO
+    RELEASED
   }
 
   private static final long NONE = -1;
@@ -38,45 +38,45 @@ final class OwnedPartition {
   private Phase phase = Phase.STARTING;
 
   // Offsets.
-  private long nextOffset;
-  private long passedFrom;
-  private long highWatermark;
-  private boolean endKnown;
-  private long commitMax;
-  private long committedOffset;
-  private long deliveredOffset;
+  private long nextOffset; // next offset to send
+  private long skippedFrom; // no records for the client lie between this offset and nextOffset
+  private long highWatermark; // never falls; an estimate until endKnown
+  private boolean endKnown; // the leader has reported a high watermark
+  private long commitMax; // highest nextOffset so far, by delivery or seek
+  private long committedOffset; // highest commit that the coordinator confirmed
+  private long deliveredOffset; // highest end of a sent piece; at most commitMax
+  private long uncommittedSinceNanos; // when deliveredOffset last rose above committedOffset
   private final FilteredGaps gaps = new FilteredGaps();
-  private long heldSinceNanos;
 
-  // What is being read. Another place to read from is another round: older answers do not count.
-  private int round;
-  private boolean busy;
-  private Context.@Nullable CancellableContext reading;
-  private @Nullable HeldBatches held;
-  private HeldBatches.@Nullable Piece promised;
+  // Reading.
+  private final PartitionPoller poller;
+  private int round; // rises with each restart; an older seek's result is ignored
+  private @Nullable BufferedBatches buffered; // read and unsent; never empty
+  private BufferedBatches.@Nullable Piece promised; // at most once: commit begun, not sent yet
 
-  // What stands in the way.
-  private boolean paused;
-  private boolean stuck;
-  private boolean seeking;
-  private long soughtOffset = NONE;
-  private boolean failing;
-  private long failingSinceNanos;
+  // Obstacles to delivery.
+  private boolean paused; // by the client
+  private boolean halted; // by an error, until the client seeks
+  private boolean seeking; // a seek has begun and is not complete
+  private long seekOffset = NONE; // target of that seek, once resolved
   private final Credit credit = new Credit();
 
   // Revocation.
   private RevokeReason revokeReason = RevokeReason.REVOKE_REASON_UNSPECIFIED;
-  private long revokeUntilNanos;
-  private boolean told;
-  private boolean lost;
+  private long revokeUntilNanos; // REVOKING: the client's deadline
+  private boolean told; // RELEASED: the client knew the partition
+  private boolean lost; // RELEASED: the client did not release it itself
 
-  // What was said last, to the client and to the coordinator.
-  private WaitReason saidReason = WaitReason.WAIT_REASON_UNSPECIFIED;
-  private long saidNanos;
-  private long reportedOffset = -1;
+  // The last message to the client.
+  private WaitReason sentReason = WaitReason.WAIT_REASON_UNSPECIFIED;
+  private long sentNanos;
+
+  // The last report to the coordinator.
+  private long reportedOffset = -1; // -1 forces a new report
   private WaitReason reportedReason = WaitReason.WAIT_REASON_UNSPECIFIED;
 
-  OwnedPartition(MemberPartition given, boolean paused) {
+  OwnedPartition(MemberPartition given, PartitionPoller poller, boolean paused) {
+    this.poller = poller;
     this.sessionId = given.getPartitionSessionId();
     this.source = given.getSource();
     this.paused = paused;
@@ -98,7 +98,7 @@ final class OwnedPartition {
     return phase == wanted;
   }
 
-  private void turnTo(Phase next) {
+  private void transitionTo(Phase next) {
     if (next.compareTo(phase) <= 0 || (next == Phase.REVOKING && phase != Phase.READING)) {
       throw new IllegalStateException(
           "partition session " + sessionId + ": " + phase + " to " + next);
@@ -107,24 +107,24 @@ final class OwnedPartition {
   }
 
   /**
-   * Its start is committed: it is the client's now.
+   * Hands the partition to the client; its start offset is committed.
    *
-   * @param end of what is readable, about
+   * @param end an estimate of the high watermark
    */
   void assign(long startOffset, long end, long nowNanos) {
-    turnTo(Phase.READING);
+    transitionTo(Phase.READING);
     nextOffset = startOffset;
-    passedFrom = startOffset;
+    skippedFrom = startOffset;
     committedOffset = startOffset;
     deliveredOffset = startOffset;
     commitMax = startOffset;
     highWatermark = end;
-    saidNanos = nowNanos;
+    sentNanos = nowNanos;
   }
 
-  /** The client is to let it go until then. */
+  /** Starts a revocation; the client must release the partition by the deadline. */
   void revoke(RevokeReason reason, long untilNanos) {
-    turnTo(Phase.REVOKING);
+    transitionTo(Phase.REVOKING);
     revokeReason = reason;
     revokeUntilNanos = untilNanos;
   }
@@ -138,13 +138,13 @@ final class OwnedPartition {
   }
 
   /**
-   * Nothing more is done with it.
+   * Ends the ownership.
    *
-   * @param tellClient the client knows of it, and so has to hear that it is gone
-   * @param lostNow the client had not let it go
+   * @param tellClient the client knows the partition and must get {@code revoked}
+   * @param lostNow the client did not release it
    */
-  void letGo(boolean tellClient, boolean lostNow, RevokeReason reason) {
-    turnTo(Phase.LET_GO);
+  void release(boolean tellClient, boolean lostNow, RevokeReason reason) {
+    transitionTo(Phase.RELEASED);
     told = tellClient;
     lost = lostNow;
     revokeReason = reason;
@@ -170,54 +170,54 @@ final class OwnedPartition {
     return highWatermark;
   }
 
-  /** What may be committed at most: what was sent, or where the client went itself. */
+  /** The highest offset that the client may commit. */
   long commitMax() {
     return commitMax;
   }
 
-  /** Reads on from there. */
-  void goTo(long offset) {
+  /** Sets the next offset to send. */
+  void moveTo(long offset) {
     nextOffset = offset;
-    passedFrom = offset;
+    skippedFrom = offset;
     commitMax = Math.max(commitMax, offset);
   }
 
-  /** Reads on from there; nothing before it is for the client. */
-  void pass(long offset) {
-    long from = passedFrom;
-    goTo(Math.max(nextOffset, offset));
-    passedFrom = from;
+  /** Advances over a range that holds no records for the client. */
+  void skipTo(long offset) {
+    long from = skippedFrom;
+    moveTo(Math.max(nextOffset, offset));
+    skippedFrom = from;
   }
 
   /**
-   * Whether all that the client got is committed, and behind it there was nothing for it up to
-   * {@link #nextOffset}: that can be committed without it.
+   * Whether all delivered records are committed and a skipped range follows them. The broker can
+   * then commit {@link #nextOffset} itself.
    */
-  boolean hasPassedMore() {
-    return phase == Phase.READING && committedOffset >= passedFrom && committedOffset < nextOffset;
+  boolean canCommitSkipped() {
+    return phase == Phase.READING && committedOffset >= skippedFrom && committedOffset < nextOffset;
   }
 
-  /** What its leader says is readable. */
-  void sawEnd(long end) {
+  /** Records the high watermark that the leader reported. */
+  void updateHighWatermark(long end) {
     endKnown = true;
     highWatermark = Math.max(highWatermark, end);
   }
 
-  /** The records of a piece are the client's. */
-  void delivered(HeldBatches.Piece piece, long nowNanos) {
-    if (!holdsRecords()) {
-      heldSinceNanos = nowNanos;
+  /** Records that a piece was sent. */
+  void delivered(BufferedBatches.Piece piece, long nowNanos) {
+    if (!hasUncommitted()) {
+      uncommittedSinceNanos = nowNanos;
     }
-    goTo(piece.nextOffset());
+    moveTo(piece.nextOffset());
     gaps.add(piece);
     deliveredOffset = Math.max(deliveredOffset, piece.nextOffset());
-    saidNanos = nowNanos;
+    sentNanos = nowNanos;
     if (!isCaughtUp()) {
-      saidReason = WaitReason.WAIT_REASON_UNSPECIFIED;
+      sentReason = WaitReason.WAIT_REASON_UNSPECIFIED;
     }
   }
 
-  /** What the client has processed if it has processed all before this offset. */
+  /** Extends the client's commit over filtered records that follow it. */
   long toCommit(long offset) {
     return gaps.committed(offset);
   }
@@ -227,13 +227,13 @@ final class OwnedPartition {
   }
 
   /** Whether the client has records that it has not committed. */
-  boolean holdsRecords() {
+  boolean hasUncommitted() {
     return deliveredOffset > committedOffset;
   }
 
-  /** Since when it holds records without a break. */
-  long heldSinceNanos() {
-    return heldSinceNanos;
+  /** Since when the client has continuously had uncommitted records. */
+  long uncommittedSinceNanos() {
+    return uncommittedSinceNanos;
   }
 
   boolean isCaughtUp() {
@@ -242,77 +242,54 @@ final class OwnedPartition {
 
   // ---- reading
 
-  /** Whether the next fetch may start, as far as this partition is concerned. */
+  /** Whether this partition's state allows the next read. */
   boolean wantsRecords() {
-    return maySend() && !busy && held == null;
+    return maySend() && !poller.isBusy() && buffered == null;
   }
 
-  /** Whether records of it may be sent, as far as this partition is concerned. */
+  /** Whether this partition's state allows sending records. */
   boolean maySend() {
     return phase == Phase.READING
         && promised == null
         && !paused
-        && !stuck
+        && !halted
         && !seeking
         && (!credit.isGranted() || credit.isOpen());
   }
 
-  /** A fetch begins, or a pause before the next one. */
-  void busy() {
-    busy = true;
-  }
-
-  void idle() {
-    busy = false;
-  }
-
-  boolean isBusy() {
-    return busy;
+  PartitionPoller poller() {
+    return poller;
   }
 
   int round() {
     return round;
   }
 
-  /** Ends what is being read: whatever it brings does not count. */
+  /** Cancels the read or seek in progress and drops the buffer. */
   void restart() {
     round++;
-    held = null;
-    Context.CancellableContext before = reading;
-    reading = null;
-    if (before != null) {
-      before.cancel(null);
-    }
+    buffered = null;
+    poller.reset();
   }
 
-  /** In which its fetches run, so that {@link #restart} ends them. */
-  Context reading(Context call) {
-    Context.CancellableContext present = reading;
-    if (present == null) {
-      present = call.withCancellation();
-      reading = present;
-    }
-    return present;
+  @Nullable BufferedBatches buffered() {
+    return buffered;
   }
 
-  @Nullable HeldBatches held() {
-    return held;
+  void buffer(@Nullable BufferedBatches batches) {
+    buffered = batches;
   }
 
-  void hold(@Nullable HeldBatches batches) {
-    held = batches;
-  }
-
-  /** Records whose end is being committed, or is: they are sent whatever comes, or never. */
-  HeldBatches.@Nullable Piece promised() {
+  /** The at-most-once piece whose commit has begun. Only this session can still deliver it. */
+  BufferedBatches.@Nullable Piece promised() {
     return promised;
   }
 
-  void promise(HeldBatches.@Nullable Piece piece) {
+  void promise(BufferedBatches.@Nullable Piece piece) {
     promised = piece;
   }
 
-  // ---- what stands in the way
+  // ---- obstacles to delivery
 
   boolean isPaused() {
     return paused;
@@ -322,82 +299,68 @@ final class OwnedPartition {
     paused = now;
   }
 
-  /** It cannot be read on until the client seeks. */
-  void stick() {
-    stuck = true;
+  /** Stops reading until the client seeks. */
+  void halt() {
+    halted = true;
     seeking = false;
   }
 
-  /** The client wants to go elsewhere, and where that is has to be found. */
+  /** Starts a seek whose offset is not resolved yet. */
   void seek() {
     restart();
-    stuck = false;
+    halted = false;
     seeking = true;
-    soughtOffset = NONE;
-    failing = false;
+    seekOffset = NONE;
   }
 
-  /** That is where the client wants to go. */
-  void sought(long offset) {
-    soughtOffset = offset;
+  /** Sets the resolved offset of the seek. */
+  void seekResolved(long offset) {
+    seekOffset = offset;
   }
 
-  /** Goes there, if that is known and nothing promised has to be sent first. */
-  boolean maybeArrive() {
-    if (soughtOffset == NONE || promised != null || phase != Phase.READING) {
+  /** Completes the seek if its offset is resolved and no promised piece is unsent. */
+  boolean maybeCompleteSeek() {
+    if (seekOffset == NONE || promised != null || phase != Phase.READING) {
       return false;
     }
-    goTo(soughtOffset);
+    moveTo(seekOffset);
     gaps.forget();
-    soughtOffset = NONE;
+    seekOffset = NONE;
     seeking = false;
     return true;
   }
 
-  /** It could not be read. Returns for how long that has been so, in nanoseconds. */
-  long failed(long nowNanos) {
-    if (!failing) {
-      failing = true;
-      failingSinceNanos = nowNanos;
-    }
-    return nowNanos - failingSinceNanos;
-  }
-
-  void worked() {
-    failing = false;
-  }
-
-  /** Whether it is not known where to read on, or reads fail. */
+  /** Whether reads fail or the next offset is unknown. */
   boolean cannotBeRead() {
-    return failing || stuck || seeking;
+    return poller.isFailing() || halted || seeking;
   }
 
-  /** What the client allows for this partition alone; counts only if it ever granted some. */
+  /** The credit for this partition alone; it applies only once the client has granted some. */
   Credit credit() {
     return credit;
   }
 
-  // ---- what was said
+  // ---- progress and reports
 
-  WaitReason saidReason() {
-    return saidReason;
+  WaitReason sentReason() {
+    return sentReason;
   }
 
-  long saidNanos() {
-    return saidNanos;
+  long sentNanos() {
+    return sentNanos;
   }
 
-  void said(WaitReason reason, long nowNanos) {
-    saidReason = reason;
-    saidNanos = nowNanos;
+  void progressSent(WaitReason reason, long nowNanos) {
+    sentReason = reason;
+    sentNanos = nowNanos;
   }
 
-  /** Whether the coordinator does not know this yet; it does from now on. */
-  boolean isNews(WaitReason reason) {
-    boolean isNews = reportedOffset != nextOffset || reportedReason != reason;
+  /** Notes a report to the coordinator; returns whether it differs from the previous one. */
+  boolean updateReport(WaitReason reason) {
+    boolean changed = reportedOffset != nextOffset || reportedReason != reason;
     reportedOffset = nextOffset;
     reportedReason = reason;
-    return isNews;
+    return changed;
   }
 
   void forgetReport() {

@@ -113,8 +113,7 @@ public final class OpenProducerHandler {
         return Decision.refuse(Errors.partitionNotFound(topic.name(), partition, count));
       }
     }
-    BrokerError badList = ResolveOffsetsHandler.refusalOf(partitions);
-    return badList == null ? Decision.ok() : Decision.refuse(badList);
+    return ResolveOffsetsHandler.checkDistinct(partitions);
   }
 
   private ProducerEpochEntry firstTry(OpenProducerRequest request) {

@@ -7,11 +7,11 @@ import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.shard.GroupView;
 
 /**
- * What lies between a place in a partition and its end. Looks at the first entry and at the headers
- * of a few others, however much it is.
+ * The records between an offset and the end of a partition. Measuring reads the first entry and a
+ * few headers, whatever the backlog's size.
  *
- * @param bytes size of the records as they are stored, about: exact if they are in few entries
- * @param appendTimeMs when the first of them was appended, milliseconds since 1970
+ * @param bytes estimated stored size; exact if there are few entries
+ * @param appendTimeMs append time of the first record, in milliseconds since 1970
  */
 record Backlog(long bytes, long appendTimeMs) {
   /** Headers looked at. */
@@ -28,7 +28,7 @@ record Backlog(long bytes, long appendTimeMs) {
     long index = reader.indexOf(view, offset);
     Entry first = reader.entries(view, index, 1).get(0);
     while (first.kind() != EntryKind.DATA || first.nextOffset() <= offset) {
-      // A remembered cursor may stand before it.
+      // The search stops short of an entry that is not on this disk yet.
       first = reader.entries(view, first.index() + 1, 1).get(0);
     }
     StoredBatches.Stored batch = StoredBatches.read(first.payload());
@@ -37,7 +37,7 @@ record Backlog(long bytes, long appendTimeMs) {
     return new Backlog(firstBytes + bytesOf(view, first.index() + 1, reader), batch.appendTimeMs());
   }
 
-  /** Size of the entries from an index on: of some, evenly spread, as if all were like them. */
+  /** Estimates the size of the entries from an index on by evenly spread samples. */
   private static long bytesOf(GroupView view, long fromIndex, LogReader reader) {
     long count = view.commitIndex() - fromIndex + 1;
     // What is committed and not on this disk yet is taken to be like the rest.

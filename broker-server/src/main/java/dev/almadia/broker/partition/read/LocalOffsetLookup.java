@@ -25,13 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds places in partitions that this broker leads. First all leaders are confirmed, then what
- * needs the store is done on the read pool, some partitions at a time. Any thread; nothing blocks.
+ * Resolves positions in partitions that this broker leads. It confirms all leaderships first, then
+ * runs the look-ups that need the store on the read pool. Any thread; nothing blocks.
  */
 public final class LocalOffsetLookup {
   private static final Logger LOG = LoggerFactory.getLogger(LocalOffsetLookup.class);
 
-  /** Partitions done one after the other: few tasks for the pool, and work for all its threads. */
+  /** Partitions per task: the pool gets few tasks, but enough for all its threads. */
   private static final int TASK_PLACES = 50;
 
   private final BrokerContext broker;
@@ -42,7 +42,7 @@ public final class LocalOffsetLookup {
     this.reader = reader;
   }
 
-  /** One answer for each, in their order; never fails. */
+  /** Returns one result per position, in order. The future never fails. */
   CompletableFuture<List<FoundPlace>> find(List<WantedPlace> wanted) {
     Search search = new Search(wanted);
     for (int place = 0; place < wanted.size(); place++) {
@@ -52,7 +52,7 @@ public final class LocalOffsetLookup {
     return search.answer;
   }
 
-  /** A place whose leader is confirmed. */
+  /** A look-up that needs the store, with its leader's confirmed view. */
   private record Stored(int place, GroupView view) {}
 
   /** One call. */
@@ -60,10 +60,10 @@ public final class LocalOffsetLookup {
     private final List<WantedPlace> wanted;
     private final AtomicReferenceArray<FoundPlace> found;
 
-    /** What the store is needed for. */
+    /** Look-ups for the read pool. */
     private final Queue<Stored> stored = new ConcurrentLinkedQueue<>();
 
-    /** One more than leaders are asked, so that it cannot end before all are. */
+    /** Outstanding confirmations, plus one until all have been requested. */
     private final AtomicInteger missing;
 
     private final CompletableFuture<List<FoundPlace>> answer = new CompletableFuture<>();

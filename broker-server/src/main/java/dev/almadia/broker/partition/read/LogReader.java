@@ -23,21 +23,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the committed prefix of a partition that has a replica here: entries still in memory first,
- * else the store. Whatever asks the store blocks, and is for the read pool; {@link #tryCached} does
- * not. Offsets are turned into indexes by the remembered cursor or by the store's search.
+ * Turns the committed entries of a local replica into batches for readers. It reads from the tail
+ * cache first, then from the store. Methods that use the store block and belong on the read pool;
+ * {@link #tryCached} does not block.
  */
 public final class LogReader {
   private static final Logger LOG = LoggerFactory.getLogger(LogReader.class);
 
-  /** Entries fetched at once by a scan that looks into them, in bytes. */
+  /** Bytes of entries that a filtered read loads at once. */
   private static final long SCAN_BYTES = 1 << 20;
 
-  /** What a read with a filter looks at before it ends, in bytes of plain records: some 20 ms. */
+  /** Most bytes of plain records that one filtered read scans; about 20 ms of work. */
   static final long FILTERED_BYTES_MAX = 4 << 20;
 
   private final BrokerContext broker;
-  private final ReadCursors cursors = new ReadCursors();
   private final Executor filterLane;
 
   public LogReader(BrokerContext broker) {
@@ -46,26 +45,27 @@ public final class LogReader {
   }
 
   /**
-   * A thread of the read pool, always only one, for reads with a filter. What holds back other
-   * readers is that they have to take what they read; one whose filter lets nothing pass would read
-   * as fast as it can, on all partitions at once.
+   * Runs all filtered reads, on one thread of the read pool at a time. Flow control slows other
+   * readers, but a filter that matches nothing would scan all partitions at full speed.
    */
   Executor filterLane() {
     return filterLane;
   }
 
   /**
-   * What to read.
+   * The range and limits of a read.
    *
-   * @param offset first record wanted
-   * @param endOffset above offset: first record not wanted
+   * @param offset first record to read
+   * @param index an entry at or shortly before the one that holds the offset; 0 if unknown
+   * @param endOffset exclusive end, above the offset
    * @param recordsMax most records, at least 1
-   * @param bytesMax most bytes of stored batches; at least one record is given
-   * @param codecs what may be given compressed; all else is inflated
-   * @param filter which records are given, null for all
+   * @param bytesMax most bytes of stored batches; at least one record is returned
+   * @param codecs codecs that the reader accepts; other batches are inflated
+   * @param filter selects records; null for all
    */
   record Wanted(
       long offset,
+      long index,
       long endOffset,
       long recordsMax,
       long bytesMax,
@@ -73,21 +73,22 @@ public final class LogReader {
       @Nullable RecordFilter filter) {}
 
   /**
-   * What was read.
+   * The result of a read.
    *
    * @param batches serialized stored batches
-   * @param nextOffset where to read on
-   * @param filteredBytes of plain records that a filter looked at
+   * @param nextOffset offset for the next read
+   * @param nextIndex index for the next read
+   * @param filteredBytes bytes of plain records that the filter scanned
    */
-  record Chunk(List<ByteString> batches, long nextOffset, long filteredBytes) {}
+  record Chunk(List<ByteString> batches, long nextOffset, long nextIndex, long filteredBytes) {}
 
   /**
-   * Reads from memory; null if that is not possible without the store. Any thread.
+   * Reads from the tail cache; null if the read needs the store. Any thread.
    *
-   * @param wanted without a filter: that takes time, even in memory
+   * @param wanted must have no filter, because filtering is slow even in memory
    */
   @Nullable Chunk tryCached(GroupView view, Wanted wanted) {
-    long index = cursors.indexOf(view.groupId(), wanted.offset());
+    long index = wanted.index();
     if (index == 0) {
       return null;
     }
@@ -103,14 +104,15 @@ public final class LogReader {
   }
 
   /**
-   * Reads. Read pool only; with a filter only the thread of {@link #filterLane}. Then it may find
-   * nothing, and has read to the high watermark or looked at {@link #FILTERED_BYTES_MAX}.
+   * Reads on the read pool, or on the {@link #filterLane} with a filter. A filtered read may return
+   * no records once it has reached the high watermark or scanned {@link #FILTERED_BYTES_MAX}.
    *
    * @param wanted from the log start to below the high watermark
    * @throws StoreException CORRUPT, IO, or NOT_FOUND if the log start has passed the offset
    */
   Chunk read(GroupView view, Wanted wanted) {
-    long index = indexOf(view, wanted.offset());
+    long index =
+        wanted.index() >= view.firstIndex() ? wanted.index() : indexOf(view, wanted.offset());
     Collector collector = new Collector(view, wanted, true);
     while (!collector.full && index <= view.commitIndex()) {
       List<Entry> entries = entries(view, index, collector.bytesToRead());
@@ -172,7 +174,7 @@ public final class LogReader {
     try {
       return batch.plain();
     } catch (CodecException e) {
-      // It came like this, past the check at its entry: all replicas have it, a new one would too.
+      // The batch was produced like this. All replicas have it, so replacing this one cannot help.
       String what =
           "the batch at offset " + batch.firstOffset() + " cannot be inflated: " + e.problem();
       LOG.error(what);
@@ -181,9 +183,9 @@ public final class LogReader {
   }
 
   /**
-   * The log may have been cut since the view was taken: then the store finds the offset in the
-   * first entry left, and the reader would miss the records before it without a word. A view with
-   * the new start is out before the store is cut.
+   * Detects a trim since the view was taken. The store would map the offset to the first remaining
+   * entry, and the reader would silently miss records. The view with the new log start is published
+   * before the store is trimmed.
    */
   private void checkStart(long groupId, long offset) {
     GroupView now = broker.groups().view(groupId);
@@ -193,22 +195,16 @@ public final class LogReader {
     }
   }
 
-  private Chunk finish(Collector collector, long nextIndex) {
-    long next = collector.nextOffset;
-    cursors.remember(collector.view.groupId(), next, nextIndex);
-    return new Chunk(collector.batches, next, collector.filteredBytes);
+  private static Chunk finish(Collector collector, long nextIndex) {
+    return new Chunk(collector.batches, collector.nextOffset, nextIndex, collector.filteredBytes);
   }
 
   /**
-   * Index of the entry that holds an offset. Read pool only.
+   * Searches for an entry at or shortly before the one that holds an offset. Read pool only.
    *
    * @param offset from the log start to below the high watermark
    */
   long indexOf(GroupView view, long offset) {
-    long known = cursors.indexOf(view.groupId(), offset);
-    if (known >= view.firstIndex()) {
-      return known;
-    }
     long found = reporting(view, () -> broker.store().indexOfOffset(view.groupId(), offset));
     // 0: the entry is committed and not on this disk yet, so it is behind what is durable here.
     return found == 0 ? Math.max(view.firstIndex(), view.durableIndex() + 1) : found;
@@ -223,12 +219,12 @@ public final class LogReader {
         : cached;
   }
 
-  /** What is known of an entry that is durable here. Read pool only. */
+  /** The header of an entry that is durable here. Read pool only. */
   EntryHeader header(GroupView view, long index) {
     return reporting(view, () -> broker.store().header(view.groupId(), index));
   }
 
-  /** A replica that cannot be read is damaged, and gets replaced. */
+  /** Reports a failed read, so that the damaged replica gets replaced. */
   private <T> T reporting(GroupView view, Supplier<T> read) {
     try {
       return read.get();
@@ -251,9 +247,9 @@ public final class LogReader {
     private boolean full;
 
     /**
-     * Takes nothing yet.
+     * Starts empty.
      *
-     * @param mayInflate else it is full before a batch that would have to be
+     * @param mayInflate if false, collecting stops before a batch that needs inflating
      */
     private Collector(GroupView view, Wanted wanted, boolean mayInflate) {
       this.view = view;
@@ -266,7 +262,7 @@ public final class LogReader {
       return Math.max(1, wanted.bytesMax() - bytes);
     }
 
-    /** How much of the log to get at once: with a filter little of it may be left. */
+    /** Bytes of entries to load at once; a filter may drop most of them. */
     private long bytesToRead() {
       return wanted.filter() == null ? bytesLeft() : SCAN_BYTES;
     }
@@ -275,7 +271,7 @@ public final class LogReader {
       return Math.min(wanted.recordsMax() - records, wanted.endOffset() - nextOffset);
     }
 
-    /** Returns the index at which to go on; that of the last entry if part of it is left. */
+    /** Returns the index to continue at, which is the last entry's if it was taken in part. */
     private long addAll(List<Entry> entries, long from) {
       long index = from;
       for (Entry entry : entries) {
@@ -339,9 +335,7 @@ public final class LogReader {
       records += count;
     }
 
-    /**
-     * Inflates a compressed batch for it, one at a time; it goes out as it is if all of it passes.
-     */
+    /** Inflates and filters one batch. If all its records match, it is sent as stored. */
     private void addPassing(Entry entry, RecordFilter filter) {
       byte[] payload = entry.payload();
       StoredBatches.Stored stored = StoredBatches.read(payload);
@@ -370,7 +364,7 @@ public final class LogReader {
           recordsLeft() <= 0 || bytes >= wanted.bytesMax() || filteredBytes >= FILTERED_BYTES_MAX;
     }
 
-    /** Only as a whole it can be given compressed: a reader gets what it asked for, no more. */
+    /** A batch stays compressed only if the reader asked for all its records. */
     private boolean isWanted(StoredBatches.Stored stored, long recordsLeft) {
       return !stored.compressed()
           || (stored.firstOffset() == nextOffset && stored.count() <= recordsLeft);

@@ -28,12 +28,10 @@ import io.grpc.Deadline;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Finds places in the logs of any partitions at their leaders, with one call per broker that leads
- * some. Partitions without a leader are tried again until the budget ends. Any thread; nothing
- * blocks.
+ * Resolves positions in partitions of any topics, with one call to each broker that leads some of
+ * them. Partitions without a leader are retried until the budget ends. Any thread; nothing blocks.
  */
 public final class OffsetLookup {
   private final Leaders leaders;
@@ -48,26 +46,20 @@ public final class OffsetLookup {
     this.here = here;
   }
 
-  /** Why this is no position, null if it is one. */
-  public static @Nullable BrokerError refusalOf(String field, Position position) {
-    return Positions.refusalOf(field, position);
-  }
-
   /**
-   * A place that is looked for.
+   * A position to resolve.
    *
-   * @param position an offset is taken as it is, also if nothing is there
-   * @param measured whether to say what lies behind it, too
+   * @param position an offset is returned unchanged, even if it is out of range
+   * @param measured whether to measure the {@link Backlog} after it too
    */
   public record Wanted(PartitionOfTopic partition, Position position, boolean measured) {}
 
   /**
-   * Finds them.
+   * Resolves positions.
    *
-   * @param call ends the search when it ends
-   * @param budgetMs how long partitions without a leader are tried again, and how long a broker is
-   *     waited for
-   * @return one for each, in their order, some of which may have failed; the future never fails
+   * @param call cancels the look-up when it ends
+   * @param budgetMs limit for retries without a leader, and for the wait for one broker
+   * @return one result or failure per position, in order; the future never fails
    */
   public CompletableFuture<List<FoundPlace>> find(
       List<Wanted> wanted, Context call, long budgetMs) {
@@ -80,11 +72,9 @@ public final class OffsetLookup {
   }
 
   private static FoundPlace messageOf(Decision<FoundPlace> found) {
-    return found instanceof Decision.Accepted<FoundPlace> there
-        ? there.value()
-        : FoundPlace.newBuilder()
-            .setFailure(Statuses.toFailure(((Decision.Refused<FoundPlace>) found).error()))
-            .build();
+    return found.isRefused()
+        ? FoundPlace.newBuilder().setFailure(Statuses.toFailure(found.error())).build()
+        : found.value();
   }
 
   private static List<Decision<FoundPlace>> decisionsOf(List<FoundPlace> places) {
@@ -97,10 +87,7 @@ public final class OffsetLookup {
         .toList();
   }
 
-  /**
-   * The topic of this name, or why there is none; never fails. One that was created through another
-   * broker a moment ago is waited for.
-   */
+  /** Finds a topic, waiting briefly for one just created elsewhere. The future never fails. */
   public CompletableFuture<Decision<TopicImage>> topic(String name) {
     return topics
         .find(name, CallContext.current())
@@ -109,13 +96,13 @@ public final class OffsetLookup {
                 topic == null ? Decision.refuse(Later.errorOf(thrown)) : Decision.accept(topic));
   }
 
-  /** A call of a broker, for partitions that are led here. */
+  /** Serves another broker's look-up for partitions that this broker leads. */
   public CompletableFuture<FindPlacesResponse> findHere(FindPlacesRequest request) {
     return here.find(request.getPlacesList())
         .thenApply(found -> FindPlacesResponse.newBuilder().addAllPlaces(found).build());
   }
 
-  /** What the leaders are asked. */
+  /** The steps of one look-up. */
   private final class Search implements LeaderFanOut.Steps<FoundPlace> {
     private final List<Wanted> wanted;
     private final Context call;
@@ -157,7 +144,7 @@ public final class OffsetLookup {
           .thenApply(answer -> decisionsOf(answer.getPlacesList()));
     }
 
-    /** A broker that says nothing for so long is given up. */
+    /** The timeout of a forwarded call. */
     private long callMs() {
       Deadline deadline = call.getDeadline();
       return deadline == null

@@ -2,32 +2,25 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Position;
-import org.jspecify.annotations.Nullable;
 
-/** Places in a partition. */
-final class Positions {
+/** Checks positions and resolves them to offsets in a local replica. Any thread. */
+public final class Positions {
   private Positions() {}
 
-  /** Why this is no position, null if it is one. */
-  static @Nullable BrokerError refusalOf(String field, Position position) {
+  /** Checks a position in a request; the error names the field. */
+  public static Decision<Ok> check(String field, Position position) {
     return switch (position.getAtCase()) {
-      case OFFSET ->
-          position.getOffset() < 0
-              ? Errors.invalid(
-                  field + ".offset", String.valueOf(position.getOffset()), "must not be negative")
-              : null;
+      case OFFSET -> ReadChecks.notNegative(field + ".offset", position.getOffset());
       case TAIL_RECORDS ->
-          position.getTailRecords() < 0
-              ? Errors.invalid(
-                  field + ".tail_records",
-                  String.valueOf(position.getTailRecords()),
-                  "must not be negative")
-              : null;
-      case EARLIEST, LATEST, TIMESTAMP_MS, AT_NOT_SET -> null;
+          ReadChecks.notNegative(field + ".tail_records", position.getTailRecords());
+      case EARLIEST, LATEST, TIMESTAMP_MS, AT_NOT_SET -> Decision.ok();
     };
   }
 
@@ -49,22 +42,19 @@ final class Positions {
   }
 
   /**
-   * Why nothing can be read there, null if the offset is from the log start to the end. The
-   * metadata say how many records a reader has lost, so that it can go on knowingly.
+   * Checks that an offset is between the log start and the high watermark. The error's metadata
+   * give the number of lost records, so that a reader can decide to skip them.
    */
-  static @Nullable BrokerError outOfRange(
-      String topic, int partition, long offset, GroupView view) {
+  static Decision<Ok> checkRange(String topic, int partition, long offset, GroupView view) {
     long start = view.logStartOffset();
     long end = view.highWatermark();
-    if (offset >= start && offset <= end) {
-      return null;
-    }
-    return Errors.offsetOutOfRange(topic, partition, offset, start, end);
+    return offset >= start && offset <= end
+        ? Decision.ok()
+        : Decision.refuse(Errors.offsetOutOfRange(topic, partition, offset, start, end));
   }
 
-  /** What a read of the store failed with. */
-  static BrokerError storeFailure(
-      dev.almadia.raft.store.StoreException e, String topic, int partition, int brokerId) {
+  /** The client's error for a failed read of the store. */
+  static BrokerError storeFailure(StoreException e, String topic, int partition, int brokerId) {
     return switch (e.reason()) {
       case CORRUPT ->
           BrokerError.of(
@@ -82,7 +72,7 @@ final class Positions {
               partition,
               "broker_id",
               brokerId);
-      // One that only a newer version can read stops, and others lead.
+      // A replica that only a newer version can read stops, and another one leads.
       case NOT_FOUND, NEWER_VERSION -> Errors.noLeader(topic, partition);
       case IO, WRONG_DIRECTORY, LOCKED ->
           BrokerError.of(

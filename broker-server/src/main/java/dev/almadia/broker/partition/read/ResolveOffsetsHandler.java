@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
@@ -28,12 +29,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * ResolveOffsets: a linearizable read at the leader of each partition, one forwarded call per
- * broker that leads some. Partitions without a leader are tried again, alone, until the call's the
- * budget ends. Any thread may call; nothing blocks.
+ * Handles ResolveOffsets with a linearizable read at each partition's leader. It forwards one call
+ * to each broker that leads some. Only partitions without a leader are retried, until the budget
+ * ends. Any thread may call; nothing blocks.
  */
 public final class ResolveOffsetsHandler {
   private final Leaders leaders;
@@ -48,28 +48,54 @@ public final class ResolveOffsetsHandler {
     this.reader = reader;
   }
 
-  /** Resolves. */
+  /** Resolves the position in each partition; single partitions may fail. */
   public CompletableFuture<ResolveOffsetsResponse> resolve(
       ResolveOffsetsRequest request, CallContext call) {
-    BrokerError error = Positions.refusalOf("position", request.getPosition());
-    return error != null
-        ? Later.refused(error)
+    Decision<Ok> valid = Positions.check("position", request.getPosition());
+    return valid.isRefused()
+        ? Later.refused(valid.error())
         : topics.find(request.getTopic(), call).thenCompose(topic -> resolve(topic, request, call));
   }
 
   private CompletableFuture<ResolveOffsetsResponse> resolve(
       TopicImage topic, ResolveOffsetsRequest request, CallContext call) {
     List<Integer> partitions = partitions(topic, request.getPartitionsList());
-    BrokerError twice = refusalOf(partitions);
-    if (twice != null) {
-      return Later.refused(twice);
+    Decision<Ok> distinct = checkDistinct(partitions);
+    if (distinct.isRefused()) {
+      return Later.refused(distinct.error());
     }
     return LeaderFanOut.start(
             new LeaderFanOut.Asker(
                 broker, call.hop(), call.context(), leaders.budget(call.deadline())),
             partitions.size(),
-            new Question(topic, partitions, request.getPosition(), call.hop()))
+            new Lookup(topic, partitions, request.getPosition(), call.hop()))
         .thenCompose(offsets -> answer(topic, partitions, offsets));
+  }
+
+  /** Resolves a position in the given partitions; fails if any of them fails. */
+  public CompletableFuture<List<ResolvedOffset>> resolveAll(
+      String topic, List<Integer> partitions, Position position, CallContext call) {
+    return resolve(requestOf(topic, partitions, position), call)
+        .thenApply(response -> decisionsOf(response).stream().map(Decision::value).toList());
+  }
+
+  private static ResolveOffsetsRequest requestOf(
+      String topic, List<Integer> partitions, Position position) {
+    return ResolveOffsetsRequest.newBuilder()
+        .setTopic(topic)
+        .addAllPartitions(partitions)
+        .setPosition(position)
+        .build();
+  }
+
+  private static List<Decision<ResolvedOffset>> decisionsOf(ResolveOffsetsResponse response) {
+    return response.getOffsetsList().stream()
+        .map(
+            offset ->
+                offset.hasFailure()
+                    ? Decision.<ResolvedOffset>refuse(Statuses.errorOf(offset.getFailure()))
+                    : Decision.accept(offset))
+        .toList();
   }
 
   private CompletableFuture<ResolveOffsetsResponse> answer(
@@ -80,15 +106,14 @@ public final class ResolveOffsetsHandler {
     }
     ResolveOffsetsResponse.Builder response = ResolveOffsetsResponse.newBuilder();
     for (int place = 0; place < offsets.size(); place++) {
+      Decision<ResolvedOffset> found = offsets.get(place);
       response.addOffsets(
-          offsets.get(place) instanceof Decision.Accepted<ResolvedOffset> found
-              ? found.value()
-              : ResolvedOffset.newBuilder()
+          found.isRefused()
+              ? ResolvedOffset.newBuilder()
                   .setPartition(partitions.get(place))
-                  .setFailure(
-                      Statuses.toFailure(
-                          ((Decision.Refused<ResolvedOffset>) offsets.get(place)).error()))
-                  .build());
+                  .setFailure(Statuses.toFailure(found.error()))
+                  .build()
+              : found.value());
     }
     return CompletableFuture.completedFuture(response.build());
   }
@@ -98,21 +123,21 @@ public final class ResolveOffsetsHandler {
     return named.isEmpty() ? IntStream.range(0, topic.partitions().size()).boxed().toList() : named;
   }
 
-  /** A partition twice is a mistake; and so the list is bounded by what exists, or nearly. */
-  public static @Nullable BrokerError refusalOf(List<Integer> partitions) {
+  /** Refuses a list that names a partition twice, which also roughly bounds its length. */
+  public static Decision<Ok> checkDistinct(List<Integer> partitions) {
     return new HashSet<>(partitions).size() == partitions.size()
-        ? null
-        : Errors.invalid("partitions", partitions.size() + " partitions", "must differ");
+        ? Decision.ok()
+        : ReadChecks.invalid("partitions", partitions.size() + " partitions", "must be distinct");
   }
 
-  /** What the leaders are asked. */
-  private final class Question implements LeaderFanOut.Steps<ResolvedOffset> {
+  /** The steps of one call. */
+  private final class Lookup implements LeaderFanOut.Steps<ResolvedOffset> {
     private final TopicImage topic;
     private final List<Integer> partitions;
     private final Position position;
     private final Hop hop;
 
-    private Question(TopicImage topic, List<Integer> partitions, Position position, Hop hop) {
+    private Lookup(TopicImage topic, List<Integer> partitions, Position position, Hop hop) {
       this.topic = topic;
       this.partitions = partitions;
       this.position = position;
@@ -145,12 +170,12 @@ public final class ResolveOffsetsHandler {
                 @Override
                 public void onReady(GroupView view) {
                   if (Positions.needsStore(position)) {
-                    ReadPoolWork.run(
-                        broker,
-                        topic.name(),
-                        partition,
-                        () -> read.complete(resolved(partition, view)),
-                        error -> read.complete(Decision.refuse(error)));
+                    new ReadPoolWork(
+                            broker.brokerId(),
+                            topic.name(),
+                            partition,
+                            error -> read.complete(Decision.refuse(error)))
+                        .run(broker.readPool(), () -> read.complete(resolved(partition, view)));
                   } else {
                     read.complete(resolved(partition, view));
                   }
@@ -166,49 +191,33 @@ public final class ResolveOffsetsHandler {
 
     private Decision<ResolvedOffset> resolved(int partition, GroupView view) {
       long offset = Positions.resolve(position, view, reader);
-      BrokerError outside = Positions.outOfRange(topic.name(), partition, offset, view);
-      return outside != null
-          ? Decision.refuse(outside)
-          : Decision.accept(
-              ResolvedOffset.newBuilder()
-                  .setPartition(partition)
-                  .setOffset(offset)
-                  .setLogStartOffset(view.logStartOffset())
-                  .setHighWatermark(view.highWatermark())
-                  .build());
+      return Positions.checkRange(topic.name(), partition, offset, view)
+          .map(
+              ok ->
+                  ResolvedOffset.newBuilder()
+                      .setPartition(partition)
+                      .setOffset(offset)
+                      .setLogStartOffset(view.logStartOffset())
+                      .setHighWatermark(view.highWatermark())
+                      .build());
     }
 
     /**
-     * A broker that says nothing for half of the budget is given up: it may be cut off, and another
-     * one lead by now. The call itself may have no deadline at all, as a member's stream.
+     * Times out after half of the budget: the broker may be cut off, and another may lead by now.
+     * The call itself may have no deadline, as with a Consume stream.
      */
     @Override
     public CompletableFuture<List<Decision<ResolvedOffset>>> there(
         int brokerId, List<Integer> places) {
-      ResolveOffsetsRequest request =
-          ResolveOffsetsRequest.newBuilder()
-              .setTopic(topic.name())
-              .addAllPartitions(places.stream().map(partitions::get).toList())
-              .setPosition(position)
-              .build();
       return leaders
           .forwarder()
           .unary(
               Leaders.at(brokerId, topic),
               DataMethods.RESOLVE,
-              request,
+              requestOf(topic.name(), places.stream().map(partitions::get).toList(), position),
               Forwarder.Effect.READ,
               broker.deadlineAfter(leaders.retryMs() / 2))
-          .thenApply(
-              answer ->
-                  answer.getOffsetsList().stream()
-                      .map(
-                          offset ->
-                              offset.hasFailure()
-                                  ? Decision.<ResolvedOffset>refuse(
-                                      Statuses.errorOf(offset.getFailure()))
-                                  : Decision.accept(offset))
-                      .toList());
+          .thenApply(ResolveOffsetsHandler::decisionsOf);
     }
   }
 }

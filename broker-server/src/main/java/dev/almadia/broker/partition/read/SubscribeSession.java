@@ -3,12 +3,8 @@ package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.partition.core.record.DataLosses;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
@@ -18,306 +14,149 @@ import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.internal.v1.OpaqueSubscribedRecords;
 import dev.almadia.v1.DataLoss;
-import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.GoingAway;
-import dev.almadia.v1.OnDataLoss;
-import dev.almadia.v1.Position;
+import dev.almadia.v1.ResolvedOffset;
 import dev.almadia.v1.SubscribeProgress;
-import io.grpc.SynchronizationContext;
+import dev.almadia.v1.SubscribeRequest;
 import io.grpc.stub.ServerCallStreamObserver;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * One running subscription. Each partition is read by one long-polling fetch after the other, so
- * what a fetch promises (dense offsets, the leader found again after an election) holds for the
- * stream. A partition has at most one answer waiting to be sent, and answers are sent in the order
- * in which they came: no partition starves another, and a reader that does not read stops its
- * fetches. Everything happens in the synchronization context, one step at a time.
+ * One Subscribe stream, with a {@link PartitionPoller} per partition. A partition polls again only
+ * after its last response has left the {@link SendQueue}, so a client that does not read stops the
+ * polls. Any thread may call; all steps run on the {@link StreamExecutor}.
  */
 final class SubscribeSession {
-  private static final Logger LOG = LoggerFactory.getLogger(SubscribeSession.class);
+  private static final int PROGRESS_MS_DEFAULT = 5_000;
 
-  /** Bytes that a subscription may hold over all its partitions, about. */
-  private static final long HELD_BYTES_MAX = 8 << 20;
-
-  private static final long FETCH_BYTES_MAX = 1 << 20;
-  private static final long FETCH_BYTES_MIN = 16 << 10;
-  private static final int FETCH_WAIT_MS = 10_000;
-  private static final long RETRY_PAUSE_MS = 250;
-
-  /** A partition that has no leader for so long ends the subscription, in nanoseconds. */
+  /** The subscription fails when a partition has had no leader for this long. */
   private static final long LEADERLESS_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
-  /** A partition on its way. */
-  static final class Follower {
-    private final int partition;
-    private final long stopOffset;
-    private long nextOffset;
-    private long highWatermark;
-    private int servedBy;
-    private long saidNanos;
-    private long failingSinceNanos;
-    private boolean failing;
-    private boolean done;
-
-    /**
-     * A partition to be followed.
-     *
-     * @param stopOffset exclusive; Long.MAX_VALUE for never
-     * @param highWatermark -1 if not known yet
-     */
-    Follower(int partition, long nextOffset, long stopOffset, long highWatermark) {
-      this.partition = partition;
-      this.nextOffset = nextOffset;
-      this.stopOffset = stopOffset;
-      this.highWatermark = highWatermark;
-    }
-
-    private boolean caughtUp() {
-      return highWatermark >= 0 && nextOffset >= highWatermark;
-    }
-  }
-
-  private record Answer(Follower of, OpaqueFetchResponse response) {}
+  /**
+   * The resolved ranges of a subscription.
+   *
+   * @param call names the topic's id
+   * @param starts one per partition; the high watermark is -1 if unknown
+   * @param stops exclusive, in the same order; Long.MAX_VALUE for none
+   */
+  record Plan(CallContext call, List<ResolvedOffset> starts, List<Long> stops) {}
 
   private final BrokerContext broker;
-  private final FetchHandler fetching;
-  private final TopicImage topic;
   private final CallContext call;
   private final ServerCallStreamObserver<OpaqueSubscribeResponse> out;
   private final long progressNanos;
-  private final List<Follower> followers;
-  private final FetchRequest wanted;
-  private final boolean skipsLost;
-  private final LongSupplier heldBytesMax;
-  private final Deque<Answer> answers = new ArrayDeque<>();
-  private final SynchronizationContext sync =
-      new SynchronizationContext((thread, thrown) -> broke(thrown));
-  private final GoAwayNotifier farewell;
-  // Set in the synchronization context; the ticker reads it to forget the session.
+  private final List<Partition> partitions = new ArrayList<>();
+  private final SendQueue<Partition> sendQueue = new SendQueue<>();
+  private final StreamExecutor executor;
+  private final GoAwayNotifier goAway;
+
+  /** This stream's current share of the broker's buffer for all subscriptions. */
+  private final LongSupplier bufferBytes;
+
+  // Set on the stream executor; the ticker reads it to forget the session.
   private volatile boolean ended;
 
   SubscribeSession(
-      BrokerContext broker,
-      FetchHandler fetching,
-      SubscribeSpec spec,
-      CallContext call,
+      PartitionReads reads,
+      SubscribeRequest request,
+      Plan plan,
+      LongSupplier bufferBytes,
       ServerCallStreamObserver<OpaqueSubscribeResponse> out) {
-    this.broker = broker;
-    this.fetching = fetching;
-    this.topic = spec.topic();
-    this.progressNanos = TimeUnit.MILLISECONDS.toNanos(spec.progressMs());
-    this.followers = spec.followers();
-    this.wanted = spec.wanted();
-    this.skipsLost = spec.onDataLoss() == OnDataLoss.ON_DATA_LOSS_SKIP;
-    this.heldBytesMax = spec.heldBytesMax();
-    this.call = call.about(spec.topic().topicId());
+    int progressMs = request.getProgressIntervalMs();
+    this.progressNanos =
+        TimeUnit.MILLISECONDS.toNanos(progressMs == 0 ? PROGRESS_MS_DEFAULT : progressMs);
+    this.broker = reads.leaders().broker();
+    this.call = plan.call();
+    this.bufferBytes = bufferBytes;
     this.out = out;
-    this.farewell = new GoAwayNotifier(broker);
+    this.executor = new StreamExecutor(broker, this::fail);
+    this.goAway = new GoAwayNotifier(broker);
+    FetchRequest.Builder spec = specOf(request).toBuilder();
+    for (int i = 0; i < plan.starts().size(); i++) {
+      ResolvedOffset start = plan.starts().get(i);
+      spec.setPartition(start.getPartition()).setEndOffset(plan.stops().get(i));
+      var poller =
+          new PartitionPoller(reads, executor, spec.build(), call, request.getOnDataLoss());
+      partitions.add(new Partition(poller, start, spec.getEndOffset()));
+    }
   }
 
-  /**
-   * What to follow.
-   *
-   * @param progressMs pause between progress messages, milliseconds
-   * @param wanted what all fetches say; without partition, place and limits
-   * @param onDataLoss what to do when retention overtakes it
-   * @param heldBytesMax its share of what the broker holds for all subscriptions; changes
-   */
-  record SubscribeSpec(
-      TopicImage topic,
-      List<Follower> followers,
-      long progressMs,
-      FetchRequest wanted,
-      OnDataLoss onDataLoss,
-      LongSupplier heldBytesMax) {}
+  /** The options that the readers of all partitions share. */
+  static FetchRequest specOf(SubscribeRequest request) {
+    return FetchRequest.newBuilder()
+        .setTopic(request.getTopic())
+        .addAllAcceptCodecsValue(request.getAcceptCodecsValueList())
+        .setFilter(request.getFilter())
+        .setConsistencyValue(request.getConsistencyValue())
+        .setMaxStalenessMs(request.getMaxStalenessMs())
+        .build();
+  }
 
   boolean ended() {
     return ended;
   }
 
   void start() {
-    sync.execute(
+    executor.execute(
         () -> {
-          for (Follower follower : followers) {
-            if (follower.nextOffset >= follower.stopOffset || follower.caughtUp()) {
-              follower.done = follower.nextOffset >= follower.stopOffset;
-              sendProgress(follower);
+          for (Partition partition : partitions) {
+            if (partition.isDone() || partition.isCaughtUp()) {
+              partition.sendProgress();
             }
-            fetchNext(follower);
+            partition.poll();
           }
           endIfDone();
         });
   }
 
-  /** The transport can take more. */
+  /** The transport can take more messages. */
   void ready() {
-    sync.execute(this::drain);
+    executor.execute(this::drain);
   }
 
-  /** The client is gone. */
+  /** The client has disconnected. */
   void cancelled() {
-    sync.execute(() -> ended = true);
+    executor.execute(() -> ended = true);
   }
 
-  /** Called a few times a second: progress, and farewell of a broker that is drained or stops. */
+  /** Sends progress, and going_away during a drain or shutdown. Called a few times a second. */
   void tick() {
-    sync.execute(
+    executor.execute(
         () -> {
           if (ended) {
             return;
           }
-          sayFarewell();
+          notifyGoAway();
           long now = broker.nanoTime();
-          for (Follower follower : followers) {
-            boolean isDue = now - follower.saidNanos >= progressNanos;
-            if (!follower.done && follower.highWatermark >= 0 && isDue && out.isReady()) {
-              sendProgress(follower);
+          for (Partition partition : partitions) {
+            boolean isDue = now - partition.sentNanos >= progressNanos;
+            if (!partition.isDone() && partition.highWatermark >= 0 && isDue && out.isReady()) {
+              partition.sendProgress();
             }
           }
         });
   }
 
-  private void fetchNext(Follower follower) {
-    if (ended || follower.done) {
-      return;
-    }
-    TopicImage now = broker.image().topic(topic.name());
-    if (now != null && now.topicId() != topic.topicId()) {
-      fail(TopicNames.notFound(broker.image(), topic.name()));
-      return;
-    }
-    FetchRequest request =
-        wanted.toBuilder()
-            .setPartition(follower.partition)
-            .setPosition(Position.newBuilder().setOffset(follower.nextOffset))
-            .setEndOffset(follower.stopOffset)
-            .setMaxBytes(fetchBytes())
-            // Who begins at the end hears at once that there is nothing more.
-            .setMaxWaitMs(follower.highWatermark < 0 ? 0 : FETCH_WAIT_MS)
-            .build();
-    Later.whenDone(
-        fetching.fetch(request, call),
-        answer -> sync.execute(() -> answered(follower, answer)),
-        error -> sync.execute(() -> notAnswered(follower, error)));
-  }
-
-  private long fetchBytes() {
-    long heldBytes = Math.min(HELD_BYTES_MAX, heldBytesMax.getAsLong());
-    return Math.max(FETCH_BYTES_MIN, Math.min(FETCH_BYTES_MAX, heldBytes / followers.size()));
-  }
-
-  private void answered(Follower follower, OpaqueFetchResponse response) {
-    follower.failing = false;
-    answers.add(new Answer(follower, response));
-    drain();
-  }
-
-  private void notAnswered(Follower follower, BrokerError error) {
-    if (ended) {
-      return;
-    }
-    DataLoss loss =
-        skipsLost ? DataLosses.of(error, follower.partition, follower.stopOffset) : null;
-    if (loss != null) {
-      skip(follower, loss);
-      return;
-    }
-    long now = broker.nanoTime();
-    if (!follower.failing) {
-      follower.failing = true;
-      follower.failingSinceNanos = now;
-    }
-    // Others know more than a broker that is cut off.
-    boolean isFinal = !Retryable.is(error) || call.hop() != Hop.PROXY || broker.isCutOff();
-    if (isFinal || now - follower.failingSinceNanos > LEADERLESS_NANOS_MAX) {
-      fail(error);
-      return;
-    }
-    Later.run(broker, () -> sync.execute(() -> fetchNext(follower)), RETRY_PAUSE_MS);
-  }
-
-  /** Goes on behind what is lost. The message is small and rare, so it waits for nothing. */
-  private void skip(Follower follower, DataLoss loss) {
-    follower.failing = false;
-    follower.nextOffset = loss.getNextOffset();
-    send(OpaqueSubscribeResponse.newBuilder().setDataLoss(loss).build());
-    follower.done = follower.nextOffset >= follower.stopOffset;
-    if (follower.done) {
-      sendProgress(follower);
-    }
-    fetchNext(follower);
-    endIfDone();
-  }
-
   private void drain() {
-    while (!ended && !answers.isEmpty() && out.isReady()) {
-      Answer answer = answers.remove();
-      sendRecords(answer.of(), answer.response());
-      fetchNext(answer.of());
-    }
+    sendQueue.drain(() -> !ended && out.isReady(), Partition::sendBuffered);
     endIfDone();
   }
 
-  private void sendRecords(Follower follower, OpaqueFetchResponse response) {
-    boolean wasCaughtUp = follower.caughtUp();
-    follower.highWatermark = Math.max(follower.highWatermark, response.getHighWatermark());
-    follower.nextOffset = response.getNextOffset();
-    follower.servedBy = response.getServedBy();
-    if (response.getBatchesCount() > 0) {
-      follower.saidNanos = broker.nanoTime();
-      send(
-          OpaqueSubscribeResponse.newBuilder()
-              .setRecords(
-                  OpaqueSubscribedRecords.newBuilder()
-                      .setPartition(follower.partition)
-                      .addAllBatches(response.getBatchesList())
-                      .setNextOffset(follower.nextOffset)
-                      .setHighWatermark(follower.highWatermark)
-                      .setServedBy(response.getServedBy())
-                      .setStalenessMs(response.getStalenessMs()))
-              .build());
-      wasCaughtUp = false;
-    }
-    follower.done = follower.nextOffset >= follower.stopOffset;
-    if (follower.done || (follower.caughtUp() && !wasCaughtUp)) {
-      sendProgress(follower);
-    }
-  }
-
-  private void sendProgress(Follower follower) {
-    follower.saidNanos = broker.nanoTime();
-    send(
-        OpaqueSubscribeResponse.newBuilder()
-            .setProgress(
-                SubscribeProgress.newBuilder()
-                    .setPartition(follower.partition)
-                    .setNextOffset(follower.nextOffset)
-                    .setHighWatermark(Math.max(0, follower.highWatermark))
-                    .setCaughtUp(follower.caughtUp())
-                    .setDone(follower.done)
-                    .setServedBy(follower.servedBy))
-            .build());
-  }
-
-  private void sayFarewell() {
-    GoingAway message = farewell.turn();
+  private void notifyGoAway() {
+    GoingAway message = goAway.turn();
     if (message != null) {
-      send(OpaqueSubscribeResponse.newBuilder().setGoingAway(message).build());
-    } else if (farewell.isOver()) {
+      send(OpaqueSubscribeResponse.newBuilder().setGoingAway(message));
+    } else if (goAway.isOver()) {
       fail(Errors.stopping(broker.brokerId()));
     }
   }
 
   private void endIfDone() {
-    if (!ended && followers.stream().allMatch(follower -> follower.done)) {
+    if (!ended && partitions.stream().allMatch(Partition::isDone)) {
       ended = true;
       Answers.quietly(out::onCompleted);
     }
@@ -326,24 +165,131 @@ final class SubscribeSession {
   private void fail(BrokerError error) {
     if (!ended) {
       ended = true;
-      answers.clear();
       Answers.quietly(() -> out.onError(Statuses.toException(error)));
     }
   }
 
-  private void send(OpaqueSubscribeResponse message) {
-    Answers.quietly(() -> out.onNext(message));
+  private void send(OpaqueSubscribeResponse.Builder message) {
+    if (!ended) {
+      Answers.quietly(() -> out.onNext(message.build()));
+    }
   }
 
-  private void broke(Throwable thrown) {
-    LOG.error("a subscription broke", thrown);
-    sync.execute(
-        () ->
-            fail(
-                BrokerError.of(
-                    ErrorReason.ERROR_REASON_INTERNAL,
-                    "Internal error; the broker's log says more",
-                    "broker_id",
-                    broker.brokerId())));
+  /** One subscribed partition. */
+  private final class Partition implements PartitionPoller.Listener {
+    private final PartitionPoller poller;
+    private final int number;
+    private final long stopOffset; // exclusive; Long.MAX_VALUE for none
+    private long nextOffset; // next offset to send
+    private long highWatermark; // never falls; -1 until known
+    private int servedBy; // broker of the last read; 0 before it
+    private long sentNanos; // time of the last records or progress message
+
+    /** The unsent response while the partition is in the send queue; empty otherwise. */
+    private OpaqueFetchResponse buffered = OpaqueFetchResponse.getDefaultInstance();
+
+    private Partition(PartitionPoller poller, ResolvedOffset start, long stopOffset) {
+      this.poller = poller;
+      this.number = start.getPartition();
+      this.stopOffset = stopOffset;
+      this.nextOffset = start.getOffset();
+      this.highWatermark = start.getHighWatermark();
+    }
+
+    private boolean isCaughtUp() {
+      return highWatermark >= 0 && nextOffset >= highWatermark;
+    }
+
+    private boolean isDone() {
+      return nextOffset >= stopOffset;
+    }
+
+    private void poll() {
+      if (!ended && !isDone()) {
+        long bytes = SendQueue.readBytes(bufferBytes.getAsLong(), partitions.size());
+        // A client that starts at the end learns at once that it is caught up.
+        int waitMs = highWatermark < 0 ? 0 : PartitionPoller.WAIT_MS;
+        poller.poll(nextOffset, new PartitionReader.Limits(0, bytes, waitMs), this);
+      }
+    }
+
+    @Override
+    public void onRead(OpaqueFetchResponse response) {
+      buffered = response;
+      sendQueue.add(this);
+      drain();
+    }
+
+    /** The message is small and rare, so it bypasses flow control. */
+    @Override
+    public void onDataLoss(DataLoss loss) {
+      nextOffset = loss.getNextOffset();
+      send(OpaqueSubscribeResponse.newBuilder().setDataLoss(loss));
+      if (isDone()) {
+        sendProgress();
+      }
+      poll();
+      endIfDone();
+    }
+
+    @Override
+    public void onRetry() {
+      poll();
+    }
+
+    @Override
+    public void onFailure(BrokerError error) {
+      fail(error);
+    }
+
+    /** A broker that is cut off gives up, so that the client tries another one. */
+    @Override
+    public boolean shouldRetry(BrokerError error, long failingNanos) {
+      return Retryable.is(error)
+          && call.hop() == Hop.PROXY
+          && !broker.isCutOff()
+          && failingNanos <= LEADERLESS_NANOS_MAX;
+    }
+
+    private void sendBuffered() {
+      OpaqueFetchResponse response = buffered;
+      buffered = OpaqueFetchResponse.getDefaultInstance();
+      boolean wasCaughtUp = isCaughtUp();
+      highWatermark = Math.max(highWatermark, response.getHighWatermark());
+      nextOffset = response.getNextOffset();
+      servedBy = response.getServedBy();
+      if (response.getBatchesCount() > 0) {
+        sentNanos = broker.nanoTime();
+        send(
+            OpaqueSubscribeResponse.newBuilder()
+                .setRecords(
+                    OpaqueSubscribedRecords.newBuilder()
+                        .setPartition(number)
+                        .addAllBatches(response.getBatchesList())
+                        .setNextOffset(nextOffset)
+                        .setHighWatermark(highWatermark)
+                        .setServedBy(servedBy)
+                        .setStalenessMs(response.getStalenessMs())));
+        wasCaughtUp = false;
+      }
+      if (isDone() || (isCaughtUp() && !wasCaughtUp)) {
+        sendProgress();
+      }
+      poll();
+    }
+
+    private void sendProgress() {
+      sentNanos = broker.nanoTime();
+      send(
+          OpaqueSubscribeResponse.newBuilder()
+              .setProgress(
+                  SubscribeProgress.newBuilder()
+                      .setPartition(number)
+                      .setNextOffset(nextOffset)
+                      .setHighWatermark(Math.max(0, highWatermark))
+                      .setCaughtUp(isCaughtUp())
+                      .setDone(isDone())
+                      .setServedBy(servedBy)));
+    }
   }
 }

@@ -11,20 +11,20 @@ import java.util.concurrent.TimeUnit;
 /**
  * Finds the first record at or after a time in the committed part of a log. Read pool only.
  *
- * <p>Headers say the highest timestamp so far, so a search over them finds the entry. They say
- * nothing behind a record whose timestamp was far in the future: brokers of the first version wrote
- * that into all headers from there on, and it stays when the record is gone. There the batches' own
- * append times are searched. They do not say for which times the records stand, so what follows is
- * read, but never more than {@link #SCAN_BYTES_MAX}: then the answer is a place before the record.
+ * <p>Each entry's header holds the highest timestamp so far, so a search over headers finds the
+ * entry. That fails after a record with a timestamp far in the future: brokers of the first version
+ * copied it into all later headers, where it outlives the record. The look-up then searches the
+ * batches' append times. Those may differ from the records' timestamps, so it scans on from there.
+ * After {@link #SCAN_BYTES_MAX} it returns an offset before the record.
  */
 final class TimeLookup {
-  /** What is read of a log, in bytes, before its headers are not believed any more. */
+  /** Bytes to scan before falling back from headers to append times. */
   private static final long BELIEVED_BYTES = 1 << 20;
 
-  /** What is read behind the place that append times say, in bytes. */
+  /** Most bytes to scan after the offset that append times give. */
   private static final long SCAN_BYTES_MAX = 8 << 20;
 
-  /** Records may be stamped by a clock that is ahead by so much, and are found all the same. */
+  /** Records are still found if their producer's clock was ahead by this much. */
   private static final long AHEAD_MS = TimeUnit.MINUTES.toMillis(1);
 
   /** A log, whose entries may come from memory or from the store. */
@@ -76,7 +76,7 @@ final class TimeLookup {
     return nextOffset;
   }
 
-  /** Looks at so many bytes; returns whether the record is at {@link #nextOffset}. */
+  /** Scans up to this many bytes; returns whether the record is at {@link #nextOffset}. */
   private boolean scan(long from, long bytesMax) {
     long index = from;
     long bytes = 0;

@@ -10,7 +10,7 @@ class FilteredGapsTest {
   private final FilteredGaps gaps = new FilteredGaps();
 
   private void sent(long recordsEnd, long nextOffset) {
-    gaps.add(new HeldBatches.Piece(List.of(), recordsEnd, nextOffset, 1, 1));
+    gaps.add(new BufferedBatches.Piece(List.of(), recordsEnd, nextOffset, 1, 1));
   }
 
   @Test

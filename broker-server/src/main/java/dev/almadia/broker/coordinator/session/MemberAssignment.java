@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator.session;
 
 import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.MemberPartition;
@@ -27,33 +28,38 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the member has, as its coordinator says: finds out where new partitions begin, tells the
- * client of them, and lets go of those that are revoked. In the session's synchronization context.
+ * Follows the coordinator's assignment for one member: finds the start offsets of new partitions,
+ * announces them to the client, and releases revoked ones. Stream executor only.
  *
- * <p>Partition sessions are numbered in the order in which they are given out. So one that is not
- * known here and not above the highest that was ever seen is one that ended, in an answer that was
- * made before its coordinator heard of that.
+ * <p>Partition session ids rise in the order of assignment. An unknown id that is not above the
+ * highest one seen belongs to a released partition: the coordinator built its response before it
+ * learned of the release.
  */
-final class Ownership {
-  private final SessionParts parts;
+final class MemberAssignment {
+  private final SessionContext context;
+  private final BrokerContext broker;
+  private final Outbox outbox;
   private final Membership membership;
-  private final Deliveries deliveries;
+  private final RecordSender sender;
   private final OffsetFinder finder;
   private final GroupResult joined;
   private final NavigableMap<Long, OwnedPartition> partitions = new TreeMap<>();
-  private long highestId;
-  private boolean pausedAll;
+  private long highestId; // highest partition session id seen
+  private boolean pausedAll; // new partitions start paused
 
   /**
-   * Nothing yet.
+   * Starts without partitions.
    *
-   * @param joined what the coordinator said when the member joined
+   * @param joined the coordinator's response to the join
    */
-  Ownership(SessionParts parts, Membership membership, Deliveries deliveries, GroupResult joined) {
-    this.parts = parts;
+  MemberAssignment(
+      SessionContext context, Membership membership, RecordSender sender, GroupResult joined) {
+    this.context = context;
+    this.broker = context.broker();
+    this.outbox = context.outbox();
     this.membership = membership;
-    this.deliveries = deliveries;
-    this.finder = new OffsetFinder(parts);
+    this.sender = sender;
+    this.finder = new OffsetFinder(context);
     this.joined = joined;
   }
 
@@ -67,8 +73,8 @@ final class Ownership {
     return partitions.get(sessionId);
   }
 
-  /** Whether the member may have had it: then the client was told that it has it no more. */
-  boolean mayHaveBeen(long sessionId) {
+  /** Whether the id may belong to a partition that was revoked from this member. */
+  boolean mayBeRevoked(long sessionId) {
     return sessionId > 0 && sessionId <= highestId;
   }
 
@@ -78,7 +84,7 @@ final class Ownership {
     partitions.values().forEach(partition -> partition.pause(paused));
   }
 
-  /** Does what the coordinator says. */
+  /** Applies the coordinator's current assignment. */
   void follow(WatchMemberResponse view) {
     Map<Long, MemberPartition> given = new HashMap<>();
     Set<GroupSource> sources = new HashSet<>();
@@ -89,7 +95,7 @@ final class Ownership {
     for (OwnedPartition partition : new ArrayList<>(partitions.values())) {
       MemberPartition now = given.get(partition.sessionId());
       if (now == null) {
-        taken(partition, sources.contains(partition.source()));
+        unassigned(partition, sources.contains(partition.source()));
       } else if (now.getRevoking()) {
         revoke(partition, now.getReason());
       }
@@ -104,14 +110,15 @@ final class Ownership {
   }
 
   private void begin(MemberPartition given) {
-    OwnedPartition partition = new OwnedPartition(given, pausedAll);
+    OwnedPartition partition =
+        new OwnedPartition(given, sender.newPoller(given.getSource()), pausedAll);
     partitions.put(partition.sessionId(), partition);
     if (given.getRevoking()) {
-      letGo(partition, false, given.getReason());
+      release(partition, false, given.getReason());
     } else if (given.hasCommittedOffset()) {
       long start = given.getCommittedOffset();
       boolean resumed = partition.sessionId() <= joined.getLastSessionId();
-      assign(partition, start, Math.max(start, endHere(partition.source())), resumed);
+      assign(partition, start, Math.max(start, localHighWatermark(partition.source())), resumed);
     } else {
       findStart(partition);
     }
@@ -122,7 +129,7 @@ final class Ownership {
     Position position =
         partition.source().getTopicId() > joined.getGroupRevision()
             ? Position.newBuilder().setEarliest(Earliest.getDefaultInstance()).build()
-            : parts.terms().getInitialPosition();
+            : context.options().getInitialPosition();
     finder.find(
         partition.source(),
         position,
@@ -131,19 +138,21 @@ final class Ownership {
         error -> findStartAgain(partition));
   }
 
-  /** Others could not begin with it either, so it stays here. */
+  /** Retries instead of releasing the partition: another member would fail the same way. */
   private void findStartAgain(OwnedPartition partition) {
-    parts.afterPause(
-        () -> {
-          if (partition.is(Phase.STARTING)) {
-            findStart(partition);
-          }
-        });
+    context
+        .executor()
+        .afterBackoff(
+            () -> {
+              if (partition.is(Phase.STARTING)) {
+                findStart(partition);
+              }
+            });
   }
 
   /**
-   * The start is committed before anything is read: whoever takes the partition over begins there
-   * too, also if it was "latest" and the first member went before it committed anything.
+   * Commits the start offset before the first read. The next owner then starts there too, even if
+   * the position was "latest" and this member never committed.
    */
   private void commitStart(OwnedPartition partition, ResolvedOffset found) {
     membership.commit(
@@ -156,87 +165,85 @@ final class Ownership {
         results -> {
           OffsetResult result = results.get(0);
           if (result.hasFailure()) {
-            // Most likely it is not the member's any more, and the next news says so.
+            // The partition has probably moved, as the next watch will show.
             findStartAgain(partition);
           } else if (partition.is(Phase.STARTING)) {
             assign(partition, result.getCommittedOffset(), found.getHighWatermark(), false);
           }
         });
-    membership.pump();
+    membership.flush();
   }
 
   private void assign(OwnedPartition partition, long start, long end, boolean resumed) {
-    partition.assign(start, end, parts.nanoTime());
-    parts.outbox().say(partition.sessionId(), Messages.assigned(partition, resumed));
-    deliveries.goOn(partition);
+    partition.assign(start, end, context.nanoTime());
+    outbox.send(partition.sessionId(), ConsumeResponses.assigned(partition, resumed));
+    sender.resume(partition);
   }
 
-  /** End of what is readable as the replica here knows it; 0 if there is none. */
-  private long endHere(GroupSource source) {
-    TopicImage topic = parts.broker().image().topic(source.getTopic());
+  /** The high watermark of the local replica; 0 if there is none. */
+  private long localHighWatermark(GroupSource source) {
+    TopicImage topic = broker.image().topic(source.getTopic());
     if (topic == null
         || topic.topicId() != source.getTopicId()
         || source.getPartition() >= topic.partitions().size()) {
       return 0;
     }
     long groupId = topic.partitions().get(source.getPartition()).groupId();
-    GroupView view = parts.broker().groups().view(groupId);
+    GroupView view = broker.groups().view(groupId);
     return view == null ? 0 : view.highWatermark();
   }
 
   private void revoke(OwnedPartition partition, RevokeReason reason) {
     if (partition.is(Phase.STARTING)) {
-      letGo(partition, false, reason);
+      release(partition, false, reason);
     } else if (partition.is(Phase.READING)) {
-      deliveries.stop(partition);
-      if (partition.promised() == null && parts.outbox().isUntold(partition.sessionId())) {
-        letGo(partition, false, reason);
+      sender.stop(partition);
+      if (partition.promised() == null && outbox.isAssignmentQueued(partition.sessionId())) {
+        release(partition, false, reason);
       } else {
-        long graceNanos = TimeUnit.MILLISECONDS.toNanos(parts.terms().getRevokeTimeoutMs());
-        partition.revoke(reason, parts.nanoTime() + graceNanos);
-        kept(partition);
+        long graceNanos = TimeUnit.MILLISECONDS.toNanos(context.options().getRevokeTimeoutMs());
+        partition.revoke(reason, context.nanoTime() + graceNanos);
+        announceRevocation(partition);
       }
     }
   }
 
-  /** Asks the client to let a partition go, unless something promised has to be sent before. */
-  void kept(OwnedPartition partition) {
+  /** Asks the client to release a revoked partition, unless a promised piece is unsent. */
+  void announceRevocation(OwnedPartition partition) {
     if (partition.is(Phase.REVOKING) && partition.promised() == null) {
-      long leftNanos = Math.max(0, partition.revokeUntilNanos() - parts.nanoTime());
-      parts
-          .outbox()
-          .say(
-              partition.sessionId(),
-              Messages.revoking(partition, TimeUnit.NANOSECONDS.toMillis(leftNanos)));
+      long leftNanos = Math.max(0, partition.revokeUntilNanos() - context.nanoTime());
+      outbox.send(
+          partition.sessionId(),
+          ConsumeResponses.revoking(partition, TimeUnit.NANOSECONDS.toMillis(leftNanos)));
     }
   }
 
-  /** The client has let a revoked partition go. */
-  void letGo(OwnedPartition partition) {
-    letGo(partition, false, partition.revokeReason());
+  /** The client has released a revoked partition. */
+  void release(OwnedPartition partition) {
+    release(partition, false, partition.revokeReason());
   }
 
-  /** Takes what the client did not let go in time. To be called a few times a second. */
+  /** Releases partitions whose revocation has timed out. Called a few times a second. */
   void tick() {
-    long now = parts.nanoTime();
+    long now = context.nanoTime();
     for (OwnedPartition partition : partitions.values()) {
       if (partition.is(Phase.REVOKING) && now - partition.revokeUntilNanos() >= 0) {
-        letGo(partition, true, RevokeReason.REVOKE_REASON_TIMEOUT);
+        release(partition, true, RevokeReason.REVOKE_REASON_TIMEOUT);
       }
     }
   }
 
-  /** The coordinator gives it on when it knows; commits that came before go first. */
-  private void letGo(OwnedPartition partition, boolean lost, RevokeReason reason) {
+  /** Tells the coordinator to reassign the partition. Earlier commits are sent first. */
+  private void release(OwnedPartition partition, boolean lost, RevokeReason reason) {
     end(partition, lost, reason);
-    membership.letGo(partition.sessionId(), result -> forget(partition));
-    membership.pump();
+    membership.release(partition.sessionId(), result -> forget(partition));
+    membership.flush();
   }
 
-  /** The coordinator has it no more for this member. */
-  private void taken(OwnedPartition partition, boolean comesBack) {
-    if (!partition.is(Phase.LET_GO)) {
-      TopicImage topic = parts.broker().image().topic(partition.source().getTopic());
+  /** The coordinator no longer assigns the partition to this member. */
+  private void unassigned(OwnedPartition partition, boolean comesBack) {
+    if (!partition.is(Phase.RELEASED)) {
+      TopicImage topic = broker.image().topic(partition.source().getTopic());
       boolean isGone = topic == null || topic.topicId() != partition.source().getTopicId();
       end(
           partition,
@@ -251,18 +258,18 @@ final class Ownership {
   }
 
   private void end(OwnedPartition partition, boolean lost, RevokeReason reason) {
-    deliveries.drop(partition);
+    sender.drop(partition);
     boolean isTold =
-        !partition.is(Phase.STARTING) && !parts.outbox().isUntold(partition.sessionId());
+        !partition.is(Phase.STARTING) && !outbox.isAssignmentQueued(partition.sessionId());
     if (!isTold) {
-      parts.outbox().takeBack(partition.sessionId());
+      outbox.discard(partition.sessionId());
     }
-    partition.letGo(isTold, lost, reason);
+    partition.release(isTold, lost, reason);
   }
 
   private void forget(OwnedPartition partition) {
     if (partitions.remove(partition.sessionId()) != null && partition.isTold()) {
-      parts.outbox().say(partition.sessionId(), Messages.revoked(partition));
+      outbox.send(partition.sessionId(), ConsumeResponses.revoked(partition));
     }
   }
 }

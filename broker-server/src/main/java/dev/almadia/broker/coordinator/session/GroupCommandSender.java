@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupResult;
@@ -19,25 +20,25 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a session's commands to its coordinator until it is known what they did. Each may be sent
- * again: it does nothing the second time. Any thread may call; nothing blocks.
+ * Sends a session's commands to its coordinator and retries until the outcome is known. All
+ * commands are idempotent. Any thread may call; nothing blocks.
  */
-final class GroupChanges {
+final class GroupCommandSender {
   private static final int PAUSE_MS = 200;
 
   private final BrokerContext broker;
   private final GroupCalls calls;
 
-  GroupChanges(BrokerContext broker, GroupCalls calls) {
+  GroupCommandSender(BrokerContext broker, GroupCalls calls) {
     this.broker = broker;
     this.calls = calls;
   }
 
   /**
-   * Changes a group.
+   * Sends a command.
    *
-   * @param wanted asked before each repetition
-   * @return fails if nobody wants it any more, or with what does not pass
+   * @param wanted checked before each retry
+   * @return fails if the error is not retryable or the command is no longer wanted
    */
   CompletableFuture<GroupResult> change(GroupCommand command, BooleanSupplier wanted) {
     CompletableFuture<GroupResult> done = new CompletableFuture<>();
@@ -46,9 +47,9 @@ final class GroupChanges {
   }
 
   /**
-   * A command that is tried until it is known what it did.
+   * A command in progress.
    *
-   * @param mayBeDone an earlier try had no answer
+   * @param mayBeDone an earlier attempt got no response
    */
   private record Change(
       GroupCommand command,
@@ -57,7 +58,7 @@ final class GroupChanges {
       boolean mayBeDone) {}
 
   private void change(Change change) {
-    // Outside of the client's call, which may have ended: its commits and its farewell go on.
+    // Commits and the leave command must outlive the client's call.
     Context.ROOT.run(
         () ->
             Later.whenDone(
@@ -70,11 +71,11 @@ final class GroupChanges {
       change
           .done()
           .complete(
-              change.mayBeDone() && change.command().hasCommit() ? withDoubt(result) : result);
+              change.mayBeDone() && change.command().hasCommit() ? asUnknown(result) : result);
       return;
     }
     BrokerError error = errorOf(thrown);
-    if (SessionParts.mayPass(error) && change.wanted().getAsBoolean()) {
+    if (Retryable.isForRepeatable(error) && change.wanted().getAsBoolean()) {
       boolean isCertain = Statuses.isNotApplied(error);
       Change next =
           new Change(
@@ -86,11 +87,11 @@ final class GroupChanges {
   }
 
   /**
-   * A commit that is refused when it is sent again may have counted the first time, before the
-   * partition went to another member. Who is told that it did not may take back what it has done,
-   * and then nobody does it.
+   * Turns the refusal of a retried commit into OUTCOME_UNKNOWN. The first attempt may have
+   * succeeded before the partition moved to another member. After a plain refusal the client might
+   * undo its work, and no member would redo it.
    */
-  private static GroupResult withDoubt(GroupResult result) {
+  private static GroupResult asUnknown(GroupResult result) {
     GroupResult.Builder doubtful = result.toBuilder();
     if (result.hasFailure()) {
       doubtful.setFailure(Statuses.toFailure(unknown()));
@@ -106,13 +107,13 @@ final class GroupChanges {
   private static BrokerError unknown() {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
-        "The answer to this commit was lost, and the partition is not the member's any more; ask"
-            + " what the group has committed",
+        "The response to this commit was lost, and the member no longer owns the partition; check"
+            + " the group's committed offsets",
         "topic",
         TopicNames.GROUPS);
   }
 
-  /** What a call of {@link GroupCalls} failed with. */
+  /** The error of a failed call to {@link GroupCalls}. */
   BrokerError errorOf(@Nullable Throwable thrown) {
     BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
     return error == null ? Errors.internal(broker.brokerId()) : error;

@@ -8,12 +8,12 @@ import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueStoredBatch;
 import org.junit.jupiter.api.Test;
 
-class HeldBatchesTest {
+class BufferedBatchesTest {
   private static final long ALL = Long.MAX_VALUE;
 
   /** Ten records at 0, ten at 10, and ten at 25: what is between was left out. */
-  private static HeldBatches held() {
-    return new HeldBatches(
+  private static BufferedBatches held() {
+    return new BufferedBatches(
         OpaqueFetchResponse.newBuilder()
             .addBatches(batch(0))
             .addBatches(batch(10))
@@ -33,10 +33,10 @@ class HeldBatchesTest {
 
   @Test
   void givesAllThatFitsAtOnce() {
-    HeldBatches held = held();
+    BufferedBatches held = held();
     long bytes = held.bytes();
 
-    HeldBatches.Piece piece = held.take(30, ALL);
+    BufferedBatches.Piece piece = held.take(30, ALL);
 
     assertThat(piece.batches()).containsExactly(batch(0), batch(10), batch(25));
     assertThat(piece.records()).isEqualTo(30);
@@ -48,10 +48,10 @@ class HeldBatchesTest {
 
   @Test
   void nothingIsMissingBetweenPieces() {
-    HeldBatches held = held();
+    BufferedBatches held = held();
 
-    HeldBatches.Piece first = held.take(11, ALL);
-    HeldBatches.Piece second = held.take(ALL, 1);
+    BufferedBatches.Piece first = held.take(11, ALL);
+    BufferedBatches.Piece second = held.take(ALL, 1);
 
     assertThat(first.batches()).containsExactly(batch(0), batch(10));
     assertThat(first.recordsEnd()).isEqualTo(20);
@@ -63,7 +63,7 @@ class HeldBatchesTest {
 
   @Test
   void aBatchThatIsTooLargeIsGivenAlone() {
-    HeldBatches.Piece piece = held().take(1, 1);
+    BufferedBatches.Piece piece = held().take(1, 1);
 
     assertThat(piece.batches()).hasSize(1);
     assertThat(piece.records()).isEqualTo(10);

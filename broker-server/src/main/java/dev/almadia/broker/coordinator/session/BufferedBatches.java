@@ -12,17 +12,17 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * What one fetch brought and was not sent yet. Given out in pieces of whole batches that fit what
- * the client allows; the records are not looked at. One thread at a time.
+ * The unsent batches of one read. They are taken in pieces of whole batches within the client's
+ * credit; records are not parsed. One thread at a time.
  */
-final class HeldBatches {
+final class BufferedBatches {
   private record Batch(ByteString bytes, long firstOffset, long endOffset, int records) {}
 
   /**
-   * Batches that are sent together.
+   * Batches that are sent in one message.
    *
-   * @param recordsEnd offset behind the last record
-   * @param nextOffset where the next piece begins: what to commit when all of these are processed
+   * @param recordsEnd offset after the last record
+   * @param nextOffset start of the next piece, and the offset to commit once this one is processed
    */
   record Piece(
       List<ByteString> batches, long recordsEnd, long nextOffset, long records, long bytes) {}
@@ -31,8 +31,8 @@ final class HeldBatches {
   private final long nextOffset;
   private long bytes;
 
-  /** The batches of an answer that has some. */
-  HeldBatches(OpaqueFetchResponse answer) {
+  /** Buffers a response that has at least one batch. */
+  BufferedBatches(OpaqueFetchResponse answer) {
     nextOffset = answer.getNextOffset();
     for (ByteString batch : answer.getBatchesList()) {
       OpaqueStoredBatch head = headOf(batch);
@@ -73,7 +73,7 @@ final class HeldBatches {
     return head.getFirstOffset() + last + 1;
   }
 
-  /** The fields around the records, which stay where they are. */
+  /** Parses a batch's header without copying its records. */
   private static OpaqueStoredBatch headOf(ByteString batch) {
     try {
       CodedInputStream in = batch.newCodedInput();

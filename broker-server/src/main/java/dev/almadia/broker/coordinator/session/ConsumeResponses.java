@@ -16,9 +16,9 @@ import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.TopicPartition;
 import dev.almadia.v1.WaitReason;
 
-/** What a session says of one partition. */
-final class Messages {
-  private Messages() {}
+/** Builds the Consume responses about one partition. */
+final class ConsumeResponses {
+  private ConsumeResponses() {}
 
   static OpaqueConsumeResponse assigned(OwnedPartition partition, boolean resumed) {
     return OpaqueConsumeResponse.newBuilder()
@@ -35,7 +35,7 @@ final class Messages {
         .build();
   }
 
-  static OpaqueConsumeResponse records(OwnedPartition partition, HeldBatches.Piece piece) {
+  static OpaqueConsumeResponse records(OwnedPartition partition, BufferedBatches.Piece piece) {
     return OpaqueConsumeResponse.newBuilder()
         .setRecords(
             OpaqueConsumeRecords.newBuilder()
@@ -79,7 +79,7 @@ final class Messages {
         .build();
   }
 
-  /** Of a member that has no partition. */
+  /** Progress for a member without partitions. */
   static OpaqueConsumeResponse progress(WaitReason reason) {
     return OpaqueConsumeResponse.newBuilder()
         .setProgress(ConsumeProgress.newBuilder().setReason(reason))

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.session;
+
+import dev.almadia.broker.coordinator.core.MemberCommands;
+import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.internal.v1.OffsetResult;
+import dev.almadia.internal.v1.OffsetToCommit;
+import dev.almadia.internal.v1.OpaqueConsumeResponse;
+import dev.almadia.v1.CommitResult;
+import dev.almadia.v1.ConsumeCommit;
+import dev.almadia.v1.ConsumeCommitted;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.SessionOffset;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Handles a member's commits: checks each offset, sends the valid ones to the coordinator, and
+ * answers when they are durable. It also commits ranges that hold no records for the client. Stream
+ * executor only.
+ */
+final class CommitHandler {
+  /** Most partitions in one commit; the response may take a few hundred bytes for each. */
+  private static final int OFFSETS_MAX = 5_000;
+
+  /** Shortest interval between commits of skipped ranges. */
+  private static final long SKIPPED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final SessionContext context;
+  private final Membership membership;
+  private final MemberAssignment assignment;
+  private long waitingBytes;
+  private boolean committingSkipped;
+  private long skippedNanos;
+
+  CommitHandler(SessionContext context, Membership membership, MemberAssignment assignment) {
+    this.context = context;
+    this.membership = membership;
+    this.assignment = assignment;
+    this.skippedNanos = context.nanoTime();
+  }
+
+  /** Bytes of commits that are not answered. */
+  long waitingBytes() {
+    return waitingBytes;
+  }
+
+  /** Checks the size of a commit. Its offsets are checked one by one later. */
+  static Decision<Ok> check(ConsumeCommit commit) {
+    int count = commit.getOffsetsCount();
+    return count >= 1 && count <= OFFSETS_MAX
+        ? Decision.ok()
+        : Decision.refuse(
+            Errors.invalid(
+                "commit.offsets", count + " offsets", "must be from 1 to " + OFFSETS_MAX));
+  }
+
+  /** Queues a commit; {@link Membership#flush} sends it. */
+  void handle(ConsumeCommit commit) {
+    List<CommitResult.Builder> results = new ArrayList<>();
+    List<CommitResult.Builder> open = new ArrayList<>();
+    List<OffsetToCommit> accepted = new ArrayList<>();
+    Set<Long> named = new HashSet<>();
+    for (SessionOffset offset : commit.getOffsetsList()) {
+      long sessionId = offset.getPartitionSessionId();
+      CommitResult.Builder result = CommitResult.newBuilder().setPartitionSessionId(sessionId);
+      results.add(result);
+      OwnedPartition partition = assignment.find(sessionId);
+      if (partition == null || partition.is(Phase.STARTING) || partition.is(Phase.RELEASED)) {
+        result.setFailure(Statuses.toFailure(stale(sessionId)));
+        continue;
+      }
+      Decision<Ok> valid = check(offset, partition, named.add(sessionId));
+      if (valid.isRefused()) {
+        result.setFailure(Statuses.toFailure(valid.error()));
+        continue;
+      }
+      open.add(result);
+      accepted.add(
+          OffsetToCommit.newBuilder()
+              .setSource(partition.source())
+              .setPartitionSessionId(sessionId)
+              .setOffset(partition.toCommit(offset.getNextOffset()))
+              .setNote(offset.getNote())
+              .build());
+    }
+    if (accepted.isEmpty()) {
+      answer(commit.getCommitId(), results);
+      return;
+    }
+    long bytes = commit.getSerializedSize();
+    waitingBytes += bytes;
+    membership.commit(
+        accepted,
+        done -> {
+          waitingBytes -= bytes;
+          fill(open, done);
+          answer(commit.getCommitId(), results);
+        });
+  }
+
+  /**
+   * Commits skipped ranges once everything before them is committed: records that the filter
+   * dropped and, with at-most-once delivery, trimmed records. The client has nothing to commit
+   * there, so the group would otherwise lag for ever. Called a few times a second.
+   */
+  void commitSkipped() {
+    if (committingSkipped || context.nanoTime() - skippedNanos < SKIPPED_NANOS) {
+      return;
+    }
+    List<OwnedPartition> skipped =
+        assignment.partitions().values().stream().filter(OwnedPartition::canCommitSkipped).toList();
+    skippedNanos = context.nanoTime();
+    if (skipped.isEmpty()) {
+      return;
+    }
+    committingSkipped = true;
+    membership.commit(
+        skipped.stream().map(CommitHandler::skippedOffset).toList(),
+        results -> {
+          committingSkipped = false;
+          for (int place = 0; place < skipped.size(); place++) {
+            // A partition that is not the member's any more is no concern of this session.
+            if (!results.get(place).hasFailure()) {
+              skipped.get(place).committed(results.get(place).getCommittedOffset());
+            }
+          }
+        });
+    membership.flush();
+  }
+
+  private static OffsetToCommit skippedOffset(OwnedPartition partition) {
+    return OffsetToCommit.newBuilder()
+        .setSource(partition.source())
+        .setPartitionSessionId(partition.sessionId())
+        .setOffset(partition.nextOffset())
+        .setKeepsNote(true)
+        .build();
+  }
+
+  private void fill(List<CommitResult.Builder> open, List<OffsetResult> done) {
+    for (int place = 0; place < open.size(); place++) {
+      CommitResult.Builder result = open.get(place);
+      OffsetResult one = done.get(place);
+      if (one.hasFailure()) {
+        result.setFailure(one.getFailure());
+        continue;
+      }
+      result.setCommittedOffset(one.getCommittedOffset());
+      OwnedPartition partition = assignment.find(result.getPartitionSessionId());
+      if (partition != null) {
+        partition.committed(one.getCommittedOffset());
+      }
+    }
+  }
+
+  private void answer(long commitId, List<CommitResult.Builder> results) {
+    ConsumeCommitted.Builder committed = ConsumeCommitted.newBuilder().setCommitId(commitId);
+    results.forEach(committed::addResults);
+    context.outbox().send(OpaqueConsumeResponse.newBuilder().setCommitted(committed).build());
+  }
+
+  private Decision<Ok> check(SessionOffset offset, OwnedPartition partition, boolean isFirst) {
+    if (context.isAtMostOnce()) {
+      return Decision.refuse(
+          Errors.invalid(
+              "commit",
+              "a commit",
+              "must not be sent with DELIVERY_MODE_AT_MOST_ONCE:"
+                  + " the broker commits before it sends"));
+    }
+    if (!isFirst) {
+      return Decision.refuse(
+          Errors.invalid(
+              "commit.offsets.partition_session_id",
+              String.valueOf(offset.getPartitionSessionId()),
+              "must appear only once"));
+    }
+    if (offset.getNextOffset() < 0 || offset.getNextOffset() > partition.commitMax()) {
+      return Decision.refuse(
+          Errors.invalid(
+              "commit.offsets.next_offset",
+              String.valueOf(offset.getNextOffset()),
+              "must be from 0 to "
+                  + partition.commitMax()
+                  + ", the offset after the last record sent"));
+    }
+    return offset.getNote().length() <= MemberCommands.NOTE_CHARS_MAX
+        ? Decision.ok()
+        : Decision.refuse(
+            Errors.invalid(
+                "commit.offsets.note",
+                offset.getNote(),
+                "must have at most " + MemberCommands.NOTE_CHARS_MAX + " characters"));
+  }
+
+  private BrokerError stale(long sessionId) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_COMMIT_STALE,
+        "The member no longer owns the partition of session " + sessionId,
+        "group",
+        context.options().getGroup(),
+        "partition_session_id",
+        sessionId);
+  }
+}

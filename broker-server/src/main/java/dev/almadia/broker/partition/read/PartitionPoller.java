@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.read;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.partition.core.record.DataLosses;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.internal.v1.OpaqueFetchResponse;
+import dev.almadia.v1.DataLoss;
+import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.OnDataLoss;
+import io.grpc.Context;
+
+/**
+ * Keeps the {@link PartitionReader} of one partition for a Subscribe or Consume stream. It runs one
+ * long poll at a time, backs off after errors, and detects data loss. Calls and callbacks run on
+ * the stream executor.
+ */
+public final class PartitionPoller {
+  /** The usual wait of a stream's long poll. */
+  public static final int WAIT_MS = 10_000;
+
+  /** Gets the outcome of a poll: exactly one of the {@code on} methods is called. */
+  public interface Listener {
+    /** The read succeeded, with or without records. */
+    void onRead(OpaqueFetchResponse response);
+
+    /** The offset was trimmed, and the client asked to skip lost records. */
+    void onDataLoss(DataLoss loss);
+
+    /** The backoff or a cancelled poll is over, so the stream may poll again. */
+    void onRetry();
+
+    /** The read failed and is not retried. */
+    void onFailure(BrokerError error);
+
+    /** Whether to retry, given how long reads have been failing without a success. */
+    boolean shouldRetry(BrokerError error, long failingNanos);
+  }
+
+  private final PartitionReads reads;
+  private final StreamExecutor executor;
+  private final FetchRequest spec;
+  private final CallContext call;
+  private final boolean skipsLost;
+
+  /** The reader's context; {@link #reset} replaces both. */
+  private Context.CancellableContext context;
+
+  private PartitionReader reader;
+  private boolean busy;
+  private boolean failing;
+
+  /** Time of the first failure in a row; valid while failing. */
+  private long failingSinceNanos;
+
+  /**
+   * Creates an idle poller.
+   *
+   * @param spec a valid request with the partition and options, without position and limits
+   * @param call names the topic's id
+   */
+  public PartitionPoller(
+      PartitionReads reads,
+      StreamExecutor executor,
+      FetchRequest spec,
+      CallContext call,
+      OnDataLoss onDataLoss) {
+    this.reads = reads;
+    this.executor = executor;
+    this.spec = spec;
+    this.call = call;
+    this.skipsLost = onDataLoss == OnDataLoss.ON_DATA_LOSS_SKIP;
+    open();
+  }
+
+  private void open() {
+    context = call.context().withCancellation();
+    reader = new PartitionReader(reads, spec, call.in(context), new ReadCursor.Single());
+  }
+
+  /** Whether a poll or its backoff is in progress; no other poll may start then. */
+  public boolean isBusy() {
+    return busy;
+  }
+
+  /** Whether the last poll failed. */
+  public boolean isFailing() {
+    return failing;
+  }
+
+  /** Cancels the poll in progress, discards its result, and forgets failures. */
+  public void reset() {
+    context.cancel(null);
+    failing = false;
+    open();
+  }
+
+  /** Reads from the stream's next offset, which is the reader's unless the stream moved it. */
+  public void poll(long offset, PartitionReader.Limits limits, Listener listener) {
+    busy = true;
+    PartitionReader polled = reader;
+    polled.seek(offset);
+    Later.whenDone(
+        polled.read(limits),
+        response -> executor.execute(() -> onRead(polled, response, listener)),
+        error -> executor.handOff(() -> onError(polled, error, listener)));
+  }
+
+  private void onRead(PartitionReader polled, OpaqueFetchResponse response, Listener listener) {
+    if (!polled.equals(reader)) {
+      retry(listener);
+      return;
+    }
+    busy = false;
+    failing = false;
+    listener.onRead(response);
+  }
+
+  private void onError(PartitionReader polled, BrokerError error, Listener listener) {
+    if (!polled.equals(reader)) {
+      retry(listener);
+      return;
+    }
+    long now = reads.leaders().broker().nanoTime();
+    if (!failing) {
+      failingSinceNanos = now;
+    }
+    long endOffset = PartitionReader.endOffsetOf(spec);
+    DataLoss loss = skipsLost ? DataLosses.of(error, spec.getPartition(), endOffset) : null;
+    failing = loss == null;
+    if (loss != null) {
+      busy = false;
+      listener.onDataLoss(loss);
+    } else if (listener.shouldRetry(error, now - failingSinceNanos)) {
+      executor.afterBackoff(() -> retry(listener));
+    } else {
+      busy = false;
+      listener.onFailure(error);
+    }
+  }
+
+  private void retry(Listener listener) {
+    busy = false;
+    listener.onRetry();
+  }
+}

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.read;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.record.CodecSet;
+import dev.almadia.broker.partition.core.record.RecordFilter;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.LeaderCall;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.RetryBudget;
+import dev.almadia.broker.routing.Retryable;
+import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.DataMethods;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.OpaqueFetchResponse;
+import dev.almadia.raft.core.Role;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.v1.EmptyReason;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.Position;
+import dev.almadia.v1.ReadConsistency;
+import io.grpc.Context;
+import io.grpc.Deadline;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one partition from a position, which each read advances. Fetch uses a reader once;
+ * Subscribe and Consume keep one per partition. One read at a time, on any thread; nothing blocks.
+ *
+ * <p>Each read goes to the current leader, on this broker or another. If the client allows
+ * staleness, a local follower serves as long as it has everything that the leader had within that
+ * time. If the follower fails for any reason, the read falls back to the leader.
+ */
+public final class PartitionReader {
+  /** Time that a forwarded read may take beyond its wait. */
+  private static final long FORWARD_MARGIN_MS = 5_000;
+
+  private static final long NANOS_PER_MS = 1_000_000;
+  private static final long BYTES_DEFAULT = 1 << 20;
+
+  /** Room in a response for the fields beside the batches. */
+  private static final int FRAME_BYTES = 1024;
+
+  /**
+   * The limits of one read.
+   *
+   * @param recordsMax 0 for no limit
+   * @param bytesMax 0 for the default
+   * @param waitMs longest wait for records
+   */
+  public record Limits(int recordsMax, long bytesMax, int waitMs) {}
+
+  private final PartitionReads reads;
+  private final Leaders leaders;
+  private final BrokerContext broker;
+  private final FetchRequest spec;
+  private final CallContext call;
+  private final CodecSet codecs;
+  private final @Nullable RecordFilter filter;
+  private final ReadCursor cursor;
+
+  /** Null until the first read has found the topic. A new topic of the same name is never read. */
+  private @Nullable TopicImage knownTopic;
+
+  /** Start of the next read; always an offset once a read has succeeded. */
+  private Position position;
+
+  /**
+   * Opens a reader.
+   *
+   * @param spec a valid request with the partition, first position and options; its limits are
+   *     ignored
+   * @param call cancelling its context ends a waiting read
+   */
+  PartitionReader(PartitionReads reads, FetchRequest spec, CallContext call, ReadCursor cursor) {
+    this.reads = reads;
+    this.leaders = reads.leaders();
+    this.broker = leaders.broker();
+    this.spec = spec;
+    this.call = call;
+    this.codecs = CodecSet.of(spec.getAcceptCodecsValueList());
+    this.filter = RecordFilter.of(spec.getFilter());
+    this.cursor = cursor;
+    this.position = spec.getPosition();
+  }
+
+  /** The exclusive end of a request's range; Long.MAX_VALUE if it has none. */
+  static long endOffsetOf(FetchRequest spec) {
+    return spec.hasEndOffset() ? spec.getEndOffset() : Long.MAX_VALUE;
+  }
+
+  /** Sets the start of the next read. */
+  void seek(long offset) {
+    if (!position.hasOffset() || position.getOffset() != offset) {
+      position = Position.newBuilder().setOffset(offset).build();
+    }
+  }
+
+  /** Reads the next records, waiting for them if the limits allow it. */
+  CompletableFuture<OpaqueFetchResponse> read(Limits limits) {
+    if (knownTopic == null) {
+      return reads
+          .topics()
+          .find(spec.getTopic(), call)
+          .thenCompose(
+              topic -> {
+                knownTopic = topic;
+                return read(limits);
+              });
+    }
+    return new Read(knownTopic, limits)
+        .start()
+        .thenApply(
+            response -> {
+              seek(response.getNextOffset());
+              return response;
+            });
+  }
+
+  /** One read, including its retries. */
+  final class Read implements LeaderCall.Steps<OpaqueFetchResponse> {
+    private final TopicImage topic;
+    private final Limits limits;
+    private final RetryBudget budget = leaders.budget(call.deadline());
+    private final Deadline waitUntil;
+    private boolean needsLeader =
+        spec.getConsistency() != ReadConsistency.READ_CONSISTENCY_BOUNDED_STALENESS;
+
+    private Read(TopicImage topic, Limits limits) {
+      this.topic = topic;
+      this.limits = limits;
+      this.waitUntil = broker.deadlineAfter(limits.waitMs());
+    }
+
+    private CompletableFuture<OpaqueFetchResponse> start() {
+      return LeaderCall.start(broker, call.hop(), call.context(), budget, this);
+    }
+
+    @Override
+    public Route route() {
+      Route route = leaders.route(topic, spec.getPartition(), call.hop());
+      GroupView follower = needsLeader || route instanceof Route.Refused ? null : localFollower();
+      return follower == null ? route : new Route.Local(follower.groupId(), follower.term());
+    }
+
+    private @Nullable GroupView localFollower() {
+      GroupView view = broker.groups().view(topic.partitions().get(spec.getPartition()).groupId());
+      return view == null || view.role() == Role.LEADER ? null : view;
+    }
+
+    @Override
+    public CompletableFuture<OpaqueFetchResponse> here(Route.Local local) {
+      long groupId = local.groupId();
+      CompletableFuture<OpaqueFetchResponse> read =
+          needsLeader || localFollower() == null
+              ? readLocal(
+                  groupId, waitUntil, view -> view.role() == Role.LEADER && view.confirmed())
+              : readFollower(groupId)
+                  .exceptionallyCompose(
+                      thrown -> {
+                        needsLeader = true;
+                        return start();
+                      });
+      return read.thenApply(
+          response -> response.toBuilder().setHint(leaders.router().hint(groupId)).build());
+    }
+
+    private CompletableFuture<OpaqueFetchResponse> readLocal(
+        long groupId, Deadline until, Predicate<GroupView> mayServe) {
+      return new LocalFetch(reads, spec, this, until, mayServe).start(groupId);
+    }
+
+    /** Waits only while the leader's end offset is fresh enough, then asks for it again. */
+    private CompletableFuture<OpaqueFetchResponse> readFollower(long groupId) {
+      var partition =
+          new LeaderEndOffsets.Partition(
+              topic.name(), topic.topicId(), spec.getPartition(), groupId);
+      return reads
+          .leaderEnds()
+          .endOf(partition, stalenessNanosMax())
+          .thenCompose(
+              end -> {
+                long neededOffset = Math.max(end.endOffset(), spec.getMinOffset());
+                long freshMs = (stalenessNanosMax() - ageNanos(end)) / NANOS_PER_MS;
+                Deadline until = waitUntil.minimum(broker.deadlineAfter(freshMs));
+                return readLocal(groupId, until, view -> view.highWatermark() >= neededOffset)
+                    .thenCompose(response -> onFollowerRead(groupId, ageNanos(end), response));
+              });
+    }
+
+    private CompletableFuture<OpaqueFetchResponse> onFollowerRead(
+        long groupId, long ageNanos, OpaqueFetchResponse response) {
+      boolean isOver = waitUntil.isExpired() || call.context().isCancelled();
+      if (response.getEmptyReason() == EmptyReason.EMPTY_REASON_CAUGHT_UP && !isOver) {
+        seek(response.getNextOffset());
+        return readFollower(groupId);
+      }
+      if (ageNanos > stalenessNanosMax()) {
+        // The read took so long that its result is too stale.
+        return Later.refused(Errors.noLeader(topic.name(), spec.getPartition()));
+      }
+      long ageMs = Math.max(1, (ageNanos + NANOS_PER_MS - 1) / NANOS_PER_MS);
+      return CompletableFuture.completedFuture(
+          response.toBuilder().setStalenessMs((int) ageMs).build());
+    }
+
+    private long stalenessNanosMax() {
+      return spec.getMaxStalenessMs() * NANOS_PER_MS;
+    }
+
+    private long ageNanos(LeaderEndOffsets.End end) {
+      return broker.nanoTime() - end.askedNanos();
+    }
+
+    @Override
+    public CompletableFuture<OpaqueFetchResponse> there(int brokerId) {
+      long waitMs = Math.max(0, waitUntil.timeRemaining(TimeUnit.MILLISECONDS));
+      long bytesMax = limits.bytesMax();
+      if (call.clientBytesMax() > 0) {
+        bytesMax =
+            bytesMax == 0 ? call.clientBytesMax() : Math.min(bytesMax, call.clientBytesMax());
+      }
+      FetchRequest request =
+          spec.toBuilder()
+              .setPosition(position)
+              .setMaxRecords(limits.recordsMax())
+              .setMaxBytes(bytesMax)
+              .setMaxWaitMs((int) waitMs)
+              .clearConsistency()
+              .clearMaxStalenessMs()
+              .build();
+      return leaders
+          .forwarder()
+          .unary(
+              Leaders.at(brokerId, topic),
+              DataMethods.FETCH,
+              request,
+              Forwarder.Effect.READ,
+              broker.deadlineAfter(waitMs + FORWARD_MARGIN_MS));
+    }
+
+    /** Corruption is retried, because a leader with a damaged log hands over if it can. */
+    @Override
+    public boolean isRetryable(BrokerError error, boolean isOfOther) {
+      return !Retryable.isOverload(error)
+          && (LeaderCall.Steps.super.isRetryable(error, isOfOther)
+              || error.reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION);
+    }
+
+    Position position() {
+      return position;
+    }
+
+    Context context() {
+      return call.context();
+    }
+
+    ReadCursor cursor() {
+      return cursor;
+    }
+
+    /** The range and limits for reading the local log from an offset. */
+    LogReader.Wanted wanted(long groupId, long offset) {
+      long sendBytes = call.clientBytesMax() > 0 ? call.clientBytesMax() : broker.maxSendBytes();
+      long bytes = limits.bytesMax() == 0 ? BYTES_DEFAULT : limits.bytesMax();
+      return new LogReader.Wanted(
+          offset,
+          cursor.indexOf(groupId, offset),
+          endOffsetOf(spec),
+          limits.recordsMax() == 0 ? Long.MAX_VALUE : limits.recordsMax(),
+          Math.max(1, Math.min(bytes, Math.min(sendBytes, broker.maxSendBytes()) - FRAME_BYTES)),
+          codecs,
+          filter);
+    }
+  }
+}

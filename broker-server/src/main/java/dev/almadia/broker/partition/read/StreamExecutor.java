@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.read;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import io.grpc.SynchronizationContext;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the steps of one Subscribe or Consume stream one at a time. It has no thread: the caller
+ * that finds it idle runs all queued steps. Any thread may call.
+ */
+public final class StreamExecutor {
+  private static final Logger LOG = LoggerFactory.getLogger(StreamExecutor.class);
+  private static final int BACKOFF_MS = 250;
+
+  private final BrokerContext broker;
+  private final SynchronizationContext sync;
+
+  /** If a step throws, {@code fail} runs as a further step with an internal error. */
+  public StreamExecutor(BrokerContext broker, Consumer<BrokerError> fail) {
+    this.broker = broker;
+    this.sync =
+        new SynchronizationContext(
+            (thread, thrown) -> {
+              LOG.error("a step of a consumer's stream failed", thrown);
+              execute(() -> fail.accept(Errors.internal(broker.brokerId())));
+            });
+  }
+
+  /** Runs a step, possibly on this thread. */
+  public void execute(Runnable step) {
+    sync.execute(step);
+  }
+
+  /** Runs a step on the read pool. A shard uses this, as queued steps may send many records. */
+  public void handOff(Runnable step) {
+    try {
+      broker.readPool().execute(() -> execute(step));
+    } catch (RejectedExecutionException e) {
+      Later.run(broker, () -> execute(step), 1);
+    }
+  }
+
+  /** Runs a retry after a pause with jitter. */
+  public void afterBackoff(Runnable step) {
+    Later.run(broker, () -> execute(step), BACKOFF_MS / 2 + broker.random(BACKOFF_MS));
+  }
+}
