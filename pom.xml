@@ -29,6 +29,7 @@
     <module>simulation</module>
     <module>chaos</module>
     <module>cli</module>
+    <module>lab</module>
     <module>benchmarks</module>
     <module>deploy</module>
   </modules>
@@ -282,6 +283,11 @@
         <artifactId>almadia-chaos</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>dev.almadia</groupId>
+        <artifactId>almadia-lab</artifactId>
+        <version>${project.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -416,6 +422,10 @@
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.8.1</version>
+          <configuration>
+            <!-- For build-classpath, which ./almadia and the benchmarks use. Its default includes the test libraries. -->
+            <includeScope>runtime</includeScope>
+          </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
@@ -489,6 +499,21 @@
                 </requireJavaVersion>
                 <requireUpperBoundDeps/>
                 <banDuplicatePomDependencyVersions/>
+                <bannedDependencies>
+                  <message>Test libraries must have the scope test.</message>
+                  <excludes>
+                    <exclude>org.junit*</exclude>
+                    <exclude>org.opentest4j</exclude>
+                    <exclude>org.assertj</exclude>
+                    <exclude>org.awaitility</exclude>
+                    <exclude>org.hamcrest</exclude>
+                    <exclude>com.tngtech.archunit</exclude>
+                    <exclude>*:*:*:test-jar</exclude>
+                  </excludes>
+                  <includes>
+                    <include>*:*:*:*:test</include>
+                  </includes>
+                </bannedDependencies>
               </rules>
             </configuration>
           </execution>

@@ -108,7 +108,7 @@ def main():
     options = parser.parse_args()
     # Builds what is old.
     subprocess.run([TOP / "almadia", "--version"], check=True, stdout=subprocess.DEVNULL)
-    class_path = f"{TOP / 'cli/target/classes'}:{(TOP / 'cli/target/class-path').read_text().strip()}"
+    class_path = f"{TOP / 'lab/target/classes'}:{(TOP / 'lab/target/class-path').read_text().strip()}"
     names = options.bugs or list(BUGS)
     found = sum(find(name, options, class_path) for name in names)
     print(f"planted: {'ok' if found == len(names) else 'FAILED'}: {found} of {len(names)} found")

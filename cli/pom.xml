@@ -24,19 +24,7 @@
     </dependency>
     <dependency>
       <groupId>dev.almadia</groupId>
-      <artifactId>almadia-history</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.almadia</groupId>
       <artifactId>almadia-broker-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.almadia</groupId>
-      <artifactId>almadia-simulation</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.almadia</groupId>
-      <artifactId>almadia-chaos</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -76,6 +64,11 @@
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit-junit5</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -106,6 +99,22 @@
                   <version>${picocli.version}</version>
                 </path>
               </annotationProcessorPaths>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- The fake cluster, for the tests of lab (type test-jar). -->
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <includes>
+                <include>dev/almadia/cli/testing/**</include>
+              </includes>
             </configuration>
           </execution>
         </executions>

@@ -19,6 +19,10 @@
       <groupId>dev.almadia</groupId>
       <artifactId>almadia-cli</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.almadia</groupId>
+      <artifactId>almadia-lab</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli;
 
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.StandardStreams;
+import dev.almadia.cli.text.Suggestions;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.simulation.run.SeedRunner;
-import dev.almadia.simulation.run.Simulator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
-import java.lang.reflect.Constructor;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Supplier;
 import java.util.logging.LogManager;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -86,19 +88,19 @@ public final class Main {
     }
     // The demo has its own, and says so itself.
     if (!command.equals("demo") && System.getProperty(LOG_CONFIGURATION) == null) {
-      String watched = Descriptors.isTerminal(2) ? "terminal" : "server";
+      String watched = StandardStreams.isTerminal(2) ? "terminal" : "server";
       String name = command.equals("server") ? watched : "cli";
       System.setProperty(LOG_CONFIGURATION, "classpath:almadia-" + name + "-log4j2.xml");
     }
   }
 
   /** Runs the command in this process; for tests. */
-  static int run(Console console, String... args) {
-    return run(console, Simulator::new, args);
+  public static int run(Console console, String... args) {
+    return run(console, new CommandFactory(console), args);
   }
 
-  /** The same with something else for simulations. */
-  static int run(Console console, Supplier<SeedRunner> simulator, String... args) {
+  /** Runs the command with a custom factory, so that a test can replace its dependencies. */
+  public static int run(Console console, CommandLine.IFactory factory, String... args) {
     for (String arg : args) {
       if (arg.indexOf(UNREADABLE) >= 0) {
         console.say(
@@ -111,7 +113,7 @@ public final class Main {
         return ExitCode.USAGE;
       }
     }
-    CommandLine commandLine = commandLine(console, simulator);
+    CommandLine commandLine = commandLine(console, factory);
     // "-k @home" is a key and not a file of arguments, which only a broker's command line needs.
     commandLine.setExpandAtFiles(args.length > 0 && args[0].matches("server|@.*"));
     return flushed(console, commandLine.execute(args));
@@ -132,13 +134,13 @@ public final class Main {
   }
 
   /** The whole command with its tree. */
-  static CommandLine commandLine(Console console) {
-    return commandLine(console, Simulator::new);
+  public static CommandLine commandLine(Console console) {
+    return commandLine(console, new CommandFactory(console));
   }
 
-  private static CommandLine commandLine(Console console, Supplier<SeedRunner> simulator) {
+  private static CommandLine commandLine(Console console, CommandLine.IFactory factory) {
     Main main = new Main(console);
-    CommandLine commandLine = new CommandLine(RootCommand.class, new Factory(console, simulator));
+    CommandLine commandLine = RootCommand.tree(factory);
     commandLine
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setOut(new PrintWriter(console.out(), true, StandardCharsets.UTF_8))
@@ -162,7 +164,7 @@ public final class Main {
     StringBuilder line = new StringBuilder("almadia: ").append(picocliText(e));
     String typed = firstUnmatched(e);
     if (typed != null) {
-      Suggest.near(typed, candidates(command.getCommandSpec()))
+      Suggestions.near(typed, candidates(command.getCommandSpec()))
           .ifPresent(near -> line.append("; did you mean '").append(near).append("'?"));
     }
     line.append("; see: ").append(name).append(" --help");
@@ -250,23 +252,5 @@ public final class Main {
       leaf = leaf.subcommand();
     }
     return leaf.hasMatchedOption("--verbose");
-  }
-
-  /** Makes commands; those with a constructor for it get the console. */
-  private record Factory(Console console, Supplier<SeedRunner> simulator)
-      implements CommandLine.IFactory {
-    @Override
-    public <K> K create(Class<K> type) throws Exception {
-      if (type == SimulateCommand.class) {
-        return type.cast(new SimulateCommand(console, simulator));
-      }
-      for (Constructor<?> constructor : type.getDeclaredConstructors()) {
-        Class<?>[] parameters = constructor.getParameterTypes();
-        if (parameters.length == 1 && parameters[0] == Console.class) {
-          return type.cast(constructor.newInstance(console));
-        }
-      }
-      return CommandLine.defaultFactory().create(type);
-    }
   }
 }

@@ -1,6 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli;
 
+import dev.almadia.cli.bench.BenchCommand;
+import dev.almadia.cli.brokers.BrokersCommand;
+import dev.almadia.cli.cluster.ClusterCommand;
+import dev.almadia.cli.consume.ConsumeCommand;
+import dev.almadia.cli.demo.DemoCommand;
+import dev.almadia.cli.groups.GroupsCommand;
+import dev.almadia.cli.help.CompletionCommand;
+import dev.almadia.cli.help.ExplainCommand;
+import dev.almadia.cli.help.VersionCommand;
+import dev.almadia.cli.monitor.DoctorCommand;
+import dev.almadia.cli.monitor.TopCommand;
+import dev.almadia.cli.operations.OperationsCommand;
+import dev.almadia.cli.partitions.PartitionsCommand;
+import dev.almadia.cli.produce.ProduceCommand;
+import dev.almadia.cli.produce.ProducersCommand;
+import dev.almadia.cli.server.ServerCommand;
+import dev.almadia.cli.topics.TopicsCommand;
+import java.util.List;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -20,29 +39,7 @@ import picocli.CommandLine.Option;
     synopsisSubcommandLabel = "COMMAND",
     versionProvider = VersionCommand.Provider.class,
     commandListHeading = "%nCommands:%n",
-    optionListHeading = "%nOptions:%n",
-    subcommands = {
-      DemoCommand.class,
-      ServerCommand.class,
-      ProduceCommand.class,
-      ConsumeCommand.class,
-      TopicsCommand.class,
-      PartitionsCommand.class,
-      ProducersCommand.class,
-      GroupsCommand.class,
-      ClusterCommand.class,
-      BrokersCommand.class,
-      OperationsCommand.class,
-      TopCommand.class,
-      DoctorCommand.class,
-      BenchCommand.class,
-      VerifyCommand.class,
-      ChaosCommand.class,
-      SimulateCommand.class,
-      ExplainCommand.class,
-      CompletionCommand.class,
-      VersionCommand.class
-    })
+    optionListHeading = "%nOptions:%n")
 @SuppressWarnings("unused") // Fields are read by picocli.
 final class RootCommand {
   @Option(
@@ -56,4 +53,29 @@ final class RootCommand {
       versionHelp = true,
       description = "Show the version")
   private boolean version;
+
+  /** Builds the command tree. The help lists the commands in this order. */
+  static CommandLine tree(CommandLine.IFactory factory) {
+    CommandLine root = new CommandLine(RootCommand.class, factory);
+    List.of(
+            DemoCommand.class,
+            ServerCommand.class,
+            ProduceCommand.class,
+            ConsumeCommand.class,
+            TopicsCommand.class,
+            PartitionsCommand.class,
+            ProducersCommand.class,
+            GroupsCommand.class,
+            ClusterCommand.class,
+            BrokersCommand.class,
+            OperationsCommand.class,
+            TopCommand.class,
+            DoctorCommand.class,
+            BenchCommand.class)
+        .forEach(root::addSubcommand);
+    LabCommands.addTo(root);
+    List.of(ExplainCommand.class, CompletionCommand.class, VersionCommand.class)
+        .forEach(root::addSubcommand);
+    return root;
+  }
 }

@@ -3,6 +3,9 @@ package dev.almadia.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.testing.FakeCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

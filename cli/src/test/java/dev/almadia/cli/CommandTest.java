@@ -4,6 +4,11 @@ package dev.almadia.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.partitions.PartitionsCommand;
+import dev.almadia.cli.testing.FakeCluster;
+import dev.almadia.cli.testing.FakeMembership;
 import dev.almadia.v1.ListTopicsResponse;
 import dev.almadia.v1.ReplicaDigest;
 import dev.almadia.v1.VerifyPartitionResponse;
@@ -348,42 +353,6 @@ class CommandTest {
   }
 
   @Test
-  void aSteadyLoadIsCheckedAndReportedByPhase() {
-    run("topics", "create", "steady", "--partitions", "4");
-    Run steady =
-        run(
-            "bench",
-            "steady",
-            "--topic",
-            "steady",
-            "--duration",
-            "300ms",
-            "--rate",
-            "200",
-            "--probe-rate",
-            "20",
-            "-o",
-            "json");
-    assertThat(steady.exitCode()).as(steady.err()).isZero();
-    var tree = JsonParser.parseString(steady.out()).getAsJsonObject();
-    assertThat(tree.get("acknowledged").getAsLong()).isEqualTo(66);
-    assertThat(tree.get("failed").getAsLong()).isZero();
-    assertThat(tree.getAsJsonArray("problems")).isEmpty();
-    assertThat(tree.getAsJsonArray("phases")).hasSize(1);
-    assertThat(tree.get("longestLatencyMs").getAsDouble()).isPositive();
-  }
-
-  @Test
-  void aSteadyLoadOnATopicThatIsNotEmptyIsRefused() {
-    run("topics", "create", "used");
-    input = "x\n";
-    run("produce", "used");
-    Run steady = run("bench", "steady", "--topic", "used", "--duration", "100ms");
-    assertThat(steady.exitCode()).isEqualTo(ExitCode.PRECONDITION);
-    assertThat(steady.err()).contains("topic 'used' is not empty");
-  }
-
-  @Test
   void aReaderThatGoesAwayIsNoFailure() {
     run("topics", "create", "orders");
     input = "x\n".repeat(1_000);
@@ -407,17 +376,6 @@ class CommandTest {
             cluster.address());
     assertThat(exitCode).isZero();
     assertThat(err.size()).isZero();
-  }
-
-  @Test
-  void everyHelpStartsWithExamples() {
-    assertHelp(Main.commandLine(console(OutputStream.nullOutputStream(), System.err)));
-  }
-
-  private void assertHelp(picocli.CommandLine command) {
-    String help = command.getUsageMessage();
-    assertThat(help).as(command.getCommandSpec().qualifiedName()).startsWith("Examples:");
-    command.getSubcommands().values().forEach(this::assertHelp);
   }
 
   @Test

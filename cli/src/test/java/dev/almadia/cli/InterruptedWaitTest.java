@@ -4,6 +4,9 @@ package dev.almadia.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.CommandProcess;
+import dev.almadia.cli.testing.FakeCluster;
 import dev.almadia.v1.Blocker;
 import java.io.BufferedReader;
 import java.io.InputStream;

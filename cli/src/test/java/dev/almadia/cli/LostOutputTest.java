@@ -3,6 +3,12 @@ package dev.almadia.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.cli.common.CheckedPrintStream;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.CommandProcess;
+import dev.almadia.cli.testing.FakeCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -11,8 +17,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +28,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Commands whose output cannot be written, or is not read any more. */
 @Timeout(120)
@@ -83,7 +86,7 @@ class LostOutputTest {
     Console console =
         new Console(
             new ByteArrayInputStream(new byte[0]),
-            DataStream.toFile(out),
+            CheckedPrintStream.toFile(out),
             new PrintStream(err, true, StandardCharsets.UTF_8),
             Map.of(),
             false,
@@ -131,15 +134,6 @@ class LostOutputTest {
     assertThat(run(disk, "consume orders -O start --until-end -f %v\\n").exitCode())
         .isEqualTo(ExitCode.FAILED);
     assertThat(disk.taken.size()).isEqualTo(10);
-  }
-
-  @Test
-  void aReportThatCannotBeWrittenDoesNotHideWhatWasFound(@TempDir Path directory) throws Exception {
-    Path file = Files.createDirectory(directory.resolve("taken"));
-    Run early = run(OutputStream.nullOutputStream(), "verify run --topic new --history " + file);
-    assertThat(early.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(early.err()).contains("cannot write '" + file + "'").hasLineCount(1);
-    assertThat(cluster.topics).as("told before anything is done").doesNotContainKey("new");
   }
 
   @Test

@@ -4,6 +4,10 @@ package dev.almadia.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.JsonFormat;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.FakeCluster;
+import dev.almadia.cli.testing.FakeMembership;
 import dev.almadia.v1.Blocker;
 import dev.almadia.v1.BrokerState;
 import dev.almadia.v1.ChangeReplicationFactorRequest;

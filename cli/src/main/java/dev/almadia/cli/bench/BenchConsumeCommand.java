@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.bench;
+
+import com.google.gson.JsonObject;
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.consume.RangeResolver;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.Admin;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.HostAndPort;
+import dev.almadia.client.ReadOptions;
+import dev.almadia.client.ReadRecord;
+import dev.almadia.client.Stretch;
+import dev.almadia.client.Subscription;
+import dev.almadia.v1.Latest;
+import dev.almadia.v1.Position;
+import dev.almadia.v1.ResolvedOffset;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Reads as fast as it can, what is there or what comes.
+ *
+ * <p>A record counts when {@link Subscription#poll} has given it to this process: sent, its
+ * checksum checked, inflated and parsed, as any program in Java gets it. Nothing is done with it.
+ */
+@Command(
+    name = "consume",
+    description = {
+      "Read as fast as possible, without groups, and measure throughput. Records are parsed, as for"
+          + " any program, and dropped.",
+      "From the end it reads what others write meanwhile; else what is there when it begins, once."
+    },
+    footerHeading = "Examples:%n",
+    footer = {
+      "  almadia bench consume --topic load --from start",
+      "  almadia bench consume --topic load --duration 30s & almadia bench produce --topic load",
+      "  almadia bench consume --topic load --from 5000000 --consumers 3 -o json",
+      ""
+    })
+@SuppressWarnings("NullAway.Init") // Filled in by picocli.
+final class BenchConsumeCommand implements Callable<Integer> {
+  private static final int CONSUMERS_MAX = 256;
+  private static final Duration POLL = Duration.ofMillis(100);
+  private static final String START = "start";
+  private static final String END = "end";
+
+  private final Console console;
+  @Mixin private GlobalOptions global;
+  @Mixin private LoadTimeOptions time;
+
+  @Option(names = "--topic", required = true, paramLabel = "TOPIC", description = "Topic to read")
+  private String topic;
+
+  @Option(
+      names = "--from",
+      paramLabel = "PLACE",
+      description = "start, end (default), or an offset, the same in all partitions")
+  private String from = END;
+
+  @Option(names = "--records", paramLabel = "N", description = "End after so many")
+  private long records;
+
+  @Option(
+      names = "--consumers",
+      paramLabel = "N",
+      description = "Connections, which share the partitions (default 1)")
+  private int consumers = 1;
+
+  @Option(
+      names = "--max-staleness",
+      paramLabel = "TIME",
+      converter = Units.TimeConverter.class,
+      description = "Read from replicas of the brokers in use, if they are not older")
+  private @Nullable Duration maxStaleness;
+
+  BenchConsumeCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    time.check();
+    if (consumers < 1 || consumers > CONSUMERS_MAX || records < 0) {
+      throw CliException.usage(
+          "--consumers must be from 1 to " + CONSUMERS_MAX + ", --records not negative");
+    }
+    boolean follows = from.equals(END);
+    List<Stretch> stretches;
+    CpuUsage processors;
+    try (AlmadiaClient client = global.connect()) {
+      stretches = stretches(client.admin());
+      processors = CpuUsage.of(client);
+    }
+    if (stretches.isEmpty()) {
+      throw new CliException(
+          ExitCode.PRECONDITION,
+          "there is nothing to read in '" + Errors.oneLine(topic) + "' from " + from);
+    }
+    console.say("reading " + stretches.size() + " partitions of " + topic + " from " + from);
+    LoadStats figures = new LoadStats(time);
+    long endNanos = time.endNanos(figures.startNanos(), !follows || records > 0);
+    LoadRunner watch = new LoadRunner(console, global, figures, processors);
+    int threads = Math.min(consumers, stretches.size());
+    watch.run(
+        threads,
+        records > 0 ? records : -1,
+        number -> {
+          List<Stretch> mine =
+              IntStream.range(0, stretches.size())
+                  .filter(place -> place % threads == number)
+                  .mapToObj(stretches::get)
+                  .toList();
+          read(number, mine, endNanos, figures);
+        });
+    return report(threads, figures, watch);
+  }
+
+  /** What is to be read; a record that is written from now on is behind all ends. */
+  private List<Stretch> stretches(Admin admin) {
+    long wanted = offset();
+    Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
+    List<Stretch> stretches = new ArrayList<>();
+    for (ResolvedOffset end : admin.resolveOffsets(topic, List.of(), latest)) {
+      RangeResolver.check(end);
+      long highWatermark = end.getHighWatermark();
+      if (from.equals(END)) {
+        stretches.add(new Stretch(end.getPartition(), highWatermark, Stretch.NO_END));
+        continue;
+      }
+      long start = Math.max(wanted, end.getLogStartOffset());
+      if (start < highWatermark) {
+        stretches.add(new Stretch(end.getPartition(), start, highWatermark));
+      }
+    }
+    return stretches;
+  }
+
+  private long offset() {
+    if (from.equals(START) || from.equals(END)) {
+      return 0;
+    }
+    if (!from.matches("[0-9]{1,18}")) {
+      throw CliException.usage("--from must be start, end or an offset");
+    }
+    return Long.parseLong(from);
+  }
+
+  private void read(int number, List<Stretch> stretches, long endNanos, LoadStats figures) {
+    List<HostAndPort> addresses = new ArrayList<>(global.addresses());
+    Collections.rotate(addresses, -number);
+    ReadOptions options =
+        maxStaleness == null
+            ? ReadOptions.defaults()
+            : ReadOptions.defaults().withMaxStaleness(maxStaleness);
+    try (AlmadiaClient client = AlmadiaClient.connect(addresses, global.timeoutOrDefault());
+        Subscription subscription = client.subscribe(topic, stretches, options)) {
+      while (!subscription.isDone()
+          && (records == 0 || figures.allRecords() < records)
+          && System.nanoTime() - endNanos < 0) {
+        Subscription.Chunk chunk = subscription.poll(POLL);
+        if (chunk != null && !chunk.records().isEmpty()) {
+          figures.done(chunk.records().size(), bytesOf(chunk.records()));
+        }
+      }
+    } catch (AlmadiaException e) {
+      figures.failed(1, e);
+    }
+  }
+
+  private static long bytesOf(List<ReadRecord> records) {
+    long bytes = 0;
+    for (ReadRecord read : records) {
+      bytes += read.record().getKey().size() + read.record().getValue().size();
+    }
+    return bytes;
+  }
+
+  private int report(int threads, LoadStats figures, LoadRunner watch) {
+    int exitCode = figures.end(console, "bench consume " + topic);
+    JsonObject tree = new JsonObject();
+    Table table = new Table("FIGURE", "VALUE");
+    tree.addProperty("topic", topic);
+    tree.addProperty("from", from);
+    tree.addProperty("consumers", threads);
+    tree.addProperty("firstRecordMs", figures.firstMs());
+    figures.addThroughput(tree, table, from.equals(END));
+    watch.addTo(tree, table);
+    new Output(console, global).tree(tree, table);
+    return exitCode;
+  }
+}

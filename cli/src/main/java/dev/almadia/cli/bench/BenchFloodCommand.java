@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.bench;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.common.Pacer;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.HostAndPort;
+import dev.almadia.v1.Topic;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Measures what one connection that floods costs all others.
+ *
+ * <p>The others write at a steady rate the whole time; the load is open, so a stall is seen in
+ * full. Windows without and with the flood take turns, so that whatever else the machine does is in
+ * both. What is due in the first second after a change counts for neither.
+ */
+@Command(
+    name = "flood",
+    description = {
+      "Write a little on many connections, with and without one more that floods, in turns, and"
+          + " compare latencies.",
+      "The one that floods sends the biggest batches that its topic takes, as fast as it can and"
+          + " never reads an answer. Exit code 7 if writes of the others failed."
+    },
+    footerHeading = "Examples:%n",
+    footer = {
+      "  almadia bench flood --topic load",
+      "  almadia bench flood --topic load --connections 500 --rate 1000 --rounds 10 -o json",
+      ""
+    })
+@SuppressWarnings("NullAway.Init") // Filled in by picocli.
+final class BenchFloodCommand implements Callable<Integer> {
+  private static final int CONNECTIONS_MAX = 2_000;
+  private static final int RATE_MAX = 100_000;
+  private static final int STREAMS_MAX = 1_000;
+  private static final int RECORD_BYTES = 1_024;
+  private static final long SECOND_NANOS = 1_000_000_000;
+  private static final Duration SETTLE = Duration.ofSeconds(1);
+
+  private final Console console;
+  @Mixin private GlobalOptions global;
+
+  @Option(names = "--topic", required = true, paramLabel = "TOPIC", description = "Topic to write")
+  private String topic;
+
+  @Option(
+      names = "--flood-topic",
+      paramLabel = "TOPIC",
+      description = "Topic that is flooded (default: the same)")
+  private String floodTopic;
+
+  @Option(
+      names = "--connections",
+      paramLabel = "N",
+      description = "Connections that write a little (default 199)")
+  private int connections = 199;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      description = "Records/s of all of them together, 1 KiB each (default 200)")
+  private int rate = 200;
+
+  @Option(
+      names = "--streams",
+      paramLabel = "N",
+      description = "Streams on the connection that floods (default 8)")
+  private int streams = 8;
+
+  @Option(
+      names = "--rounds",
+      paramLabel = "N",
+      description = "Pairs of windows, without and with the flood (default 5)")
+  private int rounds = 5;
+
+  @Option(
+      names = "--window",
+      paramLabel = "TIME",
+      converter = Units.TimeConverter.class,
+      description = "Length of a window (default 6s)")
+  private Duration window = Duration.ofSeconds(6);
+
+  @Option(
+      names = "--warm",
+      paramLabel = "TIME",
+      converter = Units.TimeConverter.class,
+      description =
+          "Load before the first window (default 10s), and half as long again with the flood")
+  private Duration warm = Duration.ofSeconds(10);
+
+  private final LightProducers.Seen uncounted = new LightProducers.Seen(null);
+  private final LightProducers.Seen quiet = new LightProducers.Seen(null);
+  private final LightProducers.Seen flooded = new LightProducers.Seen(null);
+  private final JsonArray windows = new JsonArray();
+
+  BenchFloodCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    check();
+    int partitions;
+    Topic flood;
+    try (AlmadiaClient client = global.connect()) {
+      partitions = client.admin().getTopic(topic).getPartitions();
+      flood = client.admin().getTopic(floodTopic);
+    }
+    List<HostAndPort> addresses = global.addresses();
+    double floodSeconds = 0;
+    long floodBytes;
+    try (LightProducers others =
+            new LightProducers(addresses, topic, partitions, connections, RECORD_BYTES);
+        Flooder flooder = new Flooder(addresses.get(0), flood)) {
+      others.connect(uncounted);
+      load(others, uncounted, warm);
+      // Big batches warm up, too: their code, and the memory that the brokers' stores take for
+      // them.
+      flooder.start(streams);
+      load(others, uncounted, warm.dividedBy(2));
+      flooder.stop();
+      long warmBytes = flooder.sentBytes();
+      for (int round = 0; round < rounds; round++) {
+        measure(others, "without", quiet);
+        long startNanos = System.nanoTime();
+        flooder.start(streams);
+        measure(others, "with", flooded);
+        flooder.stop();
+        floodSeconds += (System.nanoTime() - startNanos) / 1e9;
+      }
+      floodBytes = flooder.sentBytes() - warmBytes;
+    }
+    return report(floodBytes / 1e6 / floodSeconds);
+  }
+
+  private void check() {
+    floodTopic = floodTopic == null ? topic : floodTopic;
+    if (connections < 1 || connections > CONNECTIONS_MAX || rate < 1 || rate > RATE_MAX) {
+      throw CliException.usage(
+          ("--connections must be from 1 to " + CONNECTIONS_MAX)
+              + (", --rate from 1 to " + RATE_MAX));
+    }
+    if (streams < 1 || streams > STREAMS_MAX || rounds < 1) {
+      throw CliException.usage(
+          "--streams must be from 1 to " + STREAMS_MAX + ", --rounds at least 1");
+    }
+  }
+
+  /** One window; what is due before and behind it belongs to none. */
+  private void measure(LightProducers others, String name, LightProducers.Seen total) {
+    load(others, uncounted, SETTLE);
+    LightProducers.Seen seen = new LightProducers.Seen(total);
+    load(others, seen, window);
+    load(others, uncounted, SETTLE);
+    JsonObject item = json(seen);
+    item.addProperty("flood", name);
+    windows.add(item);
+    console.say(
+        String.format(
+            Locale.ROOT,
+            "%-7s flood: p50 %.1f ms, p99 %.1f ms, %d failed",
+            name,
+            seen.ms(50),
+            seen.ms(99),
+            seen.failed()));
+  }
+
+  private void load(LightProducers others, LightProducers.Seen seen, Duration duration) {
+    long startNanos = System.nanoTime();
+    long total = duration.toMillis() * rate / 1_000;
+    for (long i = 0; i < total; i++) {
+      long due = startNanos + i * SECOND_NANOS / rate;
+      Pacer.awaitUntil(due);
+      var unused = others.write(due, seen);
+    }
+  }
+
+  private static JsonObject json(LightProducers.Seen seen) {
+    JsonObject item = new JsonObject();
+    item.addProperty("writes", seen.written());
+    item.addProperty("failed", seen.failed());
+    item.addProperty("p50Ms", seen.ms(50));
+    item.addProperty("p99Ms", seen.ms(99));
+    item.addProperty("maxMs", seen.ms(100));
+    return item;
+  }
+
+  private int report(double floodMegabytesPerSecond) {
+    JsonObject tree = new JsonObject();
+    Table table = new Table("FLOOD", "WRITES", "FAILED", "P50 MS", "P99 MS", "MAX MS");
+    for (LightProducers.Seen seen : List.of(quiet, flooded)) {
+      String name = seen == quiet ? "without" : "with";
+      tree.add(name, json(seen));
+      table.row(
+          name,
+          Units.count(seen.written()),
+          Units.count(seen.failed()),
+          String.format(Locale.ROOT, "%.1f", seen.ms(50)),
+          String.format(Locale.ROOT, "%.1f", seen.ms(99)),
+          String.format(Locale.ROOT, "%.1f", seen.ms(100)));
+    }
+    tree.addProperty("topic", topic);
+    tree.addProperty("connections", connections);
+    tree.addProperty("rate", rate);
+    tree.addProperty("floodMegabytesPerSecond", floodMegabytesPerSecond);
+    tree.add("windows", windows);
+    new Output(console, global).tree(tree, table);
+    for (LightProducers.Seen seen : List.of(quiet, flooded, uncounted)) {
+      AlmadiaException failure = seen.firstFailure();
+      if (failure != null) {
+        console.say(Errors.line("bench flood " + topic, failure));
+      }
+    }
+    console.say(
+        String.format(
+            Locale.ROOT,
+            "p99 with the flood is %.1f times that without; it wrote %.0f MB/s",
+            flooded.ms(99) / quiet.ms(99),
+            floodMegabytesPerSecond));
+    long failed = quiet.failed() + flooded.failed() + uncounted.failed();
+    return failed == 0 ? ExitCode.OK : ExitCode.PARTLY_DONE;
+  }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.bench;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.Admin;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.HostAndPort;
+import dev.almadia.v1.Broker;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Measures the way to each broker and back: one call after the other that a broker answers from
+ * memory, over one connection.
+ */
+@Command(
+    name = "network",
+    description = {
+      "Call each broker of the cluster, one call after the other, and measure how long the way there"
+          + " and back takes. The call reads and writes nothing.",
+      "For throughput see bench produce and consume: no call takes bytes only to drop them."
+    },
+    footerHeading = "Examples:%n",
+    footer = {
+      "  almadia bench network",
+      "  almadia bench network --server broker-1:9400 --duration 10s -o json",
+      ""
+    })
+@SuppressWarnings("NullAway.Init") // Filled in by picocli.
+final class BenchNetworkCommand implements Callable<Integer> {
+  /** Of the duration, before what is measured: connecting, and the first calls of this process. */
+  private static final double WARM_PART = 0.25;
+
+  private final Console console;
+  @Mixin private GlobalOptions global;
+
+  @Option(
+      names = "--duration",
+      paramLabel = "TIME",
+      converter = Units.TimeConverter.class,
+      description = "How long for each broker (default 2s)")
+  private Duration duration = Duration.ofSeconds(2);
+
+  BenchNetworkCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    List<Broker> brokers;
+    try (AlmadiaClient client = global.connect()) {
+      brokers = client.admin().listBrokers();
+    }
+    JsonArray list = new JsonArray();
+    Table table =
+        new Table("BROKER", "ADDRESS", "CALLS/S", "P50 MS", "P99 MS", "P99.9 MS", "MAX MS");
+    int failed = 0;
+    for (Broker broker : brokers) {
+      JsonObject item = new JsonObject();
+      item.addProperty("brokerId", broker.getBrokerId());
+      item.addProperty("endpoint", broker.getEndpoint());
+      try {
+        measure(broker, item, table);
+      } catch (AlmadiaException e) {
+        failed++;
+        item.addProperty("failure", String.valueOf(e.getMessage()));
+        console.say(Errors.line("bench network, broker " + broker.getBrokerId(), e));
+      }
+      list.add(item);
+    }
+    JsonObject tree = new JsonObject();
+    tree.add("brokers", list);
+    new Output(console, global).tree(tree, table);
+    if (failed == 0) {
+      return ExitCode.OK;
+    }
+    return failed == brokers.size() ? ExitCode.UNAVAILABLE : ExitCode.PARTLY_DONE;
+  }
+
+  private void measure(Broker broker, JsonObject item, Table table) {
+    List<HostAndPort> address = HostAndPort.parseList(broker.getEndpoint());
+    try (AlmadiaClient client = AlmadiaClient.connect(address, global.timeoutOrDefault())) {
+      Admin admin = client.admin();
+      double unused = call(admin, new Latencies(), WARM_PART);
+      Latencies latencies = new Latencies();
+      double seconds = call(admin, latencies, 1 - WARM_PART);
+      double perSecond = latencies.count() / seconds;
+      item.addProperty("callsPerSecond", perSecond);
+      item.add("latencyMs", latencies.json());
+      var unusedToo =
+          table.row(
+              broker.getBrokerId(),
+              broker.getEndpoint(),
+              Units.count((long) perSecond),
+              ms(latencies, 50),
+              ms(latencies, 99),
+              ms(latencies, 99.9),
+              ms(latencies, 100));
+    }
+  }
+
+  /** Calls for that part of the duration. Returns the seconds that it took. */
+  private double call(Admin admin, Latencies latencies, double part) {
+    long startNanos = System.nanoTime();
+    long spentNanos = 0;
+    while (spentNanos < duration.toNanos() * part) {
+      long begunNanos = System.nanoTime();
+      var unused = admin.serverInfo();
+      latencies.addSince(begunNanos);
+      spentNanos = System.nanoTime() - startNanos;
+    }
+    return spentNanos / 1e9;
+  }
+
+  private static String ms(Latencies latencies, double percent) {
+    return String.format(Locale.ROOT, "%.3f", latencies.ms(percent));
+  }
+}

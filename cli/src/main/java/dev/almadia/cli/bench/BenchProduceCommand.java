@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.bench;
+
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.common.Pacer;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.HostAndPort;
+import dev.almadia.client.PreparedBatch;
+import dev.almadia.client.Producer;
+import dev.almadia.client.ProducerOptions;
+import dev.almadia.v1.Record;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Produces as much, or as evenly, as asked, and measures.
+ *
+ * <p>Batches are made once and sent many times, so that this process is not what is measured; or
+ * the client gets records one by one, as from any program. With a rate the load is open: latency
+ * counts from the moment at which something should have been sent, so a stall of the broker is seen
+ * in full and not left out with what it delayed.
+ */
+@Command(
+    name = "produce",
+    description = {
+      "Produce random records and measure throughput and latency (from sending to the"
+          + " acknowledgement of each batch).",
+      "With --rate the load is open: latency counts from when a batch was due."
+    },
+    footerHeading = "Examples:%n",
+    footer = {
+      "  almadia bench produce --topic load --create --partitions 16",
+      "  almadia bench produce --topic load --record-bytes 100 --producers 4 --duration 30s",
+      "  almadia bench produce --topic load --single --linger 0ms --rate 1000 --warmup 5s -o json",
+      ""
+    })
+@SuppressWarnings("NullAway.Init") // Filled in by picocli.
+final class BenchProduceCommand implements Callable<Integer> {
+  private static final int PRODUCERS_MAX = 2_000;
+
+  private final Console console;
+  @Mixin private GlobalOptions global;
+  @Mixin private LoadTopicOptions topic;
+  @Mixin private LoadTimeOptions time;
+
+  @Option(
+      names = "--record-bytes",
+      paramLabel = "SIZE",
+      converter = Units.SizeConverter.class,
+      description = "Bytes of each value (default 1024)")
+  private long recordBytes = 1024;
+
+  @Option(
+      names = "--batch-bytes",
+      paramLabel = "SIZE",
+      converter = Units.SizeConverter.class,
+      description = "Size of a batch, at least one record (default 128KiB)")
+  private long batchBytes = 128 << 10;
+
+  @Option(
+      names = "--single",
+      description =
+          "Give the client records one by one, as programs do, so that it makes the batches."
+              + " Else they are made once and sent many times, which costs little here")
+  private boolean single;
+
+  @Option(
+      names = "--linger",
+      paramLabel = "TIME",
+      converter = Units.TimeConverter.class,
+      description = "With --single: how long a batch waits for more records (default 5ms)")
+  private @Nullable Duration linger;
+
+  @Option(names = "--records", paramLabel = "N", description = "How many, instead of --duration")
+  private long records;
+
+  @Option(names = "--producers", paramLabel = "N", description = "Streams (default 1)")
+  private int producers = 1;
+
+  @Option(names = "--rate", paramLabel = "N", description = "Records/s of all streams together")
+  private long rate;
+
+  @Option(
+      names = "--burst",
+      paramLabel = "N",
+      description =
+          "With --rate: so many are due at once on each stream, then none until the next N are"
+              + " (default 1)")
+  private long burst = 1;
+
+  @Option(
+      names = "--direct",
+      description =
+          "Straight to the brokers that lead the partitions (--idempotent does it anyway)")
+  private boolean direct;
+
+  @Option(
+      names = "--idempotent",
+      description = "Number the records of each producer, so that each is stored once")
+  private boolean idempotent;
+
+  private final AtomicLong sendsBegun = new AtomicLong();
+
+  BenchProduceCommand(Console console) {
+    this.console = console;
+  }
+
+  /**
+   * What each stream does, and when all of them end.
+   *
+   * @param batch null to send single records
+   * @param sends of all streams together
+   */
+  private record Plan(
+      List<Record> records,
+      @Nullable PreparedBatch batch,
+      long sends,
+      int partitionCount,
+      long endNanos) {
+    /** Records of one send. */
+    int unit() {
+      return batch == null ? 1 : batch.records();
+    }
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    check();
+    int count;
+    CpuUsage processors;
+    List<Record> made = records();
+    PreparedBatch batch = single ? null : PreparedBatch.of(made);
+    try (AlmadiaClient client = global.connect()) {
+      count = topic.prepare(client);
+      processors = CpuUsage.of(client);
+    }
+    int unit = batch == null ? 1 : batch.records();
+    long sends = records > 0 ? (records + unit - 1) / unit : Long.MAX_VALUE;
+    LoadStats figures = new LoadStats(time);
+    Plan plan =
+        new Plan(made, batch, sends, count, time.endNanos(figures.startNanos(), records > 0));
+    LoadRunner watch = new LoadRunner(console, global, figures, processors);
+    watch.run(producers, records > 0 ? records : -1, number -> run(number, plan, figures));
+    return report(plan, figures, watch);
+  }
+
+  private void check() {
+    time.check();
+    if (producers < 1 || producers > PRODUCERS_MAX) {
+      throw CliException.usage("--producers must be from 1 to " + PRODUCERS_MAX);
+    }
+    if (recordBytes < 0 || recordBytes > 3 << 20 || batchBytes < 1 || batchBytes > 3 << 20) {
+      throw CliException.usage("--record-bytes and --batch-bytes may be at most 3MiB");
+    }
+    if (rate < 0 || records < 0) {
+      throw CliException.usage("--rate and --records may not be negative");
+    }
+    if (burst < 1) {
+      throw CliException.usage("--burst must be at least 1");
+    }
+    if (burst > 1 && rate == 0) {
+      throw CliException.usage("--burst needs a --rate, as in --rate 1000");
+    }
+    if (linger != null && !single) {
+      throw CliException.usage("--linger is for --single: batches that are made do not wait");
+    }
+  }
+
+  /** Those of a batch. */
+  private List<Record> records() {
+    // Random bytes, so that no compression below flatters the figures; a fixed seed, so that two
+    // runs send the same.
+    Random random = new Random(42);
+    List<Record> list = new ArrayList<>();
+    long size = 0;
+    do {
+      byte[] value = new byte[(int) recordBytes];
+      random.nextBytes(value);
+      Record record = Record.newBuilder().setValue(ByteString.copyFrom(value)).build();
+      list.add(record);
+      size += record.getSerializedSize() + 4L;
+    } while (size + recordBytes + 8 <= batchBytes
+        && (records == 0 || list.size() < Math.max(1, records / producers)));
+    return list;
+  }
+
+  private ProducerOptions options() {
+    ProducerOptions options = ProducerOptions.defaults();
+    if (!idempotent) {
+      options = options.withoutIdempotence().withDirect(direct);
+    }
+    if (single) {
+      options = options.withBatchBytes((int) batchBytes);
+    }
+    return linger == null ? options : options.withLinger(linger);
+  }
+
+  private void run(int number, Plan plan, LoadStats figures) {
+    // Each stream starts at another broker, as many clients would.
+    List<HostAndPort> addresses = new ArrayList<>(global.addresses());
+    Collections.rotate(addresses, -number);
+    double gapNanos = rate == 0 ? 0 : 1e9 * plan.unit() * producers / rate;
+    try (AlmadiaClient client = AlmadiaClient.connect(addresses, global.timeoutOrDefault());
+        Producer producer = client.producer(topic.name, options())) {
+      for (long i = 0; ; i++) {
+        long due =
+            rate == 0
+                ? System.nanoTime()
+                : figures.startNanos()
+                    + (long) (gapNanos * (i - i % burst + (double) number / producers));
+        if (due - plan.endNanos() >= 0
+            || sendsBegun.getAndIncrement() >= plan.sends()
+            || figures.isHopeless()) {
+          return;
+        }
+        Pacer.awaitUntil(due);
+        if (System.nanoTime() - plan.endNanos() >= 0) {
+          return;
+        }
+        var unused =
+            send(producer, plan, number + i)
+                .whenComplete((ack, error) -> done(plan.unit(), due, error, figures));
+      }
+    } catch (AlmadiaException e) {
+      figures.failed(plan.unit(), e);
+    }
+  }
+
+  private static CompletableFuture<?> send(Producer producer, Plan plan, long turn) {
+    PreparedBatch batch = plan.batch();
+    return batch == null
+        ? producer.send(plan.records().get((int) (turn % plan.records().size())))
+        : producer.sendBatch(batch, (int) (turn % plan.partitionCount()));
+  }
+
+  private void done(int count, long dueNanos, @Nullable Throwable error, LoadStats figures) {
+    if (error == null) {
+      figures.done(count, count * recordBytes);
+      figures.took(dueNanos);
+    } else {
+      figures.failed(count, error);
+    }
+  }
+
+  private int report(Plan plan, LoadStats figures, LoadRunner watch) {
+    int exitCode = figures.end(console, "bench produce " + topic.name);
+    JsonObject tree = new JsonObject();
+    Table table = new Table("FIGURE", "VALUE");
+    tree.addProperty("topic", topic.name);
+    tree.addProperty("recordBytes", recordBytes);
+    tree.addProperty("batchRecords", plan.records().size());
+    tree.addProperty("batchBytes", plan.batch() == null ? batchBytes : plan.batch().bytes());
+    tree.addProperty("producers", producers);
+    figures.addThroughput(tree, table, false);
+    figures.addLatencies(tree, table);
+    watch.addTo(tree, table);
+    new Output(console, global).tree(tree, table);
+    return exitCode;
+  }
+}

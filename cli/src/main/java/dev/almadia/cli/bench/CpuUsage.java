@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.bench;
+
+import com.google.gson.JsonObject;
+import dev.almadia.cli.text.Table;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.v1.Broker;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.net.URI;
+import java.net.URLConnection;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Processor time of this process and of the brokers, per megabyte of a load. Brokers tell theirs
+ * with their metrics; one whose HTTP port is off or cannot be reached from here is left out. One
+ * thread.
+ */
+final class CpuUsage {
+  private static final String METRIC = "process_cpu_time_ns_total";
+  private static final int TIMEOUT_MS = 2_000;
+
+  /**
+   * What was used up to some moment.
+   *
+   * @param bytes that the load had carried
+   * @param brokers processor time by broker id, in nanoseconds
+   */
+  private record Used(long bytes, long clientNanos, Map<Integer, Double> brokers) {}
+
+  private final Map<Integer, String> endpoints;
+  private Used from;
+  private Used to;
+
+  private CpuUsage(Map<Integer, String> endpoints) {
+    this.endpoints = endpoints;
+    from = read(0);
+    to = from;
+  }
+
+  /** Of the brokers that this client knows; what they use from now on counts. */
+  static CpuUsage of(AlmadiaClient client) {
+    Map<Integer, String> endpoints = new TreeMap<>();
+    try {
+      for (Broker broker : client.admin().listBrokers()) {
+        if (broker.getReachable() && !broker.getHttpEndpoint().isEmpty()) {
+          endpoints.put(broker.getBrokerId(), broker.getHttpEndpoint());
+        }
+      }
+    } catch (AlmadiaException e) {
+      // Then there are no figures of brokers; the load itself does not need them.
+      endpoints.clear();
+    }
+    return new CpuUsage(endpoints);
+  }
+
+  /** What is used from now on counts, not what was before. */
+  void begin(long bytes) {
+    from = read(bytes);
+  }
+
+  /** Up to now. */
+  void end(long bytes) {
+    to = read(bytes);
+  }
+
+  private Used read(long bytes) {
+    Map<Integer, Double> brokers = new TreeMap<>();
+    for (Map.Entry<Integer, String> broker : endpoints.entrySet()) {
+      Double nanos = nanosOf(broker.getValue());
+      if (nanos != null) {
+        brokers.put(broker.getKey(), nanos);
+      }
+    }
+    long clientNanos =
+        ManagementFactory.getOperatingSystemMXBean()
+                instanceof com.sun.management.OperatingSystemMXBean system
+            ? system.getProcessCpuTime()
+            : 0;
+    return new Used(bytes, clientNanos, brokers);
+  }
+
+  /** Null if the broker does not tell: it ended, or its HTTP port is not for this machine. */
+  private static @Nullable Double nanosOf(String endpoint) {
+    try {
+      URLConnection connection =
+          URI.create("http://" + endpoint + "/metrics").toURL().openConnection();
+      connection.setConnectTimeout(TIMEOUT_MS);
+      connection.setReadTimeout(TIMEOUT_MS);
+      try (BufferedReader lines =
+          new BufferedReader(
+              new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8))) {
+        return lines
+            .lines()
+            .filter(line -> line.startsWith(METRIC))
+            .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' ') + 1)))
+            .findFirst()
+            .orElse(null);
+      }
+    } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
+      return null;
+    }
+  }
+
+  /** Adds milliseconds per megabyte; nothing if nothing was carried. */
+  void addTo(JsonObject tree, Table table) {
+    double megabytes = (to.bytes() - from.bytes()) / 1e6;
+    if (megabytes <= 0) {
+      return;
+    }
+    JsonObject brokers = new JsonObject();
+    double all = 0;
+    for (Map.Entry<Integer, Double> broker : to.brokers().entrySet()) {
+      Double before = from.brokers().get(broker.getKey());
+      if (before != null) {
+        double ms = (broker.getValue() - before) / 1e6 / megabytes;
+        brokers.addProperty(String.valueOf(broker.getKey()), ms);
+        all += ms;
+      }
+    }
+    double client = (to.clientNanos() - from.clientNanos()) / 1e6 / megabytes;
+    JsonObject item = new JsonObject();
+    item.addProperty("client", client);
+    item.add("brokers", brokers);
+    tree.add("cpuMsPerMb", item);
+    var unused = table.row("client CPU ms/MB", String.format(Locale.ROOT, "%.2f", client));
+    if (brokers.size() > 0) {
+      var unusedToo =
+          table.row(
+              "CPU ms/MB of " + brokers.size() + " brokers",
+              String.format(Locale.ROOT, "%.2f", all));
+    }
+  }
+}

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.bench;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.AlmadiaException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a load did. What was done or due in the warm-up is in no figure but {@link #allRecords} and
+ * {@link #allBytes}; failures always count. Any thread, but for intervals: those belong to the
+ * thread that watches the load.
+ */
+final class LoadStats {
+  private record Interval(double endSeconds, double records, double megabytes, Latencies took) {}
+
+  private final long startNanos = System.nanoTime();
+  private final long startMillis = System.currentTimeMillis();
+  private final long warmNanos;
+  private final long intervalNanos;
+  private final Latencies latencies = new Latencies();
+  private final LongAdder allRecords = new LongAdder();
+  private final LongAdder allBytes = new LongAdder();
+  private final LongAdder records = new LongAdder();
+  private final LongAdder bytes = new LongAdder();
+  private final LongAdder failed = new LongAdder();
+  private final AtomicLong firstNanos = new AtomicLong();
+  private final AtomicLong lastNanos;
+  private final AtomicReference<AlmadiaException> firstFailure = new AtomicReference<>();
+
+  private final List<Interval> intervals = new ArrayList<>();
+  private long intervalStartNanos;
+  private long intervalRecords;
+  private long intervalBytes;
+
+  // Null without intervals. Replaced by the watching thread; what another one still adds to the
+  // old one is in the total all the same.
+  private volatile @Nullable Latencies latest;
+
+  /** A load that begins now. */
+  LoadStats(LoadTimeOptions time) {
+    Duration interval = time.interval;
+    warmNanos = startNanos + time.warmup.toNanos();
+    intervalNanos = interval == null ? 0 : interval.toNanos();
+    latest = interval == null ? null : new Latencies();
+    intervalStartNanos = warmNanos;
+    lastNanos = new AtomicLong(startNanos);
+  }
+
+  /** When the load began. */
+  long startNanos() {
+    return startNanos;
+  }
+
+  /** Whether this moment is behind the warm-up. */
+  boolean counts(long nanos) {
+    return nanos - warmNanos >= 0;
+  }
+
+  /** Takes records that are done now. */
+  void done(long count, long byteCount) {
+    long now = System.nanoTime();
+    allRecords.add(count);
+    allBytes.add(byteCount);
+    if (firstNanos.get() == 0) {
+      boolean unused = firstNanos.compareAndSet(0, now);
+    }
+    if (counts(now)) {
+      records.add(count);
+      bytes.add(byteCount);
+    }
+    if (now - lastNanos.get() > 0) {
+      long unused = lastNanos.accumulateAndGet(now, Math::max);
+    }
+  }
+
+  /** Takes how long something took that is done now, from when it was due. */
+  void took(long dueNanos) {
+    if (!counts(dueNanos)) {
+      return;
+    }
+    long nanos = System.nanoTime() - dueNanos;
+    latencies.add(nanos);
+    Latencies present = latest;
+    if (present != null) {
+      present.add(nanos);
+    }
+  }
+
+  /** Takes records that failed. */
+  void failed(long count, Throwable error) {
+    failed.add(count);
+    if (error instanceof AlmadiaException failure) {
+      firstFailure.compareAndSet(null, failure);
+    }
+  }
+
+  /** Whether something failed that no repetition can change. */
+  boolean isHopeless() {
+    AlmadiaException failure = firstFailure.get();
+    return failure != null && !failure.isTransient();
+  }
+
+  /** Records so far, with those of the warm-up. */
+  long allRecords() {
+    return allRecords.sum();
+  }
+
+  /** Their bytes. */
+  long allBytes() {
+    return allBytes.sum();
+  }
+
+  /** Closes the present interval if its time is over; tells its figures then. */
+  @Nullable String nextInterval() {
+    long now = System.nanoTime();
+    Latencies took = latest;
+    if (took == null || now - intervalStartNanos < intervalNanos) {
+      return null;
+    }
+    latest = new Latencies();
+    double seconds = (now - intervalStartNanos) / 1e9;
+    long recordsNow = records.sum();
+    long bytesNow = bytes.sum();
+    Interval interval =
+        new Interval(
+            (now - warmNanos) / 1e9,
+            (recordsNow - intervalRecords) / seconds,
+            (bytesNow - intervalBytes) / 1e6 / seconds,
+            took);
+    intervals.add(interval);
+    intervalStartNanos = now;
+    intervalRecords = recordsNow;
+    intervalBytes = bytesNow;
+    return String.format(
+        Locale.ROOT,
+        "%.0f s: %s records/s, %.1f MB/s, p50 %.1f ms, p99 %.1f ms, max %.1f ms",
+        interval.endSeconds(),
+        Units.count((long) interval.records()),
+        interval.megabytes(),
+        took.ms(50),
+        took.ms(99),
+        took.ms(100));
+  }
+
+  /**
+   * Adds throughput.
+   *
+   * @param fromFirst time counts from the first record, not from the beginning of the load: for a
+   *     reader that had nothing to read until others wrote
+   */
+  void addThroughput(JsonObject tree, Table table, boolean fromFirst) {
+    long begunNanos = fromFirst ? Math.max(warmNanos, firstNanos.get()) : warmNanos;
+    double seconds = Math.max(1, lastNanos.get() - begunNanos) / 1e9;
+    double perSecond = records.sum() / seconds;
+    double megabytes = bytes.sum() / 1e6 / seconds;
+    tree.addProperty("records", records.sum());
+    tree.addProperty("failedRecords", failed.sum());
+    tree.addProperty("startMillis", startMillis);
+    tree.addProperty("endMillis", startMillis + (lastNanos.get() - startNanos) / 1_000_000);
+    tree.addProperty("seconds", seconds);
+    tree.addProperty("recordsPerSecond", perSecond);
+    tree.addProperty("megabytesPerSecond", megabytes);
+    var unused =
+        table
+            .row("records", Units.count(records.sum()))
+            .row("failed records", Units.count(failed.sum()))
+            .row("seconds", String.format(Locale.ROOT, "%.2f", seconds))
+            .row("records/s", Units.count((long) perSecond))
+            .row("MB/s", String.format(Locale.ROOT, "%.1f", megabytes));
+  }
+
+  /** Adds the latencies. */
+  void addLatencies(JsonObject tree, Table table) {
+    tree.add("latencyMs", latencies.json());
+    latencies.addTo(table, "latency");
+  }
+
+  /** Adds the intervals, if they were asked for. */
+  void addIntervals(JsonObject tree) {
+    if (intervalNanos == 0) {
+      return;
+    }
+    JsonArray list = new JsonArray();
+    for (Interval interval : intervals) {
+      JsonObject item = new JsonObject();
+      item.addProperty("endSeconds", interval.endSeconds());
+      item.addProperty("recordsPerSecond", interval.records());
+      item.addProperty("megabytesPerSecond", interval.megabytes());
+      item.add("latencyMs", interval.took().json());
+      list.add(item);
+    }
+    tree.add("intervals", list);
+  }
+
+  /** Milliseconds from the beginning of the load to the first record; 0 if there was none. */
+  double firstMs() {
+    return firstNanos.get() == 0 ? 0 : (firstNanos.get() - startNanos) / 1e6;
+  }
+
+  /** Says what failed first, if something did, and gives the command's exit code. */
+  int end(Console console, String command) {
+    AlmadiaException failure = firstFailure.get();
+    if (failure != null) {
+      console.say(Errors.line(command, failure));
+    }
+    if (failed.sum() == 0) {
+      return ExitCode.OK;
+    }
+    return allRecords() > 0 || failure == null ? ExitCode.PARTLY_DONE : Errors.exitCode(failure);
+  }
+}

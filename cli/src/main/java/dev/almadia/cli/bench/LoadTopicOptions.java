@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.bench;
+
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.Topic;
+import io.grpc.Status;
+import picocli.CommandLine.Option;
+
+/** The topic that a load writes to. Filled in by picocli. */
+@SuppressWarnings("NullAway.Init")
+final class LoadTopicOptions {
+  @Option(names = "--topic", required = true, paramLabel = "TOPIC", description = "Topic to write")
+  String name;
+
+  @Option(names = "--create", description = "Create the topic if it does not exist")
+  private boolean create;
+
+  @Option(names = "--partitions", paramLabel = "N", description = "For --create (default 1)")
+  private int partitions = 1;
+
+  @Option(names = "--replication-factor", paramLabel = "N", description = "For --create")
+  private int replicationFactor;
+
+  /** Makes it if that is wanted. Returns how many partitions it has. */
+  int prepare(AlmadiaClient client) {
+    try {
+      return client.admin().getTopic(name).getPartitions();
+    } catch (AlmadiaException e) {
+      if (!create || e.code() != Status.Code.NOT_FOUND) {
+        throw e;
+      }
+    }
+    Topic wanted =
+        Topic.newBuilder()
+            .setTopic(name)
+            .setPartitions(partitions)
+            .setReplicationFactor(replicationFactor)
+            .build();
+    return client
+        .admin()
+        .createTopic(CreateTopicRequest.newBuilder().setTopic(wanted).build())
+        .getPartitions();
+  }
+}

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.cluster;
+
+import dev.almadia.cli.common.Confirmation;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.DryRunOption;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.text.Table;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.v1.BrokerVersion;
+import dev.almadia.v1.Upgrade;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Commands about the upgrade to a newer version. */
+@Command(
+    name = "upgrade",
+    description = {
+      "Say how far an upgrade of the brokers is, and finish it.",
+      "Brokers are replaced one by one. Until the upgrade is finished each can go back to the"
+          + " version before."
+    },
+    footerHeading = "Examples:%n",
+    footer = {"  almadia cluster upgrade status", "  almadia cluster upgrade finish --dry-run", ""},
+    commandListHeading = "%nCommands:%n",
+    subcommands = {ClusterUpgradeCommand.Status.class, ClusterUpgradeCommand.Finish.class})
+@SuppressWarnings("unused") // Read by picocli.
+final class ClusterUpgradeCommand {
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Show this help")
+  private boolean help;
+
+  private static Table table(Upgrade upgrade) {
+    Table table = new Table("BROKER", "VERSION", "UPGRADED");
+    for (BrokerVersion broker : upgrade.getBrokersList()) {
+      boolean isBehind = upgrade.getBehindBrokerIdsList().contains(broker.getBrokerId());
+      table.row(broker.getBrokerId(), broker.getVersion(), isBehind ? "NO" : "yes");
+    }
+    return table;
+  }
+
+  private static boolean isUnderWay(Upgrade upgrade) {
+    return upgrade.getAvailableLevel() > upgrade.getFeatureLevel();
+  }
+
+  /** What there is to do, in one sentence. */
+  private static String next(Upgrade upgrade) {
+    if (!isUnderWay(upgrade)) {
+      return "no upgrade is under way; brokers need version "
+          + upgrade.getMinimumVersion()
+          + " or later";
+    }
+    String version = upgrade.getAvailableVersion();
+    return upgrade.getBehindBrokerIdsCount() == 0
+        ? "all brokers run "
+            + version
+            + " or later; when you are sure that none has to go back: almadia cluster upgrade"
+            + " finish"
+        : "still to be upgraded to "
+            + version
+            + ": "
+            + upgrade.getBehindBrokerIdsList().stream()
+                .map(id -> "broker " + id)
+                .collect(Collectors.joining(", "));
+  }
+
+  /** Says how far it is. */
+  @Command(
+      name = "status",
+      description = "Show the version of each broker, and what is left to do.",
+      footerHeading = "Examples:%n",
+      footer = {"  almadia cluster upgrade status", "  almadia cluster upgrade status -o json", ""})
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Status implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    Status(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        Upgrade upgrade = client.admin().upgrade();
+        new Output(console, global).one(upgrade, table(upgrade));
+        console.say(next(upgrade));
+        return ExitCode.OK;
+      }
+    }
+  }
+
+  /** Ends it. */
+  @Command(
+      name = "finish",
+      description = {
+        "Let the cluster use what the new version brought, once all brokers run it.",
+        "From then on no broker can go back to an older version."
+      },
+      footerHeading = "Examples:%n",
+      footer = {
+        "  almadia cluster upgrade finish --dry-run",
+        "  almadia cluster upgrade finish --yes",
+        ""
+      })
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Finish implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+    @Mixin private DryRunOption planned;
+
+    @Option(names = "--yes", description = "Do not ask")
+    private boolean yes;
+
+    Finish(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        Upgrade upgrade = client.admin().finishUpgrade(true);
+        if (!isUnderWay(upgrade)) {
+          console.say("nothing to do: " + next(upgrade));
+          return ExitCode.OK;
+        }
+        String version = upgrade.getAvailableVersion();
+        console.say("plan: finish the upgrade to " + version);
+        if (planned.dryRun) {
+          console.say("dry run: nothing was changed");
+          return ExitCode.OK;
+        }
+        if (!yes) {
+          Confirmation.ask(
+              console,
+              "Brokers older than " + version + " are refused from then on, for good.",
+              version,
+              "finishing the upgrade to " + version + " cannot be undone and needs --yes");
+        }
+        upgrade = client.admin().finishUpgrade(false);
+        console.say("finished: " + next(upgrade));
+        return ExitCode.OK;
+      }
+    }
+  }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.common;
+
+import dev.almadia.cli.text.LineWrapper;
+import java.io.FileDescriptor;
+import java.io.FileInputStream;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+
+/**
+ * Where a command reads and writes: data to out, messages to err. One per run.
+ *
+ * @param in standard input
+ * @param out data; buffered, so flush it
+ * @param err messages; flushed line by line
+ * @param environment environment variables
+ * @param inIsTerminal a person types
+ * @param outIsTerminal a person reads the data
+ * @param errIsTerminal a person reads the messages
+ */
+public record Console(
+    InputStream in,
+    PrintStream out,
+    PrintStream err,
+    Map<String, String> environment,
+    boolean inIsTerminal,
+    boolean outIsTerminal,
+    boolean errIsTerminal) {
+  /** No terminal in use is narrower. */
+  private static final int SHORT_LINE_CHARS = 60;
+
+  /** The console of this process. */
+  public static Console ofProcess() {
+    FileOutputStream out = new FileOutputStream(FileDescriptor.out);
+    PrintStream err =
+        new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
+    return new Console(
+        new FileInputStream(FileDescriptor.in),
+        StandardStreams.isPipe(1)
+            ? CheckedPrintStream.toPipe(out, () -> StandardStreams.isReaderGone(FileDescriptor.out))
+            : CheckedPrintStream.toFile(out),
+        err,
+        System.getenv(),
+        StandardStreams.isTerminal(0),
+        StandardStreams.isTerminal(1),
+        StandardStreams.isTerminal(2));
+  }
+
+  /** Whether err may show colours and signs that plain logs would not. */
+  public boolean mayDecorate(GlobalOptions.Color color) {
+    return switch (color) {
+      case always -> true;
+      case never -> false;
+      case auto -> errIsTerminal && environment.getOrDefault("NO_COLOR", "").isEmpty();
+    };
+  }
+
+  /** Characters that fit on a line of the data; a program that reads them has no such limit. */
+  public int columns() {
+    return outIsTerminal ? Stty.size().columns() : Integer.MAX_VALUE;
+  }
+
+  /** A message for people. */
+  public void say(String line) {
+    // Where the terminal ends is asked only if that matters.
+    boolean isLong = errIsTerminal && line.length() >= SHORT_LINE_CHARS;
+    err.println(isLong ? LineWrapper.parts(line, Stty.size().columns()) : line);
+  }
+
+  /**
+   * A message for a person at a terminal, who else would wonder what the command does. Programs
+   * that read standard error are spared it.
+   */
+  public void hint(String line) {
+    if (errIsTerminal) {
+      say("almadia: " + line);
+    }
+  }
+
+  /**
+   * For a command that people end by Ctrl-C, which leaves ^C on the line: the prompt comes on a
+   * line of its own.
+   */
+  public ExitHook endsByInterrupt() {
+    return new ExitHook(
+        "almadia-end-of-line",
+        () -> {
+          if (errIsTerminal) {
+            err.println();
+          }
+        });
+  }
+
+  /** The last words of a command that was ended by Ctrl-C, which leaves ^C on the line. */
+  public void sayLast(String line) {
+    say((errIsTerminal ? "\n" : "") + "almadia: " + line);
+  }
+
+  /**
+   * Flushes the data.
+   *
+   * @return false if nobody reads it any more (a closed pipe): then stop quietly
+   * @throws CliException if not all of it could be written, as on a full disk
+   */
+  public boolean flush() {
+    boolean isWritten = !out.checkError();
+    IOException failure = out instanceof CheckedPrintStream data ? data.failure() : null;
+    if (failure != null) {
+      throw new CliException(
+          ExitCode.FAILED, "cannot write all of the output: " + Errors.why(failure));
+    }
+    return isWritten;
+  }
+
+  /**
+   * Whether somebody still reads the data. To be asked now and then by a command that waits for
+   * something to print: else it would not notice that {@code head} has ended.
+   */
+  public boolean hasReader() {
+    return !(out instanceof CheckedPrintStream data) || data.hasReader();
+  }
+}

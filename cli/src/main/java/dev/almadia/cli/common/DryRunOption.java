@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.common;
+
+import picocli.CommandLine.Option;
+
+/** Options of every command that changes something. Filled in by picocli. */
+public final class DryRunOption {
+  @Option(names = "--dry-run", description = "Check and print the plan; change nothing")
+  public boolean dryRun;
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.common;
+
+/** What the command's exit code says. Part of its contract: never change a number. */
+public final class ExitCode {
+  public static final int OK = 0;
+  public static final int FAILED = 1;
+  public static final int USAGE = 2;
+  public static final int NOT_FOUND = 3;
+
+  /** Conflict, or something else has to be true first. */
+  public static final int PRECONDITION = 4;
+
+  public static final int AUTH = 5;
+
+  /** Unavailable or timed out, and nothing was done: safe to run again. */
+  public static final int UNAVAILABLE = 6;
+
+  public static final int PARTLY_DONE = 7;
+  public static final int OUTCOME_UNKNOWN = 8;
+  public static final int UNHEALTHY = 10;
+
+  /** What was to be proved is neither proved nor disproved. */
+  public static final int PROVES_NOTHING = 11;
+
+  private ExitCode() {}
+}

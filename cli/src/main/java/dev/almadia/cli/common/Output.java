@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.common;
+
+import com.google.gson.JsonElement;
+import com.google.protobuf.Message;
+import dev.almadia.cli.text.Json;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Yaml;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+
+/** Writes one answer in the form that the user asked for. */
+public final class Output {
+  private final Console console;
+  private final GlobalOptions.Format format;
+
+  public Output(Console console, GlobalOptions options) {
+    this(console, options.format());
+  }
+
+  public Output(Console console, GlobalOptions.Format format) {
+    this.console = console;
+    this.format = format;
+  }
+
+  /** A list: whole as JSON and YAML, each item a line as JSON lines. */
+  public void list(Message whole, List<? extends Message> items, Table table) {
+    List<JsonElement> lines = new ArrayList<>();
+    if (format == GlobalOptions.Format.jsonl) {
+      items.forEach(item -> lines.add(Json.of(item)));
+      write(whole, lines, table);
+    } else {
+      write(whole, lines, table);
+    }
+  }
+
+  /** A single thing. */
+  public void one(Message message, Table table) {
+    tree(Json.of(message), table);
+  }
+
+  /** A single thing that is no message of the API. */
+  public void tree(JsonElement tree, Table table) {
+    tree(tree, columns -> table.render(columns));
+  }
+
+  /** A single thing, with what people read instead of a tree. */
+  public void tree(JsonElement tree, Supplier<String> forPeople) {
+    tree(tree, columns -> forPeople.get());
+  }
+
+  /** The same for people with a text that is made for so many characters a line. */
+  public void tree(JsonElement tree, IntFunction<String> forPeople) {
+    String text =
+        switch (format) {
+          case table -> forPeople.apply(console.columns());
+          case json -> Json.pretty(tree) + "\n";
+          case jsonl -> Json.compact(tree) + "\n";
+          case yaml -> Yaml.of(tree);
+        };
+    print(text);
+  }
+
+  private void write(Message whole, List<JsonElement> lines, Table table) {
+    if (format != GlobalOptions.Format.jsonl) {
+      one(whole, table);
+      return;
+    }
+    StringBuilder text = new StringBuilder();
+    lines.forEach(line -> text.append(Json.compact(line)).append('\n'));
+    print(text.toString());
+  }
+
+  private void print(String text) {
+    console.out().print(text);
+    // A reader that has gone (head, less) is no failure.
+    boolean unused = console.flush();
+  }
+}

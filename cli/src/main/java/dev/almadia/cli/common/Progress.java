@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.common;
+
+import dev.almadia.cli.text.Units;
+import java.util.Locale;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import me.tongfei.progressbar.ConsoleProgressBarConsumer;
+import me.tongfei.progressbar.ProgressBar;
+import me.tongfei.progressbar.ProgressBarBuilder;
+import me.tongfei.progressbar.ProgressBarStyle;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows how far a long command is. On a terminal that is a bar, or a line that changes if nobody
+ * knows how much is to come; else a line every ten seconds. On standard error only. One thread.
+ */
+public final class Progress implements AutoCloseable {
+  private static final long LINE_NANOS = 10_000_000_000L;
+  private static final long CHANGE_NANOS = 200_000_000L;
+  private static final String CLEAR_LINE = "\r\u001b[K";
+
+  private final Console console;
+  private final Work work;
+  private final long startNanos = System.nanoTime();
+  private final @Nullable ProgressBar bar;
+  private final boolean isHidden;
+
+  /** One line that is written over again and again. */
+  private final boolean isChanging;
+
+  private long nextLineNanos;
+
+  /**
+   * What is being done.
+   *
+   * @param task its name
+   * @param total units to come, -1 if not known
+   * @param unit what is counted, in the plural
+   * @param done how many are done; any thread may change it
+   * @param more what else there is to say; may be empty
+   */
+  public record Work(
+      String task, long total, String unit, LongSupplier done, Supplier<String> more) {}
+
+  /**
+   * A display for records.
+   *
+   * @param total records to come, -1 if not known
+   * @param records how many are done; any thread may change it
+   */
+  public Progress(
+      Console console, GlobalOptions.Color color, String task, long total, LongSupplier records) {
+    this(console, color, new Work(task, total, "records", records, () -> ""));
+  }
+
+  /** A display for anything. */
+  public Progress(Console console, GlobalOptions.Color color, Work work) {
+    this(
+        console,
+        work,
+        console.errIsTerminal() && work.total() >= 0 ? bar(console, color, work) : null,
+        false);
+  }
+
+  private Progress(Console console, Work work, @Nullable ProgressBar bar, boolean isHidden) {
+    this.console = console;
+    this.work = work;
+    this.bar = bar;
+    this.isHidden = isHidden;
+    this.isChanging = console.errIsTerminal() && bar == null && !isHidden;
+    this.nextLineNanos = startNanos + (isChanging ? CHANGE_NANOS : LINE_NANOS);
+  }
+
+  /** One that shows nothing. */
+  public static Progress hidden(Console console) {
+    return new Progress(console, new Work("", -1, "", () -> 0, () -> ""), null, true);
+  }
+
+  private static ProgressBar bar(Console console, GlobalOptions.Color color, Work work) {
+    return new ProgressBarBuilder()
+        .setTaskName(work.task())
+        .setInitialMax(work.total())
+        .setUnit(" " + work.unit(), 1)
+        .setUpdateIntervalMillis(200)
+        .showSpeed()
+        .setStyle(
+            console.mayDecorate(color)
+                ? ProgressBarStyle.COLORFUL_UNICODE_BLOCK
+                : ProgressBarStyle.ASCII)
+        // With a width of our own: asked for it, the library takes the signals of the
+        // terminal, and then Ctrl-C kills the process before it can say a last word.
+        .setConsumer(new ConsoleProgressBarConsumer(console.err(), Stty.size().columns() - 1))
+        .build();
+  }
+
+  /** To be called now and then. */
+  public void update() {
+    if (bar != null) {
+      var unused = bar.stepTo(work.done().getAsLong());
+      var unusedToo = bar.setExtraMessage(work.more().get());
+      return;
+    }
+    long now = System.nanoTime();
+    if (isHidden || now - nextLineNanos < 0) {
+      return;
+    }
+    nextLineNanos = now + (isChanging ? CHANGE_NANOS : LINE_NANOS);
+    if (isChanging) {
+      console.err().print(CLEAR_LINE + line(now));
+      console.err().flush();
+    } else {
+      console.say(line(now));
+    }
+  }
+
+  private String line(long now) {
+    double seconds = (now - startNanos) / 1e9;
+    return String.format(
+        Locale.ROOT,
+        "%s: %s %s, %.0f s, %s/s%s",
+        work.task(),
+        Units.count(work.done().getAsLong()),
+        work.unit(),
+        seconds,
+        rate(work.done().getAsLong() / seconds),
+        work.more().get());
+  }
+
+  private static String rate(double perSecond) {
+    return perSecond < 10
+        ? String.format(Locale.ROOT, "%.1f", perSecond)
+        : Units.count((long) perSecond);
+  }
+
+  @Override
+  public void close() {
+    if (bar != null) {
+      var unused = bar.stepTo(work.done().getAsLong());
+      bar.close();
+    } else if (isChanging) {
+      // What comes of it is told by the command.
+      console.err().print(CLEAR_LINE);
+      console.err().flush();
+    }
+  }
+}

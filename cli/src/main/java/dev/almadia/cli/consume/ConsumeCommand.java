@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.consume;
+
+import com.google.gson.JsonElement;
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.ExitHook;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.text.Json;
+import dev.almadia.cli.text.Units;
+import dev.almadia.cli.text.Yaml;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.ReadOptions;
+import dev.almadia.client.ReadRecord;
+import dev.almadia.client.Subscription;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Reads records. */
+@Command(
+    name = "consume",
+    description = {
+      "Read records of a topic, by default one line of JSON each.",
+      "Without --offset only records that come from now on are shown, until Ctrl-C.",
+      "--offset start shows what is there and then waits for more; with --until-end it stops at"
+          + " what is the end now. A range with an end (47:99) stops there.",
+      "With a group (-g) it goes on where the group was, and commits what it has printed."
+    },
+    footerHeading = "Examples:%n",
+    footer = {
+      "  almadia consume orders                         # new records, as they come",
+      "  almadia consume orders --offset start --until-end",
+      "  almadia consume orders --offset -10 -n 10 -f '%%p/%%o %%k: %%v\\n'",
+      "  almadia consume orders -O @-1h:now -p 0,3",
+      "  almadia consume orders -O start:@2026-09-01 --key-prefix customer-7",
+      "  almadia consume -g billing orders payments     # as a member of a group",
+      "  almadia consume -g billing orders --until-end  # what it has not read yet",
+      ""
+    })
+@SuppressWarnings("NullAway.Init") // Filled in by picocli.
+public final class ConsumeCommand implements Callable<Integer> {
+  private final Console console;
+  @Mixin private GlobalOptions global;
+
+  @Mixin private GroupReader reading;
+
+  @Parameters(
+      arity = "1..*",
+      paramLabel = "TOPIC",
+      description = "Name of the topic; with -g several, or a pattern such as 'orders-*'")
+  private List<String> topics = new ArrayList<>();
+
+  @Option(
+      names = {"-O", "--offset"},
+      paramLabel = "RANGE",
+      description =
+          "start, end, 47, -100 (the last 100 of each partition, with -n of the topic), +5 (after"
+              + " the start), 47:99, :end, @-1h:now, @2026-09-01; the end is exclusive (default"
+              + " end)")
+  private @Nullable String range;
+
+  @Option(
+      names = {"-p", "--partition"},
+      split = ",",
+      paramLabel = "N",
+      description = "Only these partitions (default: all)")
+  private List<Integer> partitions = new ArrayList<>();
+
+  @Option(
+      names = {"-n", "--count"},
+      paramLabel = "N",
+      description = "Stop after so many records")
+  private long count = Long.MAX_VALUE;
+
+  @Option(
+      names = {"-f", "--format"},
+      paramLabel = "FORMAT",
+      description =
+          "%%t topic, %%p partition, %%o offset, %%T time (ms), %%k key, %%v value, %%h headers;"
+              + " %%k and %%v also with {hex}, {base64}, {json}; \\n, \\t and so on")
+  private @Nullable String format;
+
+  @Option(names = "--follow", description = "Go on as records come (default if RANGE has no end)")
+  private boolean follow;
+
+  @Option(names = "--until-end", description = "Stop at what is the end now")
+  private boolean untilEnd;
+
+  @Option(
+      names = "--max-lateness",
+      paramLabel = "TIME",
+      converter = Units.TimeConverter.class,
+      description =
+          "With a range that ends at a time: records come at most so long after their time, so stop"
+              + " there (default: look through the topic to its present end)")
+  private @Nullable Duration latenessMax;
+
+  @Mixin private FetchOptions choices;
+
+  @Option(names = "--meta", description = "Show progress per partition on standard error")
+  private boolean meta;
+
+  private long written;
+  private @Nullable RecordFormat recordFormat;
+
+  /** With --meta: how far each partition was last said to be. */
+  private final Map<Integer, Long> shownOffsets = new HashMap<>();
+
+  ConsumeCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    recordFormat = format == null ? null : RecordFormat.parse(format);
+    if (count < 1) {
+      throw CliException.usage("-n must be at least 1");
+    }
+    ExitHook lineEnd = console.endsByInterrupt();
+    try (lineEnd) {
+      return reading.group == null ? readRange() : readAsMember();
+    }
+  }
+
+  private int readAsMember() {
+    if (range != null || !partitions.isEmpty()) {
+      throw CliException.usage(
+          "a group says what is read; leave out -O and -p, see --from, and 'almadia groups seek'");
+    }
+    if (follow && untilEnd) {
+      throw CliException.usage("--follow goes on for ever; leave out --until-end");
+    }
+    ReadOptions options = choices.toOptions();
+    try (AlmadiaClient client = global.connect()) {
+      reading.run(client, topics, options, untilEnd, new Lines());
+      if (meta) {
+        console.say(Units.records(written));
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  /** Standard output. */
+  private final class Lines implements RecordSink {
+    @Override
+    public boolean write(String topic, ReadRecord record) {
+      if (!wantsMore()) {
+        return false;
+      }
+      ConsumeCommand.this.write(topic, record);
+      return true;
+    }
+
+    @Override
+    public boolean wantsMore() {
+      return written < count;
+    }
+
+    @Override
+    public boolean flush() {
+      return console.flush();
+    }
+
+    @Override
+    public boolean hasReader() {
+      return console.hasReader();
+    }
+
+    @Override
+    public void say(String line) {
+      console.say(line);
+    }
+
+    @Override
+    public void hint(String line) {
+      console.hint(line);
+    }
+  }
+
+  private int readRange() {
+    reading.checkUnused();
+    if (topics.size() > 1) {
+      throw CliException.usage("several topics need a group: almadia consume -g GROUP TOPIC...");
+    }
+    OffsetRange asked = OffsetRange.parse(range == null ? "end" : range, Instant.now());
+    if (follow && (untilEnd || asked.to() != null)) {
+      throw CliException.usage(
+          "--follow goes on for ever; leave out --until-end and the range's end");
+    }
+    if (latenessMax != null && (asked.to() == null || !asked.to().isTime())) {
+      throw CliException.usage("--max-lateness needs a range that ends at a time");
+    }
+    OffsetRange wanted =
+        asked.to() == null && untilEnd ? new OffsetRange(asked.from(), OffsetRange.end()) : asked;
+    try (AlmadiaClient client = global.connect()) {
+      RangeReader.Request order =
+          new RangeReader.Request(
+              topics.get(0), wanted, partitions, choices.toOptions(), latenessMax);
+      RangeReader ranges = new RangeReader(client, order, new Lines(), this::showProgress);
+      if (isOfWholeTopic(wanted)) {
+        ranges.runNewest(choices.skipsLost());
+      } else {
+        ranges.run(choices.skipsLost());
+      }
+      if (meta) {
+        console.say(Units.records(written));
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  /** Whoever wants ten records, the last ten, means those of the topic, not of some partition. */
+  private boolean isOfWholeTopic(OffsetRange wanted) {
+    return count != Long.MAX_VALUE
+        && partitions.size() != 1
+        && wanted.from().position().hasTailRecords()
+        && (wanted.to() == null || wanted.to().equals(OffsetRange.end()));
+  }
+
+  private void showProgress(Subscription.Chunk chunk) {
+    Long shown = meta ? shownOffsets.put(chunk.partition(), chunk.nextOffset()) : null;
+    if (meta && (shown == null || shown != chunk.nextOffset())) {
+      console.say(
+          String.format(
+              Locale.ROOT,
+              "partition %d: next %d of %d%s%s",
+              chunk.partition(),
+              chunk.nextOffset(),
+              chunk.highWatermark(),
+              chunk.caughtUp() ? ", caught up" : "",
+              chunk.stalenessMs() == 0
+                  ? ""
+                  : ", from broker " + chunk.servedBy() + ", " + chunk.stalenessMs() + " ms old"));
+    }
+  }
+
+  private void write(String topic, ReadRecord read) {
+    byte[] bytes = recordFormat == null ? render(topic, read) : recordFormat.format(topic, read);
+    console.out().write(bytes, 0, bytes.length);
+    written++;
+  }
+
+  private byte[] render(String topic, ReadRecord read) {
+    JsonElement json = RecordJson.of(topic, read);
+    GlobalOptions.Format form = global.output == null ? GlobalOptions.Format.jsonl : global.output;
+    String text =
+        switch (form) {
+          case json -> Json.pretty(json) + "\n";
+          case jsonl -> Json.compact(json) + "\n";
+          case yaml -> "---\n" + Yaml.of(json);
+          case table ->
+              String.format(
+                  Locale.ROOT,
+                  "%d  %d  %s  %s  %s%n",
+                  read.partition(),
+                  read.offset(),
+                  Instant.ofEpochMilli(read.timestampMs()),
+                  shown(read.record().hasKey() ? read.record().getKey() : null),
+                  shown(read.record().hasValue() ? read.record().getValue() : null));
+        };
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static String shown(com.google.protobuf.@Nullable ByteString bytes) {
+    return bytes == null
+        ? "-"
+        : Errors.oneLine(
+            RecordJson.utf8(bytes).orElseGet(() -> "(" + bytes.size() + " bytes, not UTF-8)"));
+  }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.consume;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.HeaderConverter;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.ReadOptions;
+import dev.almadia.v1.Filter;
+import dev.almadia.v1.Header;
+import dev.almadia.v1.OnDataLoss;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/** Options of every command that reads records: which ones, and what if some are gone. */
+final class FetchOptions {
+  /** Lower case, because that is what people type. */
+  enum LossChoice {
+    fail,
+    skip
+  }
+
+  @Option(
+      names = "--key-prefix",
+      paramLabel = "TEXT",
+      description = "Only records whose key begins so; the brokers leave out the others")
+  private String keyPrefix = "";
+
+  @Option(
+      names = {"-H", "--header"},
+      paramLabel = "NAME=VALUE",
+      converter = HeaderConverter.class,
+      description = "Only records with this header; several times for several headers")
+  private List<Header> headers = new ArrayList<>();
+
+  @Option(
+      names = "--on-data-loss",
+      paramLabel = "fail|skip",
+      description =
+          "When records are removed before they were read: end with an error, or say how many on"
+              + " standard error and go on (default fail)")
+  private LossChoice onDataLoss = LossChoice.fail;
+
+  @Option(
+      names = "--max-staleness",
+      paramLabel = "TIME",
+      converter = Units.TimeConverter.class,
+      description =
+          "Also read from replicas of the broker in use that do not lead, if they are not older:"
+              + " 100ms to 1d (default: read at the leaders)")
+  private Duration maxStaleness = Duration.ZERO;
+
+  boolean skipsLost() {
+    return onDataLoss == LossChoice.skip;
+  }
+
+  ReadOptions toOptions() {
+    Filter.Builder filter =
+        Filter.newBuilder().setKeyPrefix(ByteString.copyFromUtf8(keyPrefix)).addAllHeaders(headers);
+    ReadOptions options =
+        ReadOptions.defaults()
+            .withFilter(filter.build())
+            .withOnDataLoss(
+                switch (onDataLoss) {
+                  case fail -> OnDataLoss.ON_DATA_LOSS_FAIL;
+                  case skip -> OnDataLoss.ON_DATA_LOSS_SKIP;
+                });
+    try {
+      return options.withMaxStaleness(maxStaleness);
+    } catch (IllegalArgumentException e) {
+      throw CliException.usage("--max-staleness must be from 100ms to 1d");
+    }
+  }
+}

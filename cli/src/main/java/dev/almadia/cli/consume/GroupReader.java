@@ -1,0 +1,314 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.consume;
+
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitHook;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.Admin;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.ConsumedRecord;
+import dev.almadia.client.ConsumerListener;
+import dev.almadia.client.ConsumerOptions;
+import dev.almadia.client.GroupConsumer;
+import dev.almadia.client.ReadOptions;
+import dev.almadia.client.ReadRecord;
+import dev.almadia.v1.CommittedOffset;
+import dev.almadia.v1.OnDataLoss;
+import dev.almadia.v1.ResolvedOffset;
+import dev.almadia.v1.TopicPartition;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code consume -g}: reads as a member of a consumer group, and commits what was printed. Ctrl-C
+ * leaves the group in order. One run.
+ */
+final class GroupReader {
+  private static final Duration POLL = Duration.ofMillis(200);
+  private static final long LEAVE_SECONDS_MAX = 10;
+
+  @Option(
+      names = {"-g", "--group"},
+      paramLabel = "GROUP",
+      description =
+          "Read as a member of this consumer group: go on where it was, share partitions with its"
+              + " other members, commit what was printed")
+  @Nullable String group;
+
+  @Option(
+      names = "--from",
+      paramLabel = "PLACE",
+      description =
+          "With -g: where it begins if the group has committed nothing: start (default), end, -100,"
+              + " @-1h")
+  @Nullable String from;
+
+  @Option(
+      names = "--at-most-once",
+      description = "With -g: commit before printing; what is lost on the way is not read again")
+  boolean atMostOnce;
+
+  @Option(
+      names = "--member-id",
+      paramLabel = "ID",
+      description = "With -g: get the partitions back that a member of this id had a moment ago")
+  @Nullable String memberId;
+
+  /** Offsets at which to stop, by partition; null to go on for ever. */
+  private @Nullable Map<TopicPartition, Long> ends;
+
+  private volatile boolean isEnding;
+
+  /** Refuses options that mean nothing without a group. */
+  void checkUnused() {
+    if (from != null || atMostOnce || memberId != null) {
+      throw CliException.usage("--from, --at-most-once and --member-id need a group (-g)");
+    }
+  }
+
+  private ConsumerOptions options(List<String> topics, ReadOptions choices, RecordSink sink) {
+    String name = String.valueOf(group);
+    boolean isPattern = topics.stream().anyMatch(GroupReader::isPattern);
+    if (isPattern && topics.size() > 1) {
+      throw CliException.usage("a pattern stands alone: give names, or one pattern");
+    }
+    ConsumerOptions options =
+        isPattern
+            ? ConsumerOptions.matching(name, topics.get(0))
+            : ConsumerOptions.of(name, topics.toArray(String[]::new));
+    if (from != null) {
+      OffsetRange range = OffsetRange.parse(from, Instant.now());
+      if (range.to() != null || range.from().shift() != 0) {
+        throw CliException.usage("--from is one place, such as start, end, -100 or @-1h");
+      }
+      options = options.withInitialPosition(range.from().position());
+    }
+    options = atMostOnce ? options.withAtMostOnce() : options;
+    options = memberId == null ? options : options.withMemberId(memberId);
+    if (!choices.maxStaleness().isZero()) {
+      throw CliException.usage("a group reads at the leaders; leave out --max-staleness");
+    }
+    if (choices.onDataLoss() == OnDataLoss.ON_DATA_LOSS_SKIP) {
+      options = options.withSkippedDataLoss();
+    }
+    return options
+        .withFilter(choices.filter())
+        .withMemberName("almadia consume")
+        .withListener(new NoticePrinter(sink));
+  }
+
+  private static boolean isPattern(String topic) {
+    return topic.contains("*") || topic.contains("?");
+  }
+
+  /**
+   * Reads until the sink has enough, the end is reached, or the process is told to end.
+   *
+   * @param untilEnd stop when the group has read what is there now
+   */
+  void run(
+      AlmadiaClient client,
+      List<String> topics,
+      ReadOptions choices,
+      boolean untilEnd,
+      RecordSink sink) {
+    ConsumerOptions options = options(topics, choices, sink);
+    for (String topic : topics) {
+      // A group waits for topics that do not exist; here that would be a typing error.
+      if (!isPattern(topic)) {
+        var unused = client.admin().getTopic(topic);
+      }
+    }
+    if (untilEnd) {
+      ends = ends(client.admin(), topics);
+    }
+    CountDownLatch left = new CountDownLatch(1);
+    ExitHook leave = new ExitHook("almadia-leave-group", () -> awaitLeft(left));
+    try (leave;
+        GroupConsumer consumer = client.consumer(options)) {
+      read(client.admin(), consumer, sink);
+    } finally {
+      left.countDown();
+    }
+  }
+
+  private void awaitLeft(CountDownLatch left) {
+    isEnding = true;
+    try {
+      boolean unused = left.await(LEAVE_SECONDS_MAX, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void read(Admin admin, GroupConsumer consumer, RecordSink sink) {
+    boolean isRead = true;
+    IdleHint idle = new IdleHint(consumer, sink);
+    while (isRead && !isEnding && sink.wantsMore()) {
+      List<ConsumedRecord> records = consumer.poll(POLL);
+      List<ConsumedRecord> written = new ArrayList<>();
+      for (ConsumedRecord record : records) {
+        if (!sink.write(record.topic(), readOf(record))) {
+          break;
+        }
+        written.add(record);
+      }
+      isRead = records.isEmpty() ? sink.hasReader() : sink.flush();
+      if (isRead && !written.isEmpty() && (written.size() < records.size() || isLast(sink))) {
+        consumer.commit(written);
+      }
+      if (records.isEmpty() && isAtEnd(admin, consumer)) {
+        return;
+      }
+      idle.note(records.isEmpty());
+    }
+  }
+
+  private static ReadRecord readOf(ConsumedRecord record) {
+    return new ReadRecord(
+        record.partition(), record.offset(), record.appendTimeMs(), record.record());
+  }
+
+  /** What the next poll would commit is committed at once if there is none. */
+  private boolean isLast(RecordSink sink) {
+    return isEnding || !sink.wantsMore();
+  }
+
+  private boolean isAtEnd(Admin admin, GroupConsumer consumer) {
+    Map<TopicPartition, Long> wanted = ends;
+    if (wanted == null) {
+      return false;
+    }
+    if (!atMostOnce) {
+      consumer.commit();
+    }
+    Map<TopicPartition, Long> committed = committed(admin, consumer.group(), wanted.keySet());
+    return wanted.entrySet().stream()
+        .allMatch(end -> committed.getOrDefault(end.getKey(), -1L) >= end.getValue());
+  }
+
+  private static Map<TopicPartition, Long> committed(
+      Admin admin, String group, Collection<TopicPartition> partitions) {
+    Map<TopicPartition, Long> committed = new HashMap<>();
+    try {
+      for (CommittedOffset one : admin.groups().committed(group, partitions)) {
+        committed.put(one.getSource(), one.hasOffset() ? one.getOffset() : -1);
+      }
+    } catch (AlmadiaException e) {
+      // It begins with its first member, which may still be on its way.
+      if (!e.reason().equals("GROUP_NOT_FOUND")) {
+        throw e;
+      }
+    }
+    return committed;
+  }
+
+  private static Map<TopicPartition, Long> ends(Admin admin, List<String> topics) {
+    if (topics.stream().anyMatch(GroupReader::isPattern)) {
+      throw CliException.usage("--until-end needs names of topics, not a pattern");
+    }
+    Map<TopicPartition, Long> ends = new HashMap<>();
+    for (String topic : topics) {
+      for (ResolvedOffset end :
+          admin.resolveOffsets(topic, List.of(), OffsetRange.end().position())) {
+        RangeResolver.check(end);
+        ends.put(
+            TopicPartition.newBuilder().setTopic(topic).setPartition(end.getPartition()).build(),
+            end.getOffset());
+      }
+    }
+    return ends;
+  }
+
+  /** Says at times without records which partitions the member has, whenever that changed. */
+  private static final class IdleHint {
+    private static final long IDLE_NANOS = 1_500_000_000;
+    private static final int NAMES_MAX = 8;
+
+    private final GroupConsumer consumer;
+    private final RecordSink sink;
+    private long sinceNanos = System.nanoTime();
+    private String said = "";
+
+    private IdleHint(GroupConsumer consumer, RecordSink sink) {
+      this.consumer = consumer;
+      this.sink = sink;
+    }
+
+    private void note(boolean isIdle) {
+      long now = System.nanoTime();
+      if (!isIdle) {
+        sinceNanos = now;
+      } else if (now - sinceNanos > IDLE_NANOS) {
+        String line = line(consumer.assignment());
+        if (!line.equals(said)) {
+          said = line;
+          sink.hint(line);
+        }
+      }
+    }
+
+    private String line(List<TopicPartition> assigned) {
+      String group = "group '" + consumer.group() + "'";
+      if (assigned.isEmpty()) {
+        return "waiting for partitions: other members of " + group + " have them";
+      }
+      List<String> names = assigned.stream().map(NoticePrinter::nameOf).sorted().toList();
+      return "waiting for new records of "
+          + (names.size() <= NAMES_MAX
+              ? String.join(", ", names)
+              : Units.count(names.size()) + " partitions")
+          + " as a member of "
+          + group
+          + "; Ctrl-C ends it";
+    }
+  }
+
+  /** Says what a person has to know; partitions that come and go are everyday. */
+  private static final class NoticePrinter implements ConsumerListener {
+    private final RecordSink sink;
+
+    private NoticePrinter(RecordSink sink) {
+      this.sink = sink;
+    }
+
+    private static String nameOf(TopicPartition partition) {
+      return partition.getTopic() + "/" + partition.getPartition();
+    }
+
+    @Override
+    public void lost(TopicPartition partition) {
+      sink.say(
+          "almadia: lost partition "
+              + nameOf(partition)
+              + "; records that were not committed are read again by others");
+    }
+
+    @Override
+    public void dataLost(TopicPartition partition, long fromOffset, long toOffset) {
+      sink.say(
+          "partition "
+              + nameOf(partition)
+              + ": "
+              + Units.records(toOffset - fromOffset)
+              + " removed before they were read; on from offset "
+              + toOffset);
+    }
+
+    @Override
+    public void streamFailed(String name, AlmadiaException failure) {
+      sink.say("almadia: connection lost, going on: " + Errors.oneLine(Errors.why(failure)));
+    }
+  }
+}

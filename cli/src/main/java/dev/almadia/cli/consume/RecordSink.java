@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.consume;
+
+import dev.almadia.client.ReadRecord;
+
+/** Where {@code consume} puts what it reads. One thread. */
+interface RecordSink {
+  /** Writes a record. False if nothing more is wanted, this record included. */
+  boolean write(String topic, ReadRecord record);
+
+  /** Whether more is wanted. */
+  boolean wantsMore();
+
+  /** Writes out what is buffered; false if nobody reads it any more. */
+  boolean flush();
+
+  /** Whether somebody still reads the output; for times without records. */
+  boolean hasReader();
+
+  /** A message that everybody needs. */
+  void say(String line);
+
+  /** A message for a person at a terminal, who else would wonder what the command does. */
+  void hint(String line);
+}

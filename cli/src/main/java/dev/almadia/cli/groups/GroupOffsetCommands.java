@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.groups;
+
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Confirmation;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.consume.OffsetRange;
+import dev.almadia.cli.text.Json;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.v1.Group;
+import dev.almadia.v1.GroupPartition;
+import dev.almadia.v1.OffsetChange;
+import dev.almadia.v1.ResetOffsetsRequest;
+import dev.almadia.v1.ResetOffsetsResponse;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Commands about where consumer groups are. */
+final class GroupOffsetCommands {
+  private GroupOffsetCommands() {}
+
+  /** Shows how far a group is behind. */
+  @Command(
+      name = "lag",
+      description = {
+        "Show how far a group is behind: records, their size, and how old the oldest of them is.",
+        "A line for each topic, then the partitions that are furthest behind."
+      },
+      footerHeading = "Examples:%n",
+      footer = {
+        "  almadia groups lag billing",
+        "  almadia groups lag billing --worst 50",
+        "  almadia groups lag billing --all -o json",
+        "  almadia groups lag billing --fail-above 10000  # exit code 10 if it is",
+        ""
+      })
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Lag implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Parameters(paramLabel = "GROUP", description = "Name of the group")
+    private String group;
+
+    @Option(
+        names = "--worst",
+        paramLabel = "N",
+        description = "Show so many partitions, those furthest behind (default 10)")
+    private int worst = 10;
+
+    @Option(names = "--all", description = "Show all partitions, by topic and number")
+    private boolean all;
+
+    @Option(
+        names = "--fail-above",
+        paramLabel = "RECORDS",
+        description = "Exit code 10 if it is more records behind, or some partition did not answer")
+    private @Nullable Long failAbove;
+
+    Lag(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      if (worst < 0) {
+        throw CliException.usage("--worst must be at least 0");
+      }
+      try (AlmadiaClient client = global.connect()) {
+        Group found = client.admin().groups().get(group, true);
+        new Output(console, global).tree(Json.of(found), columns -> render(found, columns));
+        GroupTables.remarks(found).forEach(console::say);
+        GroupTables.Sum sum = GroupTables.sum(found);
+        if (failAbove != null && (sum.records > failAbove || sum.failed > 0)) {
+          console.say(
+              "almadia: group '"
+                  + group
+                  + "' is "
+                  + Units.records(sum.records)
+                  + " behind"
+                  + (sum.failed > 0 ? ", and " + sum.failed + " partitions did not answer" : ""));
+          return ExitCode.UNHEALTHY;
+        }
+        return ExitCode.OK;
+      }
+    }
+
+    private String render(Group found, int columnsMax) {
+      String topics = GroupTables.lagByTopic(found).render(columnsMax);
+      List<GroupPartition> shown =
+          all ? found.getPartitionsList() : GroupTables.worst(found, worst);
+      return shown.isEmpty()
+          ? topics
+          : topics + "\n" + GroupTables.lagByPartition(shown).render(columnsMax);
+    }
+  }
+
+  /** Sets where a group goes on. */
+  @Command(
+      name = "seek",
+      description = {
+        "Set where a group goes on, forth or back, also while it runs.",
+        "Without topics: all of which it has committed something. Shows first what it would skip"
+            + " and what it would see again; asks if it would skip anything."
+      },
+      footerHeading = "Examples:%n",
+      footer = {
+        "  almadia groups seek billing --to @-1h --dry-run    # what that would mean",
+        "  almadia groups seek billing --to start orders",
+        "  almadia groups seek billing --to 1042 orders -p 3  # past a bad record",
+        "  almadia groups seek billing --shift -100",
+        "  almadia groups seek billing-test --like billing    # where another one is",
+        ""
+      })
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Seek implements Callable<Integer> {
+    /** With more partitions there is a line for each topic, unless all are asked for. */
+    private static final int ROWS_MAX = 30;
+
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the group")
+    private String group;
+
+    @Parameters(
+        index = "1..*",
+        arity = "0..*",
+        paramLabel = "TOPIC",
+        description = "Only these topics; patterns such as 'orders-*' too")
+    private List<String> topics = new ArrayList<>();
+
+    @Option(
+        names = "--to",
+        paramLabel = "PLACE",
+        description = "start, end, 47, -100 (last), @-1h, @2026-09-01")
+    private @Nullable String to;
+
+    @Option(names = "--like", paramLabel = "GROUP", description = "Where another group is")
+    private @Nullable String like;
+
+    @Option(names = "--shift", paramLabel = "N", description = "So many records on, or -N back")
+    private @Nullable Long shift;
+
+    @Option(
+        names = {"-p", "--partition"},
+        split = ",",
+        paramLabel = "N",
+        description = "Only these partitions; needs one topic")
+    private List<Integer> partitions = new ArrayList<>();
+
+    @Option(names = "--all", description = "Show each partition, however many there are")
+    private boolean all;
+
+    @Option(
+        names = {"--dry-run", "--validate-only"},
+        description = "Only show what would change")
+    private boolean dryRun;
+
+    @Option(names = "--yes", description = "Do not ask")
+    private boolean yes;
+
+    Seek(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      ResetOffsetsRequest request = request();
+      try (AlmadiaClient client = global.connect()) {
+        List<OffsetChange> plan =
+            client.admin().groups().resetOffsets(request.toBuilder().setValidateOnly(true).build());
+        if (dryRun) {
+          show(plan);
+          console.say("dry run: nothing was changed");
+          return ExitCode.OK;
+        }
+        long skipped = plan.stream().mapToLong(OffsetChange::getSkippedRecords).sum();
+        if (skipped > 0 && !yes) {
+          console.err().print(table(plan).render());
+          Confirmation.ask(
+              console,
+              "Group '" + group + "' will never see " + Units.records(skipped) + ".",
+              group,
+              "this skips " + Units.records(skipped) + " and needs --yes; see --dry-run");
+        }
+        ResetOffsetsResponse done = client.admin().groups().reset(request);
+        // The answer of the first try was lost: what it did is what was planned.
+        show(done.getDoneBefore() ? plan : done.getChangesList());
+        return ExitCode.OK;
+      }
+    }
+
+    private ResetOffsetsRequest request() {
+      if (Stream.of(to, like, shift).filter(one -> one != null).count() != 1) {
+        throw CliException.usage("say where to go with one of --to, --like and --shift");
+      }
+      if (!partitions.isEmpty() && topics.size() != 1) {
+        throw CliException.usage("-p needs exactly one topic");
+      }
+      ResetOffsetsRequest.Builder request =
+          ResetOffsetsRequest.newBuilder()
+              .setGroup(group)
+              .addAllTopics(topics)
+              .addAllPartitions(partitions);
+      if (to != null) {
+        OffsetRange range = OffsetRange.parse(to, Instant.now());
+        if (range.to() != null || range.from().shift() != 0) {
+          throw CliException.usage(
+              "--to is one place, such as start, end, 47, -100 or @-1h; for +N see --shift");
+        }
+        request.setPosition(range.from().position());
+      } else if (like != null) {
+        request.setFromGroup(like);
+      } else if (shift != null) {
+        request.setShift(shift);
+      }
+      return request.build();
+    }
+
+    private Table table(List<OffsetChange> changes) {
+      return GroupTables.changes(changes, all || changes.size() <= ROWS_MAX);
+    }
+
+    private void show(List<OffsetChange> changes) {
+      new Output(console, global)
+          .list(
+              ResetOffsetsResponse.newBuilder().addAllChanges(changes).build(),
+              changes,
+              table(changes));
+    }
+  }
+}

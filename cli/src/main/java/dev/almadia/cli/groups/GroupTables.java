@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.groups;
+
+import com.google.protobuf.util.Timestamps;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.v1.Group;
+import dev.almadia.v1.GroupLag;
+import dev.almadia.v1.GroupMember;
+import dev.almadia.v1.GroupPartition;
+import dev.almadia.v1.GroupState;
+import dev.almadia.v1.MemberState;
+import dev.almadia.v1.OffsetChange;
+import dev.almadia.v1.WaitReason;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Consumer groups for people. A table of all partitions is of no use where there are hundreds. */
+final class GroupTables {
+  private GroupTables() {}
+
+  static String state(GroupState state) {
+    return word(state.name(), "GROUP_STATE_");
+  }
+
+  private static String word(String name, String prefix) {
+    return name.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', ' ');
+  }
+
+  private static String orDash(String text) {
+    return text.isEmpty() ? "-" : text;
+  }
+
+  /** Who is in the group. */
+  static Table members(Group group) {
+    Table table =
+        new Table("MEMBER", "NAME", "STATE", "BROKER", "ZONE", "PARTITIONS", "READS", "SINCE");
+    for (GroupMember member : group.getMembersList()) {
+      table.row(
+          member.getMemberId(),
+          orDash(member.getMemberName()),
+          word(member.getState().name(), "MEMBER_STATE_"),
+          member.getBrokerId(),
+          orDash(member.getZone()),
+          member.getPartitions(),
+          member.getTopicGlob().isEmpty()
+              ? String.join(",", member.getTopicsList())
+              : member.getTopicGlob(),
+          Timestamps.toString(member.getJoinTime()));
+    }
+    return table.withOptional("SINCE", "BROKER", "NAME");
+  }
+
+  /** What is behind in a topic, or in all. */
+  static final class Sum {
+    long partitions;
+    long unowned;
+    long records;
+    long bytes;
+    long oldestMs;
+    long lostRecords;
+    long failed;
+
+    private void add(GroupPartition partition) {
+      GroupLag lag = partition.getLag();
+      partitions++;
+      unowned += partition.getMemberId().isEmpty() ? 1 : 0;
+      if (lag.hasFailure()) {
+        failed++;
+        return;
+      }
+      records += lag.getRecords();
+      bytes += lag.getBytes();
+      oldestMs = Math.max(oldestMs, lag.getTimeMs());
+      lostRecords += lag.getLostRecords();
+    }
+  }
+
+  /** All that is behind. */
+  static Sum sum(Group group) {
+    Sum sum = new Sum();
+    group.getPartitionsList().forEach(sum::add);
+    return sum;
+  }
+
+  /** A line for each topic. */
+  static Table lagByTopic(Group group) {
+    Map<String, Sum> topics = new TreeMap<>();
+    for (GroupPartition partition : group.getPartitionsList()) {
+      topics.computeIfAbsent(partition.getSource().getTopic(), name -> new Sum()).add(partition);
+    }
+    Table table =
+        new Table("TOPIC", "PARTITIONS", "UNOWNED", "LAG", "SIZE", "OLDEST", "LOST", "NOT REACHED");
+    topics.forEach(
+        (topic, sum) ->
+            table.row(
+                topic,
+                sum.partitions,
+                sum.unowned,
+                Units.count(sum.records),
+                Units.bytes(sum.bytes),
+                age(sum.records, sum.oldestMs),
+                Units.count(sum.lostRecords),
+                sum.failed));
+    return table;
+  }
+
+  private static String age(long records, long ageMs) {
+    return records == 0 ? "-" : Units.seconds(ageMs / 1_000);
+  }
+
+  /** Those that need a look first: what could not be asked or has lost records, then by lag. */
+  static List<GroupPartition> worst(Group group, int most) {
+    Comparator<GroupPartition> order =
+        Comparator.comparing((GroupPartition one) -> !one.getLag().hasFailure())
+            .thenComparing(one -> -one.getLag().getLostRecords())
+            .thenComparing(one -> -one.getLag().getRecords());
+    return group.getPartitionsList().stream()
+        .filter(
+            one ->
+                one.getLag().hasFailure()
+                    || one.getLag().getLostRecords() > 0
+                    || one.getLag().getRecords() > 0)
+        .sorted(order)
+        .limit(most)
+        .toList();
+  }
+
+  /** A line for each partition. */
+  static Table lagByPartition(List<GroupPartition> partitions) {
+    Table table =
+        new Table(
+            "PARTITION", "COMMITTED", "END", "LAG", "SIZE", "OLDEST", "LOST", "MEMBER", "WAITS");
+    for (GroupPartition one : partitions) {
+      GroupLag lag = one.getLag();
+      boolean isKnown = !lag.hasFailure();
+      table.row(
+          one.getSource().getTopic() + "/" + one.getSource().getPartition(),
+          one.hasCommittedOffset() ? one.getCommittedOffset() : "-",
+          isKnown ? lag.getHighWatermark() : "-",
+          isKnown ? Units.count(lag.getRecords()) : "-",
+          isKnown ? Units.bytes(lag.getBytes()) : "-",
+          isKnown ? age(lag.getRecords(), lag.getTimeMs()) : "-",
+          isKnown ? Units.count(lag.getLostRecords()) : "-",
+          orDash(one.getMemberId()),
+          isKnown ? waits(one) : lag.getFailure().getReason());
+    }
+    return table.withOptional("SIZE", "LOST", "OLDEST", "COMMITTED", "END");
+  }
+
+  private static String waits(GroupPartition partition) {
+    if (partition.getMemberId().isEmpty()) {
+      return "no member";
+    }
+    return partition.getReason() == WaitReason.WAIT_REASON_UNSPECIFIED
+        ? "-"
+        : word(partition.getReason().name(), "WAIT_REASON_");
+  }
+
+  /** Members that are not at work, in one sentence each. */
+  static List<String> remarks(Group group) {
+    return group.getMembersList().stream()
+        .filter(member -> member.getState() != MemberState.MEMBER_STATE_CONNECTED)
+        .map(
+            member ->
+                member.getState() == MemberState.MEMBER_STATE_STALLED
+                    ? "member "
+                        + member.getMemberId()
+                        + " holds records and has not committed for a minute or more"
+                    : "member "
+                        + member.getMemberId()
+                        + " is away; its partitions wait for its resume window")
+        .collect(Collectors.toList());
+  }
+
+  /** What a reset does: a line for each partition, or for each topic if they are many. */
+  static Table changes(List<OffsetChange> changes, boolean each) {
+    return each ? changesByPartition(changes) : changesByTopic(changes);
+  }
+
+  private static Table changesByPartition(List<OffsetChange> changes) {
+    Table table = new Table("PARTITION", "FROM", "TO", "SKIPPED", "REPLAYED");
+    for (OffsetChange one : changes) {
+      table.row(
+          one.getSource().getTopic() + "/" + one.getSource().getPartition(),
+          one.hasFromOffset() ? one.getFromOffset() : "-",
+          one.getToOffset(),
+          Units.count(one.getSkippedRecords()),
+          Units.count(one.getReplayedRecords()));
+    }
+    return table;
+  }
+
+  private static Table changesByTopic(List<OffsetChange> changes) {
+    Map<String, long[]> topics = new TreeMap<>();
+    for (OffsetChange one : changes) {
+      long[] sums = topics.computeIfAbsent(one.getSource().getTopic(), name -> new long[3]);
+      sums[0]++;
+      sums[1] += one.getSkippedRecords();
+      sums[2] += one.getReplayedRecords();
+    }
+    Table table = new Table("TOPIC", "PARTITIONS", "SKIPPED", "REPLAYED");
+    topics.forEach(
+        (topic, sums) -> table.row(topic, sums[0], Units.count(sums[1]), Units.count(sums[2])));
+    return table;
+  }
+}

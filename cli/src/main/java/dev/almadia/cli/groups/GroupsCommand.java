@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.groups;
+
+import com.google.protobuf.util.Timestamps;
+import dev.almadia.cli.common.Confirmation;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.text.Json;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.v1.Group;
+import dev.almadia.v1.GroupSummary;
+import dev.almadia.v1.ListGroupsResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Commands about consumer groups. */
+@Command(
+    name = "groups",
+    description = {
+      "Show consumer groups, how far they are behind, and say where they go on.",
+      "A group begins with its first consumer: almadia consume -g GROUP TOPIC"
+    },
+    footerHeading = "Examples:%n",
+    footer = {
+      "  almadia groups list",
+      "  almadia groups lag billing  # how far it is behind",
+      "  almadia groups seek billing --to @-1h --dry-run  # what that would mean",
+      "  almadia groups pause billing --for 10m",
+      ""
+    },
+    commandListHeading = "%nCommands:%n",
+    subcommands = {
+      GroupsCommand.ListGroups.class,
+      GroupsCommand.Describe.class,
+      GroupOffsetCommands.Lag.class,
+      GroupsCommand.Members.class,
+      GroupOffsetCommands.Seek.class,
+      GroupsCommand.Pause.class,
+      GroupsCommand.Resume.class,
+      GroupsCommand.Kick.class,
+      GroupsCommand.Delete.class
+    })
+@SuppressWarnings("unused") // Read by picocli.
+public final class GroupsCommand {
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Show this help")
+  private boolean help;
+
+  /** Lists groups. */
+  @Command(
+      name = "list",
+      description = "List consumer groups by name.",
+      footerHeading = "Examples:%n",
+      footer = {"  almadia groups list", "  almadia groups list --filter bill -o json", ""})
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class ListGroups implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Option(names = "--filter", paramLabel = "TEXT", description = "Only names that contain this")
+    private String filter = "";
+
+    ListGroups(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        List<GroupSummary> groups = client.admin().groups().list(filter);
+        Table table = new Table("GROUP", "STATE", "MEMBERS", "PARTITIONS", "COORDINATOR");
+        for (GroupSummary one : groups) {
+          table.row(
+              one.getGroup(),
+              GroupTables.state(one.getState()),
+              one.getMembers(),
+              one.getPartitions(),
+              one.getCoordinatorBrokerId() == 0 ? "-" : one.getCoordinatorBrokerId());
+        }
+        new Output(console, global)
+            .list(ListGroupsResponse.newBuilder().addAllGroups(groups).build(), groups, table);
+        if (groups.isEmpty() && filter.isEmpty()) {
+          console.hint("there are no groups yet; one begins with: almadia consume -g GROUP TOPIC");
+        }
+        return ExitCode.OK;
+      }
+    }
+  }
+
+  /** Describes a group. */
+  @Command(
+      name = "describe",
+      description = "Show a group: its state, members, and how far it is behind in each topic.",
+      footerHeading = "Examples:%n",
+      footer = {
+        "  almadia groups describe billing",
+        "  almadia groups describe billing -o json  # with each partition",
+        ""
+      })
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Describe implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Parameters(paramLabel = "GROUP", description = "Name of the group")
+    private String group;
+
+    Describe(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        Group found = client.admin().groups().get(group, true);
+        new Output(console, global).tree(Json.of(found), columns -> render(found, columns));
+        GroupTables.remarks(found).forEach(console::say);
+        return ExitCode.OK;
+      }
+    }
+
+    private static String render(Group found, int columnsMax) {
+      GroupTables.Sum sum = GroupTables.sum(found);
+      Table table =
+          new Table("FIELD", "VALUE")
+              .row("group", found.getGroup())
+              .row("state", GroupTables.state(found.getState()))
+              .row("coordinator", "broker " + found.getCoordinatorBrokerId())
+              .row("created", Timestamps.toString(found.getCreateTime()))
+              .row("behind", Units.records(sum.records) + ", " + Units.bytes(sum.bytes));
+      if (found.hasPausedUntil()) {
+        table.row("paused until", Timestamps.toString(found.getPausedUntil()));
+      }
+      StringBuilder text = new StringBuilder(table.render(columnsMax));
+      if (found.getMembersCount() > 0) {
+        text.append('\n').append(GroupTables.members(found).render(columnsMax));
+      }
+      if (found.getPartitionsCount() > 0) {
+        text.append('\n').append(GroupTables.lagByTopic(found).render(columnsMax));
+      }
+      return text.toString();
+    }
+  }
+
+  /** Lists members. */
+  @Command(
+      name = "members",
+      description = "List the members of a group.",
+      footerHeading = "Examples:%n",
+      footer = {"  almadia groups members billing", ""})
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Members implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Parameters(paramLabel = "GROUP", description = "Name of the group")
+    private String group;
+
+    Members(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        Group found = client.admin().groups().get(group, false);
+        new Output(console, global)
+            .list(
+                Group.newBuilder()
+                    .setGroup(found.getGroup())
+                    .addAllMembers(found.getMembersList())
+                    .build(),
+                found.getMembersList(),
+                GroupTables.members(found));
+        return ExitCode.OK;
+      }
+    }
+  }
+
+  /** Pauses a group. */
+  @Command(
+      name = "pause",
+      description = "Stop all deliveries of a group. Its members stay, and keep what they have.",
+      footerHeading = "Examples:%n",
+      footer = {
+        "  almadia groups pause billing  # until resume",
+        "  almadia groups pause billing --for 10m",
+        ""
+      })
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Pause implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Parameters(paramLabel = "GROUP", description = "Name of the group")
+    private String group;
+
+    @Option(
+        names = "--for",
+        paramLabel = "TIME",
+        converter = Units.TimeConverter.class,
+        description = "Resume by itself after this time, such as 10m")
+    private Duration duration = Duration.ZERO;
+
+    Pause(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        client.admin().groups().pause(group, duration);
+        console.say(
+            "paused "
+                + (duration.isZero()
+                    ? "until: almadia groups resume " + group
+                    : "for " + Units.seconds(duration.toSeconds())));
+        return ExitCode.OK;
+      }
+    }
+  }
+
+  /** Resumes a group. */
+  @Command(
+      name = "resume",
+      description = "Go on with the deliveries of a group that was paused.",
+      footerHeading = "Examples:%n",
+      footer = {"  almadia groups resume billing", ""})
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Resume implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Parameters(paramLabel = "GROUP", description = "Name of the group")
+    private String group;
+
+    Resume(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        client.admin().groups().resume(group);
+        console.say("resumed");
+        return ExitCode.OK;
+      }
+    }
+  }
+
+  /** Takes a member out. */
+  @Command(
+      name = "kick",
+      description = {
+        "Take a member out of a group: its consumer ends, and its partitions go to others.",
+        "What it had processed and not committed is processed again."
+      },
+      footerHeading = "Examples:%n",
+      footer = {
+        "  almadia groups members billing",
+        "  almadia groups kick billing member-0f3a9c2e11d04b77",
+        ""
+      })
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Kick implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the group")
+    private String group;
+
+    @Parameters(index = "1", paramLabel = "MEMBER", description = "Id of the member")
+    private String member;
+
+    Kick(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        client.admin().groups().removeMember(group, member);
+        console.say("member " + member + " is out of group '" + group + "'");
+        return ExitCode.OK;
+      }
+    }
+  }
+
+  /** Deletes a group. */
+  @Command(
+      name = "delete",
+      description = "Delete a group that has no members, with its committed offsets.",
+      footerHeading = "Examples:%n",
+      footer = {"  almadia groups delete billing", "  almadia groups delete billing --yes", ""})
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Delete implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Parameters(paramLabel = "GROUP", description = "Name of the group")
+    private String group;
+
+    @Option(names = "--yes", description = "Do not ask")
+    private boolean yes;
+
+    Delete(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      if (!yes) {
+        Confirmation.ask(
+            console,
+            "This forgets where group '" + group + "' was in all its topics.",
+            group,
+            "deleting group '" + group + "' needs --yes");
+      }
+      try (AlmadiaClient client = global.connect()) {
+        client.admin().groups().delete(group);
+        console.say("deleted");
+        return ExitCode.OK;
+      }
+    }
+  }
+}

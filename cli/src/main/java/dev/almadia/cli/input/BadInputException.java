@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.input;
+
+import java.io.IOException;
+
+/** What is wrong with a user's input, and in which line; for one line on standard error. */
+public final class BadInputException extends IOException {
+  private final long lineNumber;
+  private final boolean isCutOff;
+
+  /**
+   * Something that is wrong.
+   *
+   * @param lineNumber from 1; 0 if it is about the input as a whole
+   * @param problem what was found and what to do, without the line
+   */
+  public BadInputException(long lineNumber, String problem) {
+    this(lineNumber, problem, false);
+  }
+
+  /**
+   * The same.
+   *
+   * @param isCutOff whether the input ended too early: more of it may make it right
+   */
+  public BadInputException(long lineNumber, String problem, boolean isCutOff) {
+    super(problem);
+    this.lineNumber = lineNumber;
+    this.isCutOff = isCutOff;
+  }
+
+  /** The line in which it is, from 1; 0 if it is about the input as a whole. */
+  public long lineNumber() {
+    return lineNumber;
+  }
+
+  /** Whether the input ended too early: more of it may make it right. */
+  public boolean isCutOff() {
+    return isCutOff;
+  }
+
+  /** What was found and what to do. */
+  public String problem() {
+    return String.valueOf(getMessage());
+  }
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.input;
+
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import de.siegmar.fastcsv.reader.CsvParseException;
+import de.siegmar.fastcsv.reader.CsvRecord;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.text.Json;
+import dev.almadia.v1.Header;
+import dev.almadia.v1.Record;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A record for each line of a table with a header: CSV, or columns separated by tabs and the like.
+ * One column may be the key. If one is the value, the others are headers; else the value is a JSON
+ * object of them. Cells are text, as written. Nothing but the present line is in memory. One
+ * thread.
+ */
+public final class CsvRecords implements RecordInput {
+  /** How the parser says where a problem is. */
+  private static final Pattern LINE = Pattern.compile("line (\\d+)");
+
+  private final TextReader text;
+  private final CsvLayout.Overrides overrides;
+  private final @Nullable String keyName;
+  private final @Nullable String valueName;
+  private final Consumer<String> notes;
+  private final LineWarnings remarks;
+  private @Nullable Rows rows;
+
+  /**
+   * A table that is not read yet.
+   *
+   * @param keyName column of the key; null for none
+   * @param valueName column of the value; null for all that is not the key
+   * @param notes hears what the header is
+   */
+  public CsvRecords(
+      TextReader text,
+      CsvLayout.Overrides overrides,
+      @Nullable String keyName,
+      @Nullable String valueName,
+      Consumer<String> notes) {
+    this.text = text;
+    this.overrides = overrides;
+    this.keyName = keyName;
+    this.valueName = valueName;
+    this.notes = notes;
+    this.remarks = new LineWarnings(notes);
+  }
+
+  /** What is known once the header is found. */
+  private record Rows(CsvLayout table, Iterator<CsvRecord> iterator, int key, int value) {}
+
+  @Override
+  public @Nullable Item next() throws IOException {
+    Rows known = rows;
+    if (known == null) {
+      known = begin();
+      rows = known;
+    }
+    if (known == null) {
+      return null;
+    }
+    try {
+      for (text.beginRecord(); known.iterator().hasNext(); text.beginRecord()) {
+        CsvRecord row = known.iterator().next();
+        boolean isData = row.getStartingLineNumber() > known.table().headerLineNumber();
+        if (isData && row.getFields().stream().anyMatch(cell -> !cell.isBlank())) {
+          return item(known, row);
+        }
+      }
+      return null;
+    } catch (CsvParseException e) {
+      // The reason may be within another exception of the same kind.
+      Throwable reason = e.getCause() instanceof CsvParseException inner ? inner : e;
+      throw malformed(String.valueOf(reason.getMessage()));
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  /** Null if the text is empty. */
+  private @Nullable Rows begin() throws IOException {
+    CsvLayout table = null;
+    while (table == null) {
+      boolean isAll = !text.lookFurther();
+      String head = text.ahead();
+      if (text.isDamagedAhead()) {
+        head = head.substring(0, head.lastIndexOf('\n') + 1);
+      }
+      if (isAll && head.isBlank()) {
+        // Throws if there is more, but damaged.
+        long unused = text.skip(Long.MAX_VALUE);
+        return null;
+      }
+      table = CsvLayout.find(head, isAll, overrides);
+    }
+    int key = keyName == null ? -1 : CsvLayout.indexOf(table.names(), keyName);
+    int value = valueName == null ? -1 : CsvLayout.indexOf(table.names(), valueName);
+    if (value < 0) {
+      checkDistinct(table);
+    }
+    notes.accept(table.shown());
+    return new Rows(table, table.open(text).iterator(), key, value);
+  }
+
+  private static void checkDistinct(CsvLayout table) throws BadInputException {
+    Set<String> seen = new HashSet<>();
+    for (String name : table.names()) {
+      if (!name.isEmpty() && !seen.add(name)) {
+        throw new BadInputException(
+            table.headerLineNumber(),
+            String.format(
+                Locale.ROOT,
+                "it has column '%s' twice, which one JSON object cannot; rename one",
+                name));
+      }
+    }
+  }
+
+  private Item item(Rows known, CsvRecord row) throws BadInputException {
+    List<String> names = known.table().names();
+    List<String> cells = row.getFields();
+    long lineNumber = row.getStartingLineNumber();
+    if (!CsvLayout.fits(cells, names.size())) {
+      throw CsvLayout.misfit(lineNumber, cells, known.table().headerLineNumber(), names);
+    }
+    Record.Builder record = Record.newBuilder();
+    JsonObject rest = new JsonObject();
+    int empty = 0;
+    for (int i = 0; i < names.size(); i++) {
+      String cell = cells.get(i);
+      empty += cell.isBlank() ? 1 : 0;
+      if (i == known.key()) {
+        record.setKey(ByteString.copyFromUtf8(cell));
+      } else if (i == known.value()) {
+        record.setValue(ByteString.copyFromUtf8(cell));
+      } else if (i == 0 || !names.get(i).isEmpty()) {
+        // The row numbers of a data frame have no name.
+        String name = names.get(i).isEmpty() ? "column1" : names.get(i);
+        if (known.value() < 0) {
+          rest.addProperty(name, cell);
+        } else {
+          ByteString bytes = ByteString.copyFromUtf8(cell);
+          record.addHeaders(Header.newBuilder().setKey(name).setValue(bytes));
+        }
+      } else if (!cell.isBlank()) {
+        throw new BadInputException(
+            lineNumber,
+            String.format(
+                Locale.ROOT,
+                "it has '%s' in column %d, which has no name in line %d",
+                Errors.oneLine(cell),
+                i + 1,
+                known.table().headerLineNumber()));
+      }
+    }
+    if (known.value() < 0) {
+      record.setValue(ByteString.copyFromUtf8(Json.compact(rest)));
+    }
+    if (record.hasKey() && record.getKey().isEmpty()) {
+      remarks.add(lineNumber, "its key is empty");
+    }
+    if (names.size() > 2 && empty * 3 >= names.size() * 2) {
+      remarks.add(
+          lineNumber, "most of its cells are empty; units, totals and notes are records too");
+    }
+    return new Item(record.build(), null, null, lineNumber, text.isOpen());
+  }
+
+  private BadInputException malformed(String message) {
+    Matcher line = LINE.matcher(message);
+    long lineNumber = line.find() ? Long.parseLong(line.group(1)) : text.lineNumber();
+    if (message.startsWith("Unclosed")) {
+      return new BadInputException(lineNumber, "it has a quote that is not closed", text.isAtEnd());
+    }
+    if (message.startsWith("Unexpected character after")) {
+      return new BadInputException(
+          lineNumber,
+          "there is text behind a closing quote; a quote within a cell is written twice (\"\")");
+    }
+    return new BadInputException(lineNumber, Errors.oneLine(message));
+  }
+
+  @Override
+  public boolean hasBuffered() {
+    return text.hasBuffered();
+  }
+
+  @Override
+  public List<String> remarks() {
+    return remarks.all();
+  }
+}

@@ -1,0 +1,347 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.input;
+
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import com.google.gson.stream.JsonWriter;
+import com.google.gson.stream.MalformedJsonException;
+import com.google.protobuf.ByteString;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.text.Suggestions;
+import dev.almadia.v1.Header;
+import dev.almadia.v1.Record;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.util.Base64;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records as JSON: an object each, one per line or over several, or all in one array. Fields are
+ * key, value, headers, timestamp, recordId and partition, each optional; what {@code consume}
+ * writes is read back. Nothing but the present record is in memory. One thread.
+ */
+public final class JsonRecords implements RecordInput {
+  private static final List<String> FIELDS =
+      List.of(
+          "key",
+          "keyBase64",
+          "value",
+          "valueBase64",
+          "headers",
+          "timestamp",
+          "recordId",
+          "recordIdBase64",
+          "partition",
+          "topic",
+          "offset");
+
+  private static final String BASE64 = "Base64";
+
+  /** How the parser ends its messages. */
+  private static final Pattern PLACE = Pattern.compile(" at line (\\d+) column (\\d+)");
+
+  private final TextReader text;
+  private final JsonReader json;
+  private boolean isInArray;
+  private boolean isBegun;
+
+  /** Where the present object begins; 0 if there is none. */
+  private long firstLineNumber;
+
+  private long number;
+
+  public JsonRecords(TextReader text) {
+    this.text = text;
+    this.json = new JsonReader(new CommentMarker(text));
+  }
+
+  @Override
+  public @Nullable Item next() throws IOException {
+    text.beginRecord();
+    firstLineNumber = 0;
+    try {
+      if (!findObject()) {
+        return null;
+      }
+      firstLineNumber = text.lineNumber();
+      number = Math.max(firstLineNumber, number + 1);
+      return new Fields().read(number);
+    } catch (EOFException | MalformedJsonException e) {
+      if (!isBegun && e instanceof EOFException) {
+        return null;
+      }
+      throw text.isAtEnd() ? wrong("the input ends within it") : malformed("" + e.getMessage());
+    } catch (IllegalStateException e) {
+      throw wrong("it has another kind of value than expected at " + json.getPath());
+    } catch (IllegalArgumentException e) {
+      throw wrong("" + e.getMessage());
+    }
+  }
+
+  private BadInputException wrong(String problem) {
+    long lineNumber = firstLineNumber == 0 ? text.lineNumber() : firstLineNumber;
+    return new BadInputException(lineNumber, problem, text.isAtEnd());
+  }
+
+  @Override
+  public boolean hasBuffered() {
+    return text.hasBuffered();
+  }
+
+  /** Goes to where the next object begins; false if there is none. */
+  private boolean findObject() throws IOException {
+    while (true) {
+      // Several values in one text are only allowed to a lenient parser.
+      json.setStrictness(isInArray || !isBegun ? Strictness.STRICT : Strictness.LENIENT);
+      JsonToken token = json.peek();
+      json.setStrictness(Strictness.STRICT);
+      isBegun = true;
+      switch (token) {
+        case BEGIN_OBJECT -> {
+          return true;
+        }
+        case END_DOCUMENT -> {
+          return false;
+        }
+        case END_ARRAY -> {
+          json.endArray();
+          isInArray = false;
+        }
+        case BEGIN_ARRAY -> {
+          if (isInArray) {
+            throw noObject("");
+          }
+          json.beginArray();
+          isInArray = true;
+        }
+        case STRING -> throw noObject(json.nextString());
+        default -> throw noObject("");
+      }
+    }
+  }
+
+  private BadInputException noObject(String found) {
+    return wrong(
+        found.startsWith(String.valueOf(CommentMarker.MARK))
+            ? "it is a comment, and JSON has none; delete it"
+            : "it is no JSON object with key and value");
+  }
+
+  private BadInputException malformed(String message) {
+    Matcher place = PLACE.matcher(message);
+    if (!place.find()) {
+      return wrong("it is not JSON");
+    }
+    String what = message.substring(0, place.start()).toLowerCase(Locale.ROOT);
+    boolean isElsewhere = firstLineNumber != 0 && firstLineNumber != Long.parseLong(place.group(1));
+    return wrong(
+        String.format(
+            Locale.ROOT,
+            "it is not JSON near column %s%s%s",
+            place.group(2),
+            isElsewhere ? " of line " + place.group(1) : "",
+            // Advice for programmers who call the parser.
+            what.startsWith("use ") ? "" : " (" + what + ")"));
+  }
+
+  /** What an object has said so far. */
+  private final class Fields {
+    private final Record.Builder record = Record.newBuilder();
+    private final Set<String> seen = new HashSet<>();
+    private @Nullable Integer partition;
+    private boolean isCopy;
+
+    Item read(long number) throws IOException {
+      json.beginObject();
+      while (json.hasNext()) {
+        String field = json.nextName();
+        String plain =
+            field.endsWith(BASE64) ? field.substring(0, field.length() - BASE64.length()) : field;
+        if (json.peek() == JsonToken.NULL) {
+          known(field);
+          json.nextNull();
+        } else if (!seen.add(plain)) {
+          throw new IllegalArgumentException("it has " + plain + " twice");
+        } else {
+          read(field);
+        }
+      }
+      json.endObject();
+      Integer named = isCopy ? null : partition;
+      // An object is whole with its last bracket, whatever follows.
+      return new Item(record.build(), named, isCopy ? partition : null, number, false);
+    }
+
+    private void read(String field) throws IOException {
+      switch (field) {
+        case "key" -> record.setKey(content());
+        case "keyBase64" -> record.setKey(base64(field));
+        case "value" -> record.setValue(content());
+        case "valueBase64" -> record.setValue(base64(field));
+        case "recordId" -> record.setRecordId(content());
+        case "recordIdBase64" -> record.setRecordId(base64(field));
+        case "headers" -> headers();
+        case "timestamp" -> record.setTimestampMs(timestamp());
+        case "partition" -> partition = partition();
+        case "topic" -> json.skipValue();
+        case "offset" -> {
+          isCopy = true;
+          json.skipValue();
+        }
+        default -> known(field);
+      }
+    }
+
+    private void known(String field) {
+      if (!FIELDS.contains(field)) {
+        throw new IllegalArgumentException(
+            String.format(
+                Locale.ROOT,
+                "unknown field '%s'%s",
+                Errors.oneLine(field),
+                Suggestions.near(field, FIELDS)
+                    .map(near -> "; did you mean '" + near + "'?")
+                    .orElse("; without --from-json the whole line is the value")));
+      }
+    }
+
+    private int partition() throws IOException {
+      String text = json.nextString();
+      try {
+        return Integer.parseInt(text);
+      } catch (NumberFormatException e) {
+        throw new IllegalArgumentException(
+            "partition is no number: '" + Errors.oneLine(text) + "'", e);
+      }
+    }
+
+    private long timestamp() throws IOException {
+      String text = json.nextString();
+      try {
+        return text.matches("-?[0-9]+")
+            ? TimestampParser.millis(text)
+            : TimestampParser.parse(text, null).toEpochMilli();
+      } catch (ArithmeticException | IllegalArgumentException e) {
+        throw new IllegalArgumentException("timestamp " + e.getMessage(), e);
+      }
+    }
+
+    private void headers() throws IOException {
+      if (json.peek() == JsonToken.BEGIN_OBJECT) {
+        json.beginObject();
+        while (json.hasNext()) {
+          // A map would keep only the last one of a name.
+          record.addHeaders(header(json.nextName(), nullable()));
+        }
+        json.endObject();
+        return;
+      }
+      if (json.peek() != JsonToken.BEGIN_ARRAY) {
+        throw new IllegalArgumentException(
+            "headers is neither {\"name\": \"value\"} nor a list of {key, value}");
+      }
+      json.beginArray();
+      while (json.hasNext()) {
+        record.addHeaders(listed());
+      }
+      json.endArray();
+    }
+
+    private Header listed() throws IOException {
+      String name = null;
+      ByteString value = ByteString.EMPTY;
+      json.beginObject();
+      while (json.hasNext()) {
+        String field = json.nextName();
+        switch (field) {
+          case "key" -> name = json.nextString();
+          case "value" -> value = nullable();
+          case "valueBase64" -> value = base64(field);
+          default ->
+              throw new IllegalArgumentException(
+                  "a header has key and value, not '" + Errors.oneLine(field) + "'");
+        }
+      }
+      json.endObject();
+      if (name == null) {
+        throw new IllegalArgumentException("a header has no key");
+      }
+      return header(name, value);
+    }
+
+    private Header header(String name, ByteString value) {
+      return Header.newBuilder().setKeyBytes(InputEncoding.bytes(name)).setValue(value).build();
+    }
+
+    private ByteString nullable() throws IOException {
+      if (json.peek() == JsonToken.NULL) {
+        json.nextNull();
+        return ByteString.EMPTY;
+      }
+      return content();
+    }
+
+    private ByteString base64(String field) throws IOException {
+      try {
+        return ByteString.copyFrom(Base64.getDecoder().decode(json.nextString()));
+      } catch (IllegalArgumentException e) {
+        throw new IllegalArgumentException(field + " is no base64", e);
+      }
+    }
+
+    /** Text as it is; anything else as its compact JSON. */
+    private ByteString content() throws IOException {
+      return InputEncoding.bytes(json.peek() == JsonToken.STRING ? json.nextString() : compact());
+    }
+  }
+
+  /** The next value without spaces. All of its tokens are kept, also names that come twice. */
+  private String compact() throws IOException {
+    StringWriter compact = new StringWriter();
+    JsonWriter out = new JsonWriter(compact);
+    int depth = 0;
+    do {
+      switch (json.peek()) {
+        case BEGIN_OBJECT -> {
+          json.beginObject();
+          out.beginObject();
+          depth++;
+        }
+        case END_OBJECT -> {
+          json.endObject();
+          out.endObject();
+          depth--;
+        }
+        case BEGIN_ARRAY -> {
+          json.beginArray();
+          out.beginArray();
+          depth++;
+        }
+        case END_ARRAY -> {
+          json.endArray();
+          out.endArray();
+          depth--;
+        }
+        case NAME -> out.name(json.nextName());
+        case STRING -> out.value(json.nextString());
+        case NUMBER -> out.jsonValue(json.nextString());
+        case BOOLEAN -> out.value(json.nextBoolean());
+        case NULL -> {
+          json.nextNull();
+          out.nullValue();
+        }
+        case END_DOCUMENT -> throw new EOFException("End of input");
+      }
+    } while (depth > 0);
+    out.flush();
+    return compact.toString();
+  }
+}

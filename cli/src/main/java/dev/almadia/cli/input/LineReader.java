@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.input;
+
+import dev.almadia.cli.text.Units;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads lines as bytes, so that values which are not UTF-8 pass unchanged. One thread. */
+public final class LineReader {
+  /** Above any record that a broker takes. */
+  private static final int LINE_BYTES_MAX = 4 << 20;
+
+  private final InputStream in;
+  private final byte[] buffer = new byte[64 << 10];
+  private int position;
+  private int limit;
+  private long number;
+  private boolean isOpen;
+
+  public LineReader(InputStream in) {
+    this.in = in;
+  }
+
+  /** Whether a line, or part of one, is there without asking the stream again. */
+  boolean hasBuffered() {
+    return position < limit;
+  }
+
+  /** Whether the last line has no end: whoever writes it may not be done with it. */
+  public boolean isOpen() {
+    return isOpen;
+  }
+
+  /** The next line without its end (LF or CR LF); null at the end of the stream. */
+  public byte @Nullable [] next() throws IOException {
+    ByteArrayOutputStream line = new ByteArrayOutputStream(256);
+    boolean isAny = false;
+    number++;
+    while (true) {
+      if (position == limit) {
+        position = 0;
+        limit = Math.max(0, in.read(buffer));
+        if (limit == 0) {
+          isOpen |= isAny;
+          return isAny ? withoutCarriageReturn(line) : null;
+        }
+      }
+      isAny = true;
+      int end = position;
+      while (end < limit && buffer[end] != '\n') {
+        end++;
+      }
+      line.write(buffer, position, end - position);
+      boolean isComplete = end < limit;
+      position = isComplete ? end + 1 : end;
+      if (line.size() > LINE_BYTES_MAX) {
+        throw new BadInputException(
+            number,
+            "it is longer than " + Units.bytes(LINE_BYTES_MAX) + ", more than any broker takes");
+      }
+      if (isComplete) {
+        return withoutCarriageReturn(line);
+      }
+    }
+  }
+
+  private static byte[] withoutCarriageReturn(ByteArrayOutputStream line) {
+    byte[] bytes = line.toByteArray();
+    boolean hasOne = bytes.length > 0 && bytes[bytes.length - 1] == '\r';
+    return hasOne ? java.util.Arrays.copyOf(bytes, bytes.length - 1) : bytes;
+  }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.input;
+
+import dev.almadia.v1.Record;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Records that a user hands to the command, one after the other. One thread. */
+public interface RecordInput {
+  /**
+   * A record to produce.
+   *
+   * @param partition that the input names; null if none
+   * @param copiedFrom partition that it was read from, if {@code consume} wrote it; else null
+   * @param number of its line; of several in one line the later ones count on, so that no two
+   *     records have the same
+   * @param isOpen whether the input ends within it: whoever writes it may not be done with it
+   */
+  record Item(
+      Record record,
+      @Nullable Integer partition,
+      @Nullable Integer copiedFrom,
+      long number,
+      boolean isOpen) {
+    /** The same with another record and partition. */
+    public Item with(Record other, @Nullable Integer place) {
+      return new Item(other, place, copiedFrom, number, isOpen);
+    }
+  }
+
+  /**
+   * The next record; null at the end.
+   *
+   * @throws BadInputException if what comes next is no record; what follows is not read
+   * @throws IOException if the input cannot be read
+   */
+  @Nullable Item next() throws IOException;
+
+  /** Whether more is there without waiting for whoever writes it. */
+  boolean hasBuffered();
+
+  /** What the user should know in the end, a sentence each. */
+  default List<String> remarks() {
+    return List.of();
+  }
+}

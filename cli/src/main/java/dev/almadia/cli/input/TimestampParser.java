@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.input;
+
+import dev.almadia.cli.common.Errors;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moments as people, programs and spreadsheets write them. What could be two moments is refused
+ * with the form that is one.
+ */
+public final class TimestampParser {
+  private static final String RIGHT_FORM = "2026-12-23T10:00:00+01:00";
+
+  private static final List<String> MONTHS =
+      List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
+
+  /** A date, then perhaps a time, then perhaps a zone; a weekday before them says nothing new. */
+  private static final Pattern WHOLE =
+      Pattern.compile(
+          "(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? )?(?<date>\\d+([-/.])\\d+\\2\\d+|\\d{1,2}[-"
+              + " ][a-z]+\\.?[- ]\\d+|[a-z]+\\.? \\d{1,2},? \\d+)(?:(?:t|,?"
+              + " )(?<hour>\\d{1,2}):(?<minute>\\d{2})(?::(?<second>\\d{2})(?:[.,](?<fraction>\\d{1,9}))?)?(?:"
+              + " ?(?<half>[ap])m)?(?: ?(?<zone>z|utc|gmt|[-+]\\d{2}(?::?\\d{2})?))?)?");
+
+  private static final Pattern NUMBERS = Pattern.compile("(\\d+)([-/.])(\\d+)\\2(\\d+)");
+  private static final Pattern DAY_AND_NAME =
+      Pattern.compile("(\\d{1,2})[- ]([a-z]+)\\.?[- ](\\d+)");
+  private static final Pattern NAME_AND_DAY = Pattern.compile("([a-z]+)\\.? (\\d{1,2}),? (\\d+)");
+
+  /** 9999-12-31T23:59:59.999Z. */
+  private static final long MILLIS_MAX = 253_402_300_799_999L;
+
+  /** From here on a number of seconds is a moment after September 2001. */
+  private static final long SECONDS_MIN = 1_000_000_000;
+
+  private TimestampParser() {}
+
+  /**
+   * Reads a moment.
+   *
+   * @param zone of times that name none; null if they are to be refused
+   * @throws IllegalArgumentException with one line that says what is wrong and what to write
+   */
+  public static Instant parse(String text, @Nullable ZoneOffset zone) {
+    // Spaces that do not break, as in times that were copied from a page or a spreadsheet.
+    String plain = text.replaceAll("[\\p{Z}\\t]+", " ").strip();
+    if (plain.matches("\\d{10}|\\d{13}")) {
+      // Until 2286 seconds have ten digits, and milliseconds thirteen.
+      long number = Long.parseLong(plain);
+      return plain.length() == 10 ? Instant.ofEpochSecond(number) : Instant.ofEpochMilli(number);
+    }
+    try {
+      // Also years of more than four digits, which this command may have written itself.
+      return OffsetDateTime.parse(plain.toUpperCase(Locale.ROOT)).toInstant();
+    } catch (DateTimeException e) {
+      return parseLoosely(plain, zone);
+    }
+  }
+
+  private static Instant parseLoosely(String text, @Nullable ZoneOffset zone) {
+    Matcher whole = WHOLE.matcher(text.toLowerCase(Locale.ROOT));
+    if (!whole.matches()) {
+      throw wrong(text, "is no time; write it like " + RIGHT_FORM);
+    }
+    try {
+      LocalDate date = date(text, whole.group("date"));
+      LocalDateTime moment = date.atTime(time(whole));
+      ZoneOffset offset = whole.group("zone") == null ? zone : zone(whole.group("zone"));
+      if (offset == null) {
+        String utc = moment + "Z";
+        throw wrong(text, "names no time zone; write " + utc + ", or +01:00 for Z");
+      }
+      return moment.toInstant(offset);
+    } catch (DateTimeException e) {
+      throw wrong(text, "is no time that there is; write it like " + RIGHT_FORM);
+    }
+  }
+
+  private static LocalDate date(String text, String date) {
+    Matcher numbers = NUMBERS.matcher(date);
+    if (numbers.matches()) {
+      int first = number(numbers.group(1));
+      int second = number(numbers.group(3));
+      int third = number(numbers.group(4));
+      if (numbers.group(1).length() == 4) {
+        return LocalDate.of(first, second, third);
+      }
+      int year = year(text, numbers.group(4));
+      // Who writes dots begins with the day. Else it depends on the country.
+      boolean isDotted = numbers.group(2).equals(".");
+      if (!isDotted && first <= 12 && second <= 12 && first != second) {
+        throw wrong(
+            text,
+            "may be "
+                + LocalDate.of(year, second, first)
+                + " or "
+                + LocalDate.of(year, first, second)
+                + "; write it so");
+      }
+      boolean isMonthFirst = !isDotted && second > 12;
+      return isMonthFirst ? LocalDate.of(year, first, second) : LocalDate.of(year, second, first);
+    }
+    Matcher dayFirst = DAY_AND_NAME.matcher(date);
+    if (dayFirst.matches()) {
+      return LocalDate.of(
+          year(text, dayFirst.group(3)), month(text, dayFirst.group(2)), number(dayFirst.group(1)));
+    }
+    Matcher monthFirst = NAME_AND_DAY.matcher(date);
+    if (monthFirst.matches()) {
+      return LocalDate.of(
+          year(text, monthFirst.group(3)),
+          month(text, monthFirst.group(1)),
+          number(monthFirst.group(2)));
+    }
+    throw wrong(text, "is no time; write it like " + RIGHT_FORM);
+  }
+
+  private static int year(String text, String digits) {
+    if (digits.length() != 4) {
+      throw wrong(text, "needs a year of four digits; write it like " + RIGHT_FORM);
+    }
+    return number(digits);
+  }
+
+  private static int month(String text, String name) {
+    int month = name.length() < 3 ? -1 : MONTHS.indexOf(name.substring(0, 3));
+    if (month < 0) {
+      throw wrong(text, "names no month in English; write it like " + RIGHT_FORM);
+    }
+    return month + 1;
+  }
+
+  private static LocalTime time(Matcher whole) {
+    if (whole.group("hour") == null) {
+      return LocalTime.MIDNIGHT;
+    }
+    int hour = number(whole.group("hour"));
+    String half = whole.group("half");
+    if (half != null) {
+      if (hour < 1 || hour > 12) {
+        throw new DateTimeException("hour " + hour + " of half a day");
+      }
+      hour = hour % 12 + (half.equals("p") ? 12 : 0);
+    }
+    String second = whole.group("second");
+    String fraction = whole.group("fraction");
+    int nanos = fraction == null ? 0 : number((fraction + "00000000").substring(0, 9));
+    return LocalTime.of(
+        hour, number(whole.group("minute")), second == null ? 0 : number(second), nanos);
+  }
+
+  private static ZoneOffset zone(String zone) {
+    return Character.isLetter(zone.charAt(0)) ? ZoneOffset.UTC : ZoneOffset.of(zone);
+  }
+
+  private static int number(String digits) {
+    if (digits.length() > 9) {
+      throw new DateTimeException("a number of " + digits.length() + " digits");
+    }
+    return Integer.parseInt(digits);
+  }
+
+  /**
+   * Reads a number of milliseconds since 1970. Those that count seconds or microseconds look like
+   * moments of 1970 or far in the future, and would be found only much later.
+   *
+   * @throws IllegalArgumentException with one line that says what is wrong and what to write
+   */
+  static long millis(String digits) {
+    long number;
+    try {
+      number = Long.parseLong(digits);
+    } catch (NumberFormatException e) {
+      throw wrong(digits, "is no number of milliseconds");
+    }
+    if (number >= SECONDS_MIN && number < SECONDS_MIN * 10) {
+      throw wrong(
+          digits,
+          "seems to count seconds; write milliseconds, or " + Instant.ofEpochSecond(number));
+    }
+    if (number > MILLIS_MAX) {
+      throw wrong(digits, "seems to count microseconds or less; write milliseconds");
+    }
+    return number;
+  }
+
+  private static IllegalArgumentException wrong(String text, String why) {
+    return new IllegalArgumentException("'" + Errors.oneLine(text) + "' " + why);
+  }
+}

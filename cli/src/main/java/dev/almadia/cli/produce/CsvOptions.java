@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.produce;
+
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.input.CsvLayout;
+import dev.almadia.cli.input.CsvRecords;
+import dev.almadia.cli.input.RecordInput;
+import dev.almadia.cli.input.TextReader;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Options of {@code produce} for tables. Filled in by picocli. */
+final class CsvOptions {
+  @Option(
+      names = "--from-csv",
+      description =
+          "The input is a table with a header, its columns separated by commas, semicolons or"
+              + " tabs; a record per row, with its cells as a JSON object")
+  private boolean fromCsv;
+
+  @Option(
+      names = "--key-column",
+      paramLabel = "NAME",
+      description = "With --from-csv: the column of the key")
+  private @Nullable String keyColumn;
+
+  @Option(
+      names = "--value-column",
+      paramLabel = "NAME",
+      description = "With --from-csv: the column of the value; the others are headers")
+  private @Nullable String valueColumn;
+
+  @Option(
+      names = "--column-separator",
+      paramLabel = "TEXT",
+      description = "With --from-csv: what separates columns, if it is not clear; \\t is a tab")
+  private @Nullable String columnSeparator;
+
+  @Option(
+      names = "--header-line",
+      paramLabel = "N",
+      description = "With --from-csv: the line with the names of columns, if it is not clear")
+  private @Nullable Long headerLine;
+
+  /** Whether the input is a table. */
+  boolean isUsed() {
+    return fromCsv;
+  }
+
+  /**
+   * Looks for options that do not fit together.
+   *
+   * @throws CliException with one line
+   */
+  void check(boolean isJson) {
+    if (fromCsv && isJson) {
+      throw CliException.usage("the input is either --from-json or --from-csv");
+    }
+    boolean isAny =
+        keyColumn != null || valueColumn != null || columnSeparator != null || headerLine != null;
+    if (isAny && !fromCsv) {
+      throw CliException.usage(
+          "--key-column, --value-column, --column-separator and --header-line need --from-csv");
+    }
+    if (headerLine != null && headerLine < 1) {
+      throw CliException.usage("--header-line must be at least 1");
+    }
+    if (columnSeparator != null && ProduceInput.unescaped(columnSeparator).length() != 1) {
+      throw CliException.usage("--column-separator is one character, or \\t");
+    }
+  }
+
+  /** The rows as records. */
+  RecordInput open(TextReader text, Consumer<String> notes) {
+    Character separator =
+        columnSeparator == null ? null : ProduceInput.unescaped(columnSeparator).charAt(0);
+    List<String> columns = Stream.of(keyColumn, valueColumn).flatMap(Stream::ofNullable).toList();
+    return new CsvRecords(
+        text,
+        new CsvLayout.Overrides(separator, headerLine == null ? 0 : headerLine, columns),
+        keyColumn,
+        valueColumn,
+        notes);
+  }
+}

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.produce;
+
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.client.Acknowledged;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.Outcome;
+import dev.almadia.v1.PartitionResult;
+import dev.almadia.v1.WriteOutcome;
+import java.io.IOException;
+import java.io.Writer;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Counts what became of records, and writes down each acknowledgement if asked to. Any thread. */
+final class DeliveryTally {
+  private final AtomicLong acknowledged = new AtomicLong();
+  private final AtomicLong duplicates = new AtomicLong();
+  private final AtomicLong notApplied = new AtomicLong();
+  private final AtomicLong unknown = new AtomicLong();
+  private final AtomicReference<AlmadiaException> firstFailure = new AtomicReference<>();
+  private final AtomicReference<IOException> writeFailure = new AtomicReference<>();
+  private final @Nullable Writer acks;
+  private volatile long firstFailedLine;
+  private volatile boolean isStopped;
+
+  DeliveryTally(@Nullable Writer acks) {
+    this.acks = acks;
+  }
+
+  /** Notes the end of one record; exactly one of ack and error is null. */
+  void done(@Nullable Acknowledged ack, @Nullable Throwable error, long lineNumber) {
+    if (ack != null) {
+      write(ack, lineNumber);
+      acknowledged.incrementAndGet();
+      duplicates.addAndGet(ack.duplicate() ? 1 : 0);
+      return;
+    }
+    if (error instanceof AlmadiaException failure) {
+      if (firstFailure.compareAndSet(null, failure)) {
+        firstFailedLine = lineNumber;
+      }
+      if (failure.outcome() == Outcome.NOT_APPLIED) {
+        notApplied.incrementAndGet();
+        return;
+      }
+    }
+    unknown.incrementAndGet();
+  }
+
+  /**
+   * Notes the end of records that were one batch of one partition.
+   *
+   * @param lineNumbers of each of them
+   * @param results what became of them; empty if the batch failed
+   */
+  void doneAll(List<Long> lineNumbers, List<PartitionResult> results, @Nullable Throwable error) {
+    int count = lineNumbers.size();
+    for (PartitionResult part : results) {
+      boolean isAll = part.getRecordIndexesCount() == 0;
+      for (int i = 0; i < (isAll ? count : part.getRecordIndexesCount()); i++) {
+        long first = part.getFirstOffset();
+        long offset = i < part.getRecordOffsetsCount() ? part.getRecordOffsets(i) : first + i;
+        boolean isDuplicate = part.getOutcome() == WriteOutcome.WRITE_OUTCOME_DUPLICATE;
+        Acknowledged place =
+            new Acknowledged(
+                part.getPartition(),
+                first < 0 ? -1 : offset,
+                part.getDurability(),
+                isDuplicate && part.getFirstSequence() == 0,
+                false);
+        done(place, null, lineNumbers.get(isAll ? i : part.getRecordIndexes(i)));
+      }
+    }
+    for (int i = 0; results.isEmpty() && i < count; i++) {
+      done(null, error, lineNumbers.get(i));
+    }
+  }
+
+  private void write(Acknowledged ack, long lineNumber) {
+    if (acks == null) {
+      return;
+    }
+    try {
+      synchronized (acks) {
+        acks.write(ack.partition() + " " + ack.offset() + " " + lineNumber + "\n");
+      }
+    } catch (IOException e) {
+      writeFailure.compareAndSet(null, e);
+    }
+  }
+
+  /**
+   * Makes the acknowledgements written so far visible to other processes.
+   *
+   * @throws CliException if they could not be written
+   */
+  void flushAcks() {
+    IOException failed = writeFailure.get();
+    try {
+      if (acks != null) {
+        synchronized (acks) {
+          acks.flush();
+        }
+      }
+    } catch (IOException e) {
+      failed = e;
+    }
+    if (failed != null) {
+      throw new CliException(ExitCode.FAILED, "--acks: " + failed.getMessage());
+    }
+  }
+
+  long acknowledged() {
+    return acknowledged.get();
+  }
+
+  /** Acknowledged records that were not appended, because their ids were known. */
+  long duplicates() {
+    return duplicates.get();
+  }
+
+  long notApplied() {
+    return notApplied.get();
+  }
+
+  long unknown() {
+    return unknown.get();
+  }
+
+  long all() {
+    return acknowledged() + notApplied() + unknown();
+  }
+
+  /** The line of the record that failed first; 0 if none did. */
+  long firstFailedLine() {
+    return firstFailedLine;
+  }
+
+  @Nullable AlmadiaException firstFailure() {
+    return firstFailure.get();
+  }
+
+  /** Nothing more is to be sent: the process ends. */
+  void stop() {
+    isStopped = true;
+  }
+
+  /** Whether to send no more: no further record can succeed, or the process ends. */
+  boolean isHopeless() {
+    AlmadiaException failure = firstFailure.get();
+    if (isStopped || failure == null) {
+      return isStopped;
+    }
+    return switch (failure.code()) {
+      case NOT_FOUND, UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED -> true;
+      default -> false;
+    };
+  }
+
+  /** Exit code for a command that wanted all records acknowledged. */
+  int exitCode() {
+    if (unknown() > 0) {
+      return ExitCode.OUTCOME_UNKNOWN;
+    }
+    if (notApplied() == 0) {
+      return ExitCode.OK;
+    }
+    AlmadiaException failure = firstFailure.get();
+    if (acknowledged() > 0) {
+      return ExitCode.PARTLY_DONE;
+    }
+    return failure == null ? ExitCode.FAILED : Errors.exitCode(failure);
+  }
+}

@@ -1,0 +1,521 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.produce;
+
+import com.google.gson.JsonObject;
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.common.Pacer;
+import dev.almadia.cli.common.Progress;
+import dev.almadia.cli.input.BadInputException;
+import dev.almadia.cli.input.RecordInput;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.cli.topics.TopicConfigs;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.PreparedBatch;
+import dev.almadia.client.Producer;
+import dev.almadia.client.ProducerOptions;
+import dev.almadia.v1.Codec;
+import dev.almadia.v1.PartitionResult;
+import dev.almadia.v1.Record;
+import dev.almadia.v1.Topic;
+import java.io.IOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Produces records from lines of text or JSON. */
+@Command(
+    name = "produce",
+    description = {
+      "Produce records, one per line of standard input or a file.",
+      "Records with a key go to the partition of their key. Exit code 0 only if every record was"
+          + " acknowledged; 7 if some were not applied, 8 if the outcome of some is unknown."
+    },
+    footerHeading = "Examples:%n",
+    footer = {
+      "  echo hello | almadia produce orders",
+      "  echo 'customer-1:hello' | almadia produce orders --key-separator :",
+      "  almadia produce orders --from-json --file examples/data/orders.jsonl",
+      "  almadia produce orders --file day.txt --idempotent import --resume",
+      "  almadia produce orders --file day.txt --record-id 'day-{line}'  # once",
+      "  echo 'balance: 12' | almadia produce account-7 --expect-offset 41",
+      "  tail -F app.log | almadia produce logs -k $HOSTNAME --compression zstd",
+      ""
+    })
+@SuppressWarnings("NullAway.Init") // Filled in by picocli.
+public final class ProduceCommand implements Callable<Integer> {
+  private static final Duration DELIVERY_DEFAULT = Duration.ofSeconds(60);
+  private static final int FLUSH_EVERY_RECORDS = 256;
+
+  private final Console console;
+  @Mixin private GlobalOptions global;
+
+  @Mixin private ProduceInput input;
+
+  @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
+  private String topic;
+
+  @Option(
+      names = "--batch-bytes",
+      paramLabel = "SIZE",
+      converter = Units.SizeConverter.class,
+      description = "Size of a batch (default 128KiB)")
+  private long batchBytes = 128 << 10;
+
+  @Option(
+      names = "--compression",
+      paramLabel = "CODEC",
+      description = "Compress batches: gzip, lz4 or zstd (default none)")
+  private String compression = "none";
+
+  private Codec codec = Codec.CODEC_UNSPECIFIED;
+  private int partitions;
+  private long leftOut;
+
+  /** Number of a last line that was not sent, because more of it may come; 0 if there is none. */
+  private long unfinishedLine;
+
+  @Option(
+      names = "--direct",
+      description =
+          "With --not-idempotent or --resend: send each batch straight to the broker that leads its"
+              + " partition, as otherwise is done anyway")
+  private boolean direct;
+
+  @Option(
+      names = "--acks",
+      paramLabel = "FILE",
+      description = "Write 'partition offset line' for each acknowledged record")
+  private @Nullable Path acksFile;
+
+  @Option(
+      names = "--idempotent",
+      paramLabel = "NAME",
+      description = {
+        "Store each record once, as always, but under a name, that no other running producer has."
+            + " What it produced before stays known: new records go after it, and the first failure"
+            + " ends the command"
+      })
+  private @Nullable String name;
+
+  @Option(
+      names = "--resume",
+      description =
+          "With --idempotent and the input of an earlier run: leave out the records that are there."
+              + " The last line of a file is sent when it has a line end")
+  private boolean resume;
+
+  @Option(
+      names = "--atomic",
+      description = "All of the input as one batch of one partition, at most 3MiB")
+  private boolean atomic;
+
+  @Option(
+      names = "--expect-offset",
+      paramLabel = "N",
+      description =
+          "As --atomic, and only if the batch's first record gets this offset; if others were"
+              + " quicker nothing is stored (exit 4)")
+  private @Nullable Long expectedOffset;
+
+  @Option(names = "--rate", paramLabel = "N", description = "At most so many records/s")
+  private long rate;
+
+  @Option(
+      names = "--resend",
+      description =
+          "At least once: send batches with unknown outcome again without numbers; they may be"
+              + " stored twice")
+  private boolean resend;
+
+  @Option(
+      names = "--not-idempotent",
+      description = "Send nothing twice: what had no answer is reported as unknown")
+  private boolean notIdempotent;
+
+  ProduceCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    check();
+    try (AlmadiaClient client = global.connect();
+        Writer acks = acksFile == null ? Writer.nullWriter() : openAcks(acksFile)) {
+      RecordInput records = input.open(console);
+      checkTopic(client.admin().getTopic(topic));
+      DeliveryTally tally = new DeliveryTally(acksFile == null ? null : acks);
+      long startNanos = System.nanoTime();
+      Duration delivery = global.timeoutOr(DELIVERY_DEFAULT);
+      try (Producer producer = client.producer(topic, options(delivery));
+          Progress progress = progress(tally);
+          ProduceInterrupt interrupt = new ProduceInterrupt(console, producer, tally)) {
+        ResumeState before = name == null ? null : sentBefore(producer, name);
+        try {
+          if (atomic || expectedOffset != null) {
+            sendTogether(records, client, producer, tally, before);
+          } else {
+            sendAll(records, producer, tally, progress, before);
+          }
+        } catch (BadInputException e) {
+          if (!resume || !e.isCutOff() || !input.isFile(console)) {
+            throw refused(e, producer, tally);
+          }
+          unfinishedLine = e.lineNumber();
+        }
+        leftOut = before == null ? 0 : before.leftOut();
+        finish(producer, tally, progress, delivery);
+        interrupt.giveWay();
+      }
+      records.remarks().forEach(console::say);
+      input.remarks().forEach(console::say);
+      return report(tally, (System.nanoTime() - startNanos) / 1e9);
+    } catch (IOException e) {
+      throw new CliException(ExitCode.FAILED, unreadable(e));
+    } finally {
+      input.close();
+    }
+  }
+
+  private void checkTopic(Topic found) {
+    partitions = found.getPartitions();
+    Integer partition = input.partition();
+    if (partition != null && (partition < 0 || partition >= partitions)) {
+      throw new CliException(
+          ExitCode.NOT_FOUND,
+          ("produce " + topic + " failed: topic '" + topic + "' has no partition " + partition)
+              + ("; it has 0 to " + (partitions - 1))
+              + "; reason=PARTITION_NOT_FOUND see: almadia explain PARTITION_NOT_FOUND");
+    }
+    if (expectedOffset != null && partition == null && partitions > 1) {
+      throw CliException.usage("--expect-offset needs a partition (-p N)");
+    }
+    if (input.recordId() != null && found.getConfig().getDedupWindowMs() == 0) {
+      throw CliException.usage(
+          String.format(
+              Locale.ROOT,
+              "--record-id: topic '%s' remembers no ids; topics alter %s --config %s=1h",
+              topic,
+              topic,
+              TopicConfigs.DEDUP_WINDOW));
+    }
+  }
+
+  private String unreadable(IOException e) {
+    if (e instanceof NoSuchFileException missing) {
+      return "no file '" + missing.getFile() + "'";
+    }
+    if (e instanceof AccessDeniedException denied) {
+      return "no permission for '" + denied.getFile() + "'";
+    }
+    return input.name() + " cannot be read: " + e.getMessage();
+  }
+
+  private void check() {
+    input.check();
+    if (resume && name == null) {
+      throw CliException.usage("--resume needs --idempotent NAME");
+    }
+    if (name != null && (resend || notIdempotent)) {
+      throw CliException.usage(
+          "--resend and --not-idempotent are for producers that are not --idempotent");
+    }
+    if (resend && notIdempotent) {
+      throw CliException.usage("--resend sends again, --not-idempotent does not");
+    }
+    if (expectedOffset != null && (expectedOffset < 0 || name != null || resend)) {
+      throw CliException.usage(
+          "--expect-offset must not be negative, and is for producers that are neither"
+              + " --idempotent nor --resend");
+    }
+    if (rate < 0) {
+      throw CliException.usage("--rate may not be negative");
+    }
+    if (input.recordId() != null && name != null) {
+      throw CliException.usage("--record-id is for producers that are not --idempotent");
+    }
+    codec = TopicConfigs.codec(compression);
+    var unused = base();
+    if (batchBytes < 1 || batchBytes > 3 << 20) {
+      throw CliException.usage("--batch-bytes must be from 1 to 3MiB");
+    }
+  }
+
+  private ProducerOptions options(Duration delivery) {
+    Duration ack =
+        delivery.compareTo(Duration.ofSeconds(10)) < 0 ? delivery : Duration.ofSeconds(10);
+    return base()
+        .withBatchBytes((int) batchBytes)
+        .withTimeouts(ack, delivery)
+        .withCompression(codec);
+  }
+
+  private ProducerOptions base() {
+    ProducerOptions options = ProducerOptions.defaults();
+    if (resend || notIdempotent || input.recordId() != null) {
+      // Of what has ids, the second copy is known: it may be sent again.
+      return options.withoutIdempotence().withResend(!notIdempotent).withDirect(direct);
+    }
+    if (name == null) {
+      return options;
+    }
+    try {
+      return options.withProducerId(name);
+    } catch (IllegalArgumentException e) {
+      throw CliException.usage("--idempotent: " + e.getMessage());
+    }
+  }
+
+  private ResumeState sentBefore(Producer producer, String id) {
+    ResumeState before = new ResumeState(id, producer.positions());
+    if (before.records() > 0 && !resume) {
+      console.say(
+          String.format(
+                  Locale.ROOT,
+                  "producer '%s' has %s here from before; what it sends now goes after them"
+                      + " (--resume leaves",
+                  id,
+                  Units.records(before.records()))
+              + " out as many of the same input)");
+    }
+    return before;
+  }
+
+  /** Sends all of the input in one batch, or nothing. */
+  private void sendTogether(
+      RecordInput lines,
+      AlmadiaClient client,
+      Producer producer,
+      DeliveryTally tally,
+      @Nullable ResumeState before)
+      throws IOException {
+    AtomicInput together = new AtomicInput(partitions);
+    RecordInput.Item last = null;
+    for (RecordInput.Item item = next(lines, before); item != null; item = next(lines, before)) {
+      together.add(item);
+      last = item;
+    }
+    List<Record> records = together.records();
+    if (last == null) {
+      return;
+    }
+    int target = together.partition();
+    if (before != null && resume && before.there(target) > 0) {
+      for (int i = 0; i < records.size(); i++) {
+        if (!before.isThere(target)) {
+          throw new CliException(
+              ExitCode.FAILED,
+              ("partition " + target + " has " + i + " records of producer '" + name + "'")
+                  + ", so not all of this input: it is another");
+        }
+      }
+      return;
+    }
+    if (isUnfinished(last)) {
+      return;
+    }
+    PreparedBatch batch = PreparedBatch.of(records, codec);
+    try {
+      List<PartitionResult> results =
+          expectedOffset == null
+              ? producer.sendBatch(batch, target).join().getResultsList()
+              : client.produceAt(topic, target, expectedOffset, batch).getResultsList();
+      tally.doneAll(together.lineNumbers(), results, null);
+    } catch (CompletionException e) {
+      tally.doneAll(together.lineNumbers(), List.of(), e.getCause());
+    } catch (AlmadiaException e) {
+      tally.doneAll(together.lineNumbers(), List.of(), e);
+    }
+  }
+
+  /** Hidden while somebody types, whose line it would overwrite. */
+  private Progress progress(DeliveryTally tally) {
+    if (input.isTyped(console)) {
+      console.hint("each line that you type is a record; Ctrl-D ends");
+      return Progress.hidden(console);
+    }
+    return new Progress(console, global.color, "produce", -1, tally::acknowledged);
+  }
+
+  /** The next record with all that the command line says of it; null at the end. */
+  private RecordInput.@Nullable Item next(RecordInput lines, @Nullable ResumeState before)
+      throws IOException {
+    RecordInput.Item item = lines.next();
+    if (item == null) {
+      return null;
+    }
+    RecordInput.Item complete = input.complete(item, partitions);
+    return before == null ? complete : complete.with(complete.record(), before.partition(complete));
+  }
+
+  private static Writer openAcks(Path path) throws IOException {
+    return Files.newBufferedWriter(path, StandardCharsets.UTF_8);
+  }
+
+  private void sendAll(
+      RecordInput lines,
+      Producer producer,
+      DeliveryTally tally,
+      Progress progress,
+      @Nullable ResumeState before)
+      throws IOException {
+    long count = 0;
+    Pacer pace = new Pacer(rate);
+    for (RecordInput.Item item = next(lines, before); item != null; item = next(lines, before)) {
+      if (before != null && resume && before.isThere(before.partition(item))) {
+        continue;
+      }
+      if (isUnfinished(item)) {
+        return;
+      }
+      pace.await();
+      long number = item.number();
+      try {
+        var unused =
+            producer
+                .send(item.record(), item.partition())
+                .whenComplete((ack, error) -> tally.done(ack, error, number));
+      } catch (AlmadiaException e) {
+        tally.done(null, e, number);
+        return;
+      }
+      if (++count % FLUSH_EVERY_RECORDS == 0 || !lines.hasBuffered()) {
+        tally.flushAcks();
+        progress.update();
+      }
+      if (tally.isHopeless()) {
+        return;
+      }
+    }
+  }
+
+  /**
+   * Whether a record has to wait, because a file ends within its line: a later run with --resume
+   * would take what is sent now for all of it.
+   */
+  private boolean isUnfinished(RecordInput.Item item) {
+    if (name == null || !item.isOpen() || !input.isFile(console)) {
+      return false;
+    }
+    if (resume) {
+      unfinishedLine = item.number();
+      return true;
+    }
+    console.say(
+        String.format(
+            Locale.ROOT,
+            "line %d has no line end and is sent as it is; a file that still grows needs --resume"
+                + " from its first run on",
+            item.number()));
+    return false;
+  }
+
+  private CliException refused(BadInputException why, Producer producer, DeliveryTally tally) {
+    // What came before the bad line is good: it gets its chance first.
+    boolean unused = producer.flush(global.timeoutOr(DELIVERY_DEFAULT));
+    tally.flushAcks();
+    return new CliException(
+        tally.acknowledged() > 0 ? ExitCode.PARTLY_DONE : ExitCode.FAILED,
+        (why.lineNumber() == 0
+                ? input.name() + " cannot be read: "
+                : "line " + why.lineNumber() + " is no record: ")
+            + input.withName(why.problem())
+            + "; "
+            + (tally.all() == 0
+                ? "nothing was sent"
+                : Units.records(tally.acknowledged())
+                    + " before it acknowledged; it and what follows were not sent"));
+  }
+
+  private static void finish(
+      Producer producer, DeliveryTally tally, Progress progress, Duration delivery) {
+    long endNanos = System.nanoTime() + delivery.plusSeconds(5).toNanos();
+    while (!producer.flush(Duration.ofMillis(100)) && System.nanoTime() < endNanos) {
+      tally.flushAcks();
+      progress.update();
+    }
+    producer.close();
+    tally.flushAcks();
+  }
+
+  private int report(DeliveryTally tally, double seconds) {
+    long bytes = input.bytesRead();
+    AlmadiaException failure = tally.firstFailure();
+    if (failure != null) {
+      console.say(
+          Errors.line("produce " + topic + " (line " + tally.firstFailedLine() + ")", failure));
+      if (global.verbose) {
+        Errors.details(failure).forEach(console::say);
+      }
+    }
+    double rate = seconds > 0 ? tally.acknowledged() / seconds : 0;
+    String failed =
+        tally.notApplied() + tally.unknown() == 0
+            ? ""
+            : String.format(
+                Locale.ROOT,
+                "; NOT acknowledged: %s not applied, %s with unknown outcome",
+                Units.count(tally.notApplied()),
+                Units.count(tally.unknown()));
+    console.say(
+        String.format(
+            Locale.ROOT,
+            "%s acknowledged%s%s, %s read, %.2f s%s%s",
+            Units.records(tally.acknowledged()),
+            tally.duplicates() == 0
+                ? ""
+                : ", " + Units.count(tally.duplicates()) + " of them were there already",
+            leftOut == 0 ? "" : ", " + Units.count(leftOut) + " left out that were there",
+            Units.bytes((double) bytes),
+            seconds,
+            rate < 1 ? "" : ", " + Units.count((long) rate) + " records/s",
+            failed));
+    if (global.output != null) {
+      JsonObject tree = new JsonObject();
+      tree.addProperty("topic", topic);
+      tree.addProperty("acknowledged", tally.acknowledged());
+      tree.addProperty("duplicates", tally.duplicates());
+      tree.addProperty("notApplied", tally.notApplied());
+      tree.addProperty("unknown", tally.unknown());
+      tree.addProperty("leftOut", leftOut);
+      tree.addProperty("bytes", bytes);
+      tree.addProperty("seconds", seconds);
+      Table table = new Table("ACKNOWLEDGED", "NOT APPLIED", "UNKNOWN", "BYTES", "SECONDS");
+      table.row(
+          tally.acknowledged(),
+          tally.notApplied(),
+          tally.unknown(),
+          bytes,
+          String.format(Locale.ROOT, "%.2f", seconds));
+      new Output(console, global).tree(tree, table);
+    }
+    if (unfinishedLine == 0) {
+      return tally.exitCode();
+    }
+    console.say(
+        "line "
+            + unfinishedLine
+            + (" has no line end yet, so more of it may come: " + (atomic ? "the input" : "it"))
+            + " was not sent; the next run sends it when it has one");
+    return tally.exitCode() == ExitCode.OK ? ExitCode.PARTLY_DONE : tally.exitCode();
+  }
+}

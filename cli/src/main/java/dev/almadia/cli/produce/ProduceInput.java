@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.produce;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.HeaderConverter;
+import dev.almadia.cli.input.BadInputException;
+import dev.almadia.cli.input.InputEncoding;
+import dev.almadia.cli.input.JsonRecords;
+import dev.almadia.cli.input.LineReader;
+import dev.almadia.cli.input.RecordInput;
+import dev.almadia.cli.input.TextReader;
+import dev.almadia.cli.input.TextRecords;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.KeyHash;
+import dev.almadia.v1.Header;
+import dev.almadia.v1.Record;
+import java.io.FileInputStream;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Options of {@code produce} that say where records come from and what they are made of. */
+@SuppressWarnings("NullAway.Init") // Filled in by picocli.
+final class ProduceInput {
+  private static final String LINE = "{line}";
+  private static final Path STANDARD_INPUT = Path.of("/proc/self/fd/0");
+
+  @Option(names = "--file", paramLabel = "FILE", description = "Read this instead of stdin")
+  private @Nullable Path file;
+
+  @Option(
+      names = "--from-json",
+      description =
+          "The input is objects of JSON, one per line or in an array: {\"key\", \"value\","
+              + " \"headers\", \"timestamp\", \"recordId\", \"partition\"}, all optional; a value"
+              + " that is no string stands for its compact JSON")
+  private boolean fromJson;
+
+  @Mixin private CsvOptions table;
+
+  @Option(
+      names = {"-k", "--key"},
+      paramLabel = "KEY",
+      description = "Key of all records that have none of their own")
+  private @Nullable String key;
+
+  @Option(
+      names = "--key-separator",
+      paramLabel = "TEXT",
+      description = "What stands before the first TEXT in a line is its key; \\t is a tab")
+  private @Nullable String keySeparator;
+
+  @Option(
+      names = {"-H", "--header"},
+      paramLabel = "NAME=VALUE",
+      converter = HeaderConverter.class,
+      description = "Header of all records; several times for several headers")
+  private List<Header> headers = new ArrayList<>();
+
+  @Option(
+      names = {"-p", "--partition"},
+      paramLabel = "N",
+      description = "Partition of all records that name none")
+  private @Nullable Integer partition;
+
+  @Option(
+      names = "--keep-partitions",
+      description =
+          "With what consume has written: to the partitions that records had there (default: to"
+              + " those of their keys)")
+  private boolean keepPartitions;
+
+  @Option(
+      names = "--record-id",
+      paramLabel = "TEXT",
+      description =
+          "Id of all records that have none, by which a topic with dedup.window knows them; {line}"
+              + " in it is the number of the line. What is sent again with the same ids is there"
+              + " once")
+  private @Nullable String recordId;
+
+  /** How many records got the id of the command line. */
+  private long givenIds;
+
+  /** How many records with a key are elsewhere than where they were copied from. */
+  private long moved;
+
+  private @Nullable Counted stream;
+
+  /** Counts what is read. */
+  private static final class Counted extends FilterInputStream {
+    private long bytes;
+
+    Counted(InputStream in) {
+      super(in);
+    }
+
+    @Override
+    public int read() throws IOException {
+      int one = in.read();
+      bytes += one < 0 ? 0 : 1;
+      return one;
+    }
+
+    @Override
+    public int read(byte[] to, int offset, int length) throws IOException {
+      int count = in.read(to, offset, length);
+      bytes += Math.max(0, count);
+      return count;
+    }
+  }
+
+  @Nullable Integer partition() {
+    return partition;
+  }
+
+  @Nullable String recordId() {
+    return recordId;
+  }
+
+  /** Number of bytes that were read. */
+  long bytesRead() {
+    return stream == null ? 0 : stream.bytes;
+  }
+
+  /** What is read, for messages. */
+  String name() {
+    return file == null ? "standard input" : "'" + file + "'";
+  }
+
+  /** Advice with the name of the file where it says FILE. */
+  String withName(String advice) {
+    return file == null ? advice : advice.replace("FILE", name());
+  }
+
+  /**
+   * Looks for options that do not fit together.
+   *
+   * @throws CliException with one line
+   */
+  void check() {
+    table.check(fromJson);
+    if ((fromJson || table.isUsed()) && keySeparator != null) {
+      throw CliException.usage(
+          table.isUsed()
+              ? "--key-separator is for lines of text; --from-csv has --key-column"
+              : "--key-separator is for lines of text, not for --from-json");
+    }
+    if (keySeparator != null && keySeparator.isEmpty()) {
+      throw CliException.usage("--key-separator is empty");
+    }
+    if (keepPartitions && !fromJson) {
+      throw CliException.usage("--keep-partitions is for --from-json");
+    }
+    if (recordId != null && recordId.isEmpty()) {
+      throw CliException.usage("--record-id is empty");
+    }
+  }
+
+  /** A tab cannot be typed in most shells. Other backslashes stay what they are. */
+  static String unescaped(String separator) {
+    return separator.replace("\\t", "\t");
+  }
+
+  /** Whether the input is a file, to which more may be written later; a pipe ends only once. */
+  boolean isFile(Console console) {
+    return file == null
+        ? console.in() instanceof FileInputStream && Files.isRegularFile(STANDARD_INPUT)
+        : Files.isRegularFile(file);
+  }
+
+  /** Whether a person types the records. */
+  boolean isTyped(Console console) {
+    return file == null && console.inIsTerminal();
+  }
+
+  /**
+   * Begins to read.
+   *
+   * @throws IOException if there is nothing that can be read
+   */
+  RecordInput open(Console console) throws IOException {
+    Counted counted = new Counted(file == null ? console.in() : Files.newInputStream(file));
+    stream = counted;
+    InputStream text = new InputEncoding(counted);
+    if (fromJson) {
+      return new JsonRecords(new TextReader(text));
+    }
+    if (table.isUsed()) {
+      return table.open(new TextReader(text), console::say);
+    }
+    String separator = keySeparator == null ? null : unescaped(keySeparator);
+    return new TextRecords(new LineReader(text), separator, console::say);
+  }
+
+  /** Closes what {@link #open} opened. */
+  void close() throws IOException {
+    if (stream != null) {
+      stream.close();
+    }
+  }
+
+  /**
+   * A record with what the command line says of all records.
+   *
+   * @param partitions number of them in the topic
+   * @throws BadInputException if it cannot have that
+   */
+  RecordInput.Item complete(RecordInput.Item item, int partitions) throws BadInputException {
+    Record record = item.record();
+    String id = record.getRecordId().isEmpty() ? recordId : null;
+    boolean needsKey = key != null && !record.hasKey();
+    if (!headers.isEmpty() || needsKey || id != null) {
+      Record.Builder builder = record.toBuilder().addAllHeaders(headers);
+      if (id != null) {
+        builder.setRecordId(recordId(id, item.number()));
+      }
+      if (key != null && needsKey) {
+        builder.setKey(ByteString.copyFromUtf8(key));
+      }
+      record = builder.build();
+    }
+    Integer named = item.partition() == null ? partition : item.partition();
+    Integer before = item.copiedFrom();
+    if (named == null && before != null) {
+      named = copied(record, before, partitions);
+    }
+    return item.with(record, named);
+  }
+
+  /**
+   * Keys belong to other partitions where there are more or fewer of them: with the old numbers new
+   * records of a key would be elsewhere than its copied ones. Records without a key stay in order.
+   */
+  private @Nullable Integer copied(Record record, int before, int partitions) {
+    if (keepPartitions) {
+      return before;
+    }
+    if (!record.hasKey()) {
+      return Math.floorMod(before, partitions);
+    }
+    moved += KeyHash.partition(record.getKey(), partitions) == before ? 0 : 1;
+    return null;
+  }
+
+  /** Two records with one id would be one: whoever means that must say so in JSON. */
+  private ByteString recordId(String text, long lineNumber) throws BadInputException {
+    if (!text.contains(LINE) && givenIds++ > 0) {
+      throw new BadInputException(
+          lineNumber,
+          "--record-id '" + text + "' is the id of an earlier record; " + LINE + " in it helps");
+    }
+    return ByteString.copyFromUtf8(text.replace(LINE, String.valueOf(lineNumber)));
+  }
+
+  /** What the user should know in the end, a sentence each. */
+  List<String> remarks() {
+    return moved == 0
+        ? List.of()
+        : List.of(
+            String.format(
+                Locale.ROOT,
+                "%s went to the partition of their key, not to the one that they had;"
+                    + " --keep-partitions keeps those",
+                Units.records(moved)));
+  }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.produce;
+
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ExitHook;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.Producer;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+
+/**
+ * Ctrl-C during {@code produce}: what was sent gets its answer, and the person hears how many
+ * records are in the topic. Else nobody would know what to send again.
+ */
+final class ProduceInterrupt implements AutoCloseable {
+  /** A person waits for the prompt; what has no answer by then is told. */
+  private static final Duration ANSWERS_MAX = Duration.ofSeconds(3);
+
+  private final Console console;
+  private final Producer producer;
+  private final DeliveryTally tally;
+  private final ExitHook hook;
+  private volatile boolean isUnderWay;
+
+  ProduceInterrupt(Console console, Producer producer, DeliveryTally tally) {
+    this.console = console;
+    this.producer = producer;
+    this.tally = tally;
+    this.hook = new ExitHook("almadia-produce-end", this::end);
+  }
+
+  private void end() {
+    isUnderWay = true;
+    tally.stop();
+    boolean isAnswered = producer.flush(ANSWERS_MAX);
+    try {
+      tally.flushAcks();
+    } catch (CliException e) {
+      console.say("almadia: " + e.line());
+    }
+    console.sayLast(
+        "interrupted; "
+            + Units.records(tally.acknowledged())
+            + " acknowledged"
+            + (isAnswered && tally.all() == tally.acknowledged()
+                ? ""
+                : "; others were sent, and may be in the topic or not"));
+  }
+
+  /** To be called when all was sent. If the process is ending, that has the last word. */
+  void giveWay() {
+    if (isUnderWay) {
+      try {
+        new CountDownLatch(1).await();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    hook.close();
+  }
+}

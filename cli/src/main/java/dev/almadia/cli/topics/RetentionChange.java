@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.topics;
+
+import dev.almadia.cli.common.Confirmation;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.Admin;
+import dev.almadia.v1.PartitionImpact;
+import dev.almadia.v1.RetentionImpact;
+import dev.almadia.v1.UpdateTopicRequest;
+import dev.almadia.v1.UpdateTopicResponse;
+
+/** Shows what new limits of retention would remove, before they are set. */
+final class RetentionChange {
+  private final Console console;
+  private final GlobalOptions global;
+
+  RetentionChange(Console console, GlobalOptions global) {
+    this.console = console;
+    this.global = global;
+  }
+
+  /** Prints what would go, and changes nothing. */
+  void preview(Admin admin, UpdateTopicRequest request) {
+    UpdateTopicResponse planned = admin.planTopicUpdate(request);
+    new Output(console, global).one(planned, table(planned.getRetentionImpact()));
+    console.say(describe(planned.getRetentionImpact()) + "; nothing was changed");
+  }
+
+  /** Asks if something would go, on a terminal after it has shown what. */
+  void confirm(Admin admin, UpdateTopicRequest request) {
+    String topic = request.getTopic().getTopic();
+    RetentionImpact impact = admin.planTopicUpdate(request).getRetentionImpact();
+    if (impact.getRecords() == 0 && impact.getUnknownPartitionsCount() == 0) {
+      return;
+    }
+    if (console.inIsTerminal()) {
+      console.err().print(table(impact).render());
+    }
+    Confirmation.ask(
+        console,
+        "On topic '" + topic + "' this " + describe(impact) + ".",
+        topic,
+        "on topic '" + topic + "' this " + describe(impact) + ", and needs --yes");
+  }
+
+  private static String describe(RetentionImpact impact) {
+    String removed =
+        impact.getRecords() == 0
+            ? "removes nothing"
+            : "removes "
+                + Units.records(impact.getRecords())
+                + " ("
+                + Units.bytes(impact.getBytes())
+                + ") of "
+                + impact.getPartitionsCount()
+                + (impact.getPartitionsCount() == 1 ? " partition" : " partitions");
+    return impact.getUnknownPartitionsCount() == 0
+        ? removed
+        : removed
+            + " and what is not known of partitions without a leader: "
+            + String.join(
+                ", ", impact.getUnknownPartitionsList().stream().map(String::valueOf).toList());
+  }
+
+  private static Table table(RetentionImpact impact) {
+    Table table = new Table("PARTITION", "NEW LOG START", "RECORDS TO GO", "SIZE");
+    for (PartitionImpact partition : impact.getPartitionsList()) {
+      table.row(
+          partition.getPartition(),
+          partition.getLogStartOffset(),
+          partition.getRecords(),
+          Units.bytes(partition.getBytes()));
+    }
+    return table;
+  }
+}

@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.topics;
+
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.text.Suggestions;
+import dev.almadia.cli.text.Units;
+import dev.almadia.v1.Codec;
+import dev.almadia.v1.Durability;
+import dev.almadia.v1.TopicCompression;
+import dev.almadia.v1.TopicConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.LongFunction;
+import java.util.function.ToLongFunction;
+
+/** The settings of topics, as keys and values of the command line. */
+public final class TopicConfigs {
+  static final String DURABILITY = "durability";
+  static final String MAX_BATCH_BYTES = "max.batch.bytes";
+  static final String COMPRESSION = "compression";
+  public static final String DEDUP_WINDOW = "dedup.window";
+  static final String RETENTION_TIME = "retention.time";
+  static final String RETENTION_BYTES = "retention.bytes";
+  static final String RETENTION_RECORDS = "retention.records";
+  static final String RETENTION_GROUP = "retention.group";
+  static final String RETENTION_GROUP_MAX_BYTES = "retention.group.max.bytes";
+  public static final List<String> KEYS =
+      List.of(
+          DURABILITY,
+          MAX_BATCH_BYTES,
+          COMPRESSION,
+          DEDUP_WINDOW,
+          RETENTION_TIME,
+          RETENTION_BYTES,
+          RETENTION_RECORDS,
+          RETENTION_GROUP,
+          RETENTION_GROUP_MAX_BYTES);
+
+  /** What the options say of them. */
+  public static final String HELP =
+      "A setting; several times for several:"
+          + "%ndurability=synced|buffered"
+          + "%ncompression=any|none|gzip|lz4|zstd"
+          + "%nmax.batch.bytes=SIZE"
+          + "%ndedup.window=TIME|off"
+          + "%nof each partition, what is kept:"
+          + "%nretention.time=TIME|forever (default 7d)"
+          + "%nretention.bytes=SIZE|unlimited"
+          + "%nretention.records=N|unlimited"
+          + "%nand what a group has not committed:"
+          + "%nretention.group=GROUP|none"
+          + "%nretention.group.max.bytes=SIZE|unlimited";
+
+  private static final String OFF = "off";
+  private static final String FOREVER = "forever";
+  private static final String UNLIMITED = "unlimited";
+  private static final String NONE = "none";
+  private static final String DEFAULT = "default";
+
+  /** In the API: keep without this limit. */
+  private static final long NO_LIMIT = -1;
+
+  private TopicConfigs() {}
+
+  /** The name of the API's field for a key, for update masks. */
+  static String field(String key) {
+    String unit = key.equals(DEDUP_WINDOW) || key.equals(RETENTION_TIME) ? "_ms" : "";
+    return "config." + key.replace('.', '_') + unit;
+  }
+
+  /** Whether changing this may remove records. */
+  static boolean isRetention(String key) {
+    return key.startsWith("retention.");
+  }
+
+  /**
+   * Reads settings.
+   *
+   * @throws CliException with one line that names the key, and a near one if there is
+   */
+  static TopicConfig parse(Map<String, String> settings) {
+    TopicConfig.Builder config = TopicConfig.newBuilder();
+    settings.forEach(
+        (key, value) -> {
+          switch (key) {
+            case DURABILITY -> config.setDurability(durability(value));
+            case MAX_BATCH_BYTES -> config.setMaxBatchBytes(bytes(value));
+            case COMPRESSION -> config.setCompression(compression(value));
+            case DEDUP_WINDOW -> config.setDedupWindowMs(windowMs(value));
+            case RETENTION_TIME ->
+                config.setRetentionTimeMs(
+                    limit(key, value, FOREVER, text -> Units.time(text).toMillis()));
+            case RETENTION_BYTES ->
+                config.setRetentionBytes(limit(key, value, UNLIMITED, Units::size));
+            case RETENTION_RECORDS ->
+                config.setRetentionRecords(limit(key, value, UNLIMITED, TopicConfigs::number));
+            case RETENTION_GROUP -> config.setRetentionGroup(value.equals(NONE) ? "" : value);
+            case RETENTION_GROUP_MAX_BYTES ->
+                config.setRetentionGroupMaxBytes(limit(key, value, UNLIMITED, Units::size));
+            default -> throw unknown(key);
+          }
+        });
+    return config.build();
+  }
+
+  private static CliException unknown(String key) {
+    String near =
+        Suggestions.near(key, KEYS)
+            .map(suggestion -> "did you mean '" + suggestion + "'?")
+            .orElse("there are: " + String.join(", ", KEYS));
+    return CliException.usage("--config: no setting '" + key + "'; " + near);
+  }
+
+  private static Durability durability(String value) {
+    return switch (value.toLowerCase(Locale.ROOT)) {
+      case "synced", "quorum_synced" -> Durability.DURABILITY_QUORUM_SYNCED;
+      case "buffered", "quorum_buffered" -> Durability.DURABILITY_QUORUM_BUFFERED;
+      default ->
+          throw CliException.usage(
+              "--config: durability is 'synced' or 'buffered', not '" + value + "'");
+    };
+  }
+
+  private static TopicCompression compression(String value) {
+    return switch (value.toLowerCase(Locale.ROOT)) {
+      case "any" -> TopicCompression.TOPIC_COMPRESSION_ANY;
+      case "none" -> TopicCompression.TOPIC_COMPRESSION_NONE;
+      case "gzip" -> TopicCompression.TOPIC_COMPRESSION_GZIP;
+      case "lz4" -> TopicCompression.TOPIC_COMPRESSION_LZ4;
+      case "zstd" -> TopicCompression.TOPIC_COMPRESSION_ZSTD;
+      default ->
+          throw CliException.usage(
+              "--config: compression is 'any', 'none', 'gzip', 'lz4' or 'zstd', not '"
+                  + value
+                  + "'");
+    };
+  }
+
+  /**
+   * Reads the name of a codec.
+   *
+   * @throws CliException with one line that names what there is
+   */
+  public static Codec codec(String value) {
+    return switch (value.toLowerCase(Locale.ROOT)) {
+      case "none" -> Codec.CODEC_UNSPECIFIED;
+      case "gzip" -> Codec.CODEC_GZIP;
+      case "lz4" -> Codec.CODEC_LZ4;
+      case "zstd" -> Codec.CODEC_ZSTD;
+      default ->
+          throw CliException.usage(
+              "--compression is 'none', 'gzip', 'lz4' or 'zstd', not '" + value + "'");
+    };
+  }
+
+  private static long bytes(String value) {
+    try {
+      return Units.size(value);
+    } catch (IllegalArgumentException | ArithmeticException e) {
+      throw CliException.usage("--config: " + MAX_BATCH_BYTES + ": " + e.getMessage());
+    }
+  }
+
+  private static long windowMs(String value) {
+    if (value.equals(OFF) || value.equals("0")) {
+      return 0;
+    }
+    try {
+      return Units.time(value).toMillis();
+    } catch (IllegalArgumentException | ArithmeticException e) {
+      throw CliException.usage("--config: " + DEDUP_WINDOW + ": " + e.getMessage() + ", or 'off'");
+    }
+  }
+
+  private static long limit(
+      String key, String value, String unlimited, ToLongFunction<String> reader) {
+    if (value.equals(unlimited)) {
+      return NO_LIMIT;
+    }
+    if (value.equals(DEFAULT)) {
+      return 0;
+    }
+    try {
+      long limit = reader.applyAsLong(value);
+      if (limit > 0) {
+        return limit;
+      }
+      throw new IllegalArgumentException("'" + value + "' keeps nothing");
+    } catch (IllegalArgumentException | ArithmeticException e) {
+      throw CliException.usage(
+          "--config: " + key + ": " + e.getMessage() + ", or '" + unlimited + "'");
+    }
+  }
+
+  private static long number(String text) {
+    if (!text.matches("[0-9]{1,18}")) {
+      throw new IllegalArgumentException("'" + text + "' is no number");
+    }
+    return Long.parseLong(text);
+  }
+
+  /** The settings as the command line would have them. */
+  static Map<String, String> show(TopicConfig config) {
+    Map<String, String> settings = new TreeMap<>();
+    settings.put(DURABILITY, show(config.getDurability()));
+    settings.put(
+        MAX_BATCH_BYTES,
+        config.getMaxBatchBytes() == 0 ? "default" : String.valueOf(config.getMaxBatchBytes()));
+    settings.put(COMPRESSION, show(config.getCompression()));
+    settings.put(DEDUP_WINDOW, window(config.getDedupWindowMs()));
+    settings.put(RETENTION_TIME, limit(config.getRetentionTimeMs(), FOREVER, TopicConfigs::window));
+    settings.put(RETENTION_BYTES, limit(config.getRetentionBytes(), UNLIMITED, String::valueOf));
+    settings.put(
+        RETENTION_RECORDS, limit(config.getRetentionRecords(), UNLIMITED, String::valueOf));
+    if (!config.getRetentionGroup().isEmpty()) {
+      settings.put(RETENTION_GROUP, config.getRetentionGroup());
+      settings.put(
+          RETENTION_GROUP_MAX_BYTES,
+          limit(config.getRetentionGroupMaxBytes(), UNLIMITED, String::valueOf));
+    }
+    return settings;
+  }
+
+  private static String limit(long limit, String unlimited, LongFunction<String> shown) {
+    return limit == 0 ? DEFAULT : limit < 0 ? unlimited : shown.apply(limit);
+  }
+
+  /** In the largest unit that gives a whole number. */
+  private static String window(long windowMs) {
+    if (windowMs == 0) {
+      return OFF;
+    }
+    Duration window = Duration.ofMillis(windowMs);
+    if (window.toMillisPart() > 0) {
+      return windowMs + "ms";
+    }
+    if (window.toSecondsPart() > 0) {
+      return window.toSeconds() + "s";
+    }
+    if (window.toMinutesPart() > 0) {
+      return window.toMinutes() + "m";
+    }
+    return window.toHoursPart() > 0 ? window.toHours() + "h" : window.toDays() + "d";
+  }
+
+  private static String show(TopicCompression compression) {
+    return switch (compression) {
+      case TOPIC_COMPRESSION_ANY -> "any";
+      case TOPIC_COMPRESSION_NONE -> "none";
+      case TOPIC_COMPRESSION_GZIP -> "gzip";
+      case TOPIC_COMPRESSION_LZ4 -> "lz4";
+      case TOPIC_COMPRESSION_ZSTD -> "zstd";
+      case TOPIC_COMPRESSION_UNSPECIFIED, UNRECOGNIZED -> "default";
+    };
+  }
+
+  static String show(Durability durability) {
+    return switch (durability) {
+      case DURABILITY_QUORUM_SYNCED -> "synced";
+      case DURABILITY_QUORUM_BUFFERED -> "buffered";
+      case DURABILITY_UNSPECIFIED, UNRECOGNIZED -> "default";
+    };
+  }
+}

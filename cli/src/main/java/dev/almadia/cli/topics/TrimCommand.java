@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.topics;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Confirmation;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.common.PartitionName;
+import dev.almadia.cli.text.Json;
+import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.Admin;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.v1.Latest;
+import dev.almadia.v1.Position;
+import dev.almadia.v1.ResolvedOffset;
+import dev.almadia.v1.TrimPartitionRequest;
+import dev.almadia.v1.TrimPartitionResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Removes the oldest records of partitions. */
+@Command(
+    name = "trim",
+    description = {
+      "Remove the oldest records of a partition, or all records of a partition or topic, for good.",
+      "Batches go as a whole: one that holds a record to be kept stays. Offsets go on as before."
+    },
+    footerHeading = "Examples:%n",
+    footer = {
+      "  almadia topics trim orders/3 --before-offset 120000 --dry-run",
+      "  almadia topics trim orders/3 --before-offset 120000 --yes",
+      "  almadia topics trim orders --all",
+      ""
+    })
+@SuppressWarnings("NullAway.Init") // Filled in by picocli.
+final class TrimCommand implements Callable<Integer> {
+  private final Console console;
+  @Mixin private GlobalOptions global;
+
+  @Parameters(
+      paramLabel = "TOPIC[/PARTITION]",
+      description = "A partition, such as orders/3; with --all also a topic")
+  private String target;
+
+  @ArgGroup(multiplicity = "1")
+  private Until until;
+
+  @Option(names = "--yes", description = "Do not ask")
+  private boolean yes;
+
+  @Option(
+      names = {"--dry-run", "--validate-only"},
+      description = "Only say what would go, remove nothing")
+  private boolean dryRun;
+
+  /** How much goes. */
+  static final class Until {
+    @Option(
+        names = "--before-offset",
+        paramLabel = "N",
+        description = "Records below this offset; at most the high watermark")
+    private @Nullable Long beforeOffset;
+
+    @Option(names = "--all", description = "All records that are there now")
+    private boolean all;
+  }
+
+  TrimCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    try (AlmadiaClient client = global.connect()) {
+      Admin admin = client.admin();
+      Map<PartitionName, Long> ends = until.all ? ends(admin) : end(until.beforeOffset);
+      if (dryRun) {
+        long records = trim(admin, ends, true);
+        console.say("would remove " + Units.records(records) + "; nothing was removed");
+        return ExitCode.OK;
+      }
+      if (!yes) {
+        confirm(admin, ends);
+      }
+      console.say("removed " + Units.records(trim(admin, ends, false)));
+      return ExitCode.OK;
+    }
+  }
+
+  private Map<PartitionName, Long> end(@Nullable Long beforeOffset) {
+    return Map.of(PartitionName.parse(target), beforeOffset == null ? 0 : beforeOffset);
+  }
+
+  /** Where the partitions end now; what comes meanwhile is kept. */
+  private Map<PartitionName, Long> ends(Admin admin) {
+    boolean isPartition = target.contains("/");
+    String topic = isPartition ? PartitionName.parse(target).topic() : target;
+    List<Integer> partitions =
+        isPartition ? List.of(PartitionName.parse(target).partition()) : List.of();
+    Map<PartitionName, Long> ends = newMap();
+    Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
+    for (ResolvedOffset end : admin.resolveOffsets(topic, partitions, latest)) {
+      PartitionName name = new PartitionName(topic, end.getPartition());
+      if (end.hasFailure()) {
+        throw new CliException(
+            ExitCode.UNAVAILABLE,
+            name + ": " + end.getFailure().getMessage() + "; nothing was removed");
+      }
+      ends.put(name, end.getOffset());
+    }
+    return ends;
+  }
+
+  private static Map<PartitionName, Long> newMap() {
+    return new TreeMap<>(java.util.Comparator.comparingInt(PartitionName::partition));
+  }
+
+  private void confirm(Admin admin, Map<PartitionName, Long> ends) {
+    long records = 0;
+    for (Map.Entry<PartitionName, Long> end : ends.entrySet()) {
+      records += admin.trimPartition(request(end, true)).getRemovedRecords();
+    }
+    String what = Units.records(records) + " of " + target;
+    if (records > 0) {
+      Confirmation.ask(
+          console, "This removes " + what + ".", target, "removing " + what + " needs --yes");
+    }
+  }
+
+  private static TrimPartitionRequest request(
+      Map.Entry<PartitionName, Long> end, boolean validateOnly) {
+    return TrimPartitionRequest.newBuilder()
+        .setTopic(end.getKey().topic())
+        .setPartition(end.getKey().partition())
+        .setBeforeOffset(end.getValue())
+        .setValidateOnly(validateOnly)
+        .build();
+  }
+
+  /** Returns how many records went, or would. */
+  private long trim(Admin admin, Map<PartitionName, Long> ends, boolean validateOnly) {
+    Table table = new Table("PARTITION", "LOG START", "RECORDS", "SIZE");
+    JsonArray tree = new JsonArray();
+    long records = 0;
+    for (Map.Entry<PartitionName, Long> end : ends.entrySet()) {
+      TrimPartitionResponse trimmed = admin.trimPartition(request(end, validateOnly));
+      records += trimmed.getRemovedRecords();
+      table.row(
+          end.getKey(),
+          trimmed.getLogStartOffset(),
+          trimmed.getRemovedRecords(),
+          Units.bytes(trimmed.getRemovedBytes()));
+      JsonObject item = new JsonObject();
+      item.addProperty("topic", end.getKey().topic());
+      item.addProperty("partition", end.getKey().partition());
+      Json.of(trimmed)
+          .getAsJsonObject()
+          .entrySet()
+          .forEach(e -> item.add(e.getKey(), e.getValue()));
+      tree.add(item);
+    }
+    new Output(console, global).tree(tree, table);
+    return records;
+  }
+}

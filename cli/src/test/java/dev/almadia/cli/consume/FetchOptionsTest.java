@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.demo.DemoCluster;
+import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.FakeCluster;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which records consume reads, from where, and what if some are gone. */
+@Timeout(120)
+class FetchOptionsTest {
+  private static final Pattern NEAR = Pattern.compile("from broker 2, \\d+ ms old");
+
+  @Test
+  void whatRetentionRemovedIsAnErrorOrALineOnStandardError() throws Exception {
+    FakeCluster cluster = new FakeCluster();
+    try {
+      Cli cli = new Cli(cluster);
+      cli.run("topics create orders --partitions 1").succeeds();
+      cli.input = "a\nb\nc\nd\n";
+      cli.run("produce orders").succeeds();
+      cluster.log.logStart = 3;
+
+      cli.run("consume orders -O 1:4")
+          .refuses(ExitCode.PRECONDITION, "2 records were removed", "OFFSET_OUT_OF_RANGE");
+      Cli.Run skipped = cli.run("consume orders -O 1:4 -f %o%v --on-data-loss skip").succeeds();
+      assertThat(skipped.out()).isEqualTo("3d");
+      assertThat(skipped.err())
+          .isEqualTo("partition 0: 2 records removed before they were read; on from offset 3\n");
+      cli.run("consume orders --on-data-loss maybe").refuses(ExitCode.USAGE, "maybe");
+      cli.run("consume orders --max-staleness 5ms").refuses(ExitCode.USAGE, "100ms to 1d");
+    } finally {
+      cluster.close();
+    }
+  }
+
+  @Test
+  void brokersSendWhatIsAskedForAndSayHowOldItIs(@TempDir Path folder) throws Exception {
+    DemoCluster cluster = new DemoCluster(folder);
+    for (int id = 1; id <= DemoCluster.BROKERS; id++) {
+      cluster.start(id);
+    }
+    try {
+      Cli cli = new Cli(null);
+      run(cli, cluster.servers(), "cluster health --wait").succeeds();
+      run(cli, cluster.servers(), "topics create orders --partitions 3").succeeds();
+      cli.input = "a1:1\nb1:2\na2:3\nb2:4\n";
+      run(cli, cluster.servers(), "produce orders --key-separator : -H kind=new").succeeds();
+      run(cli, cluster.servers(), "produce orders --key-separator : -H kind=old").succeeds();
+
+      assertThat(
+              run(
+                      cli,
+                      cluster.servers(),
+                      "consume orders -O start:end --key-prefix b -H kind=old -f %k=%v\\n")
+                  .succeeds()
+                  .out()
+                  .lines())
+          .containsExactlyInAnyOrder("b1=2", "b2=4");
+      String second = cluster.servers().split(",")[1];
+      // What a replica has not heard of yet is read at the leader.
+      await()
+          .untilAsserted(
+              () -> {
+                Cli.Run near =
+                    run(
+                            cli,
+                            second,
+                            "consume orders -O start --until-end --max-staleness 1m --meta")
+                        .succeeds();
+                assertThat(near.out().lines()).hasSize(8);
+                assertThat(near.err()).containsPattern(NEAR);
+              });
+    } finally {
+      cluster.stop();
+    }
+  }
+
+  private static Cli.Run run(Cli cli, String servers, String line) {
+    List<String> all = new ArrayList<>(List.of(line.split(" +")));
+    all.addAll(List.of("--server", servers));
+    return cli.plain(all.toArray(String[]::new));
+  }
+}

@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.cli.Main;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.demo.DemoCluster;
+import dev.almadia.cli.testing.Cli;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.ConsumedRecord;
+import dev.almadia.client.ConsumerOptions;
+import dev.almadia.client.GroupConsumer;
+import dev.almadia.client.ProducerOptions;
+import dev.almadia.v1.Earliest;
+import dev.almadia.v1.Group;
+import dev.almadia.v1.GroupPartition;
+import dev.almadia.v1.Position;
+import dev.almadia.v1.Record;
+import dev.almadia.v1.ResetOffsetsRequest;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
+import org.assertj.core.api.Assertions;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Consumer groups as users meet them: the command and the client against real brokers. */
+@Timeout(180)
+class GroupConsumeTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  @TempDir private static Path folder;
+  private static DemoCluster cluster;
+  private static AlmadiaClient client;
+
+  /** One for each broker, which it uses as long as that one is there. */
+  private static final List<AlmadiaClient> CLIENTS = new ArrayList<>();
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = new DemoCluster(folder);
+    for (int id = 1; id <= DemoCluster.BROKERS; id++) {
+      cluster.start(id);
+    }
+    assertThat(run("", "cluster", "health", "--wait").exitCode()).isZero();
+    List<String> servers = new ArrayList<>(List.of(cluster.servers().split(",")));
+    for (int i = 0; i < DemoCluster.BROKERS; i++) {
+      CLIENTS.add(AlmadiaClient.connect(String.join(",", servers)));
+      Collections.rotate(servers, 1);
+    }
+    client = CLIENTS.get(0);
+  }
+
+  @AfterAll
+  static void stop() {
+    CLIENTS.forEach(AlmadiaClient::close);
+    cluster.stop();
+  }
+
+  private static void create(String topic, int partitions) {
+    run("", "topics", "create", topic, "--partitions", String.valueOf(partitions)).succeeds();
+  }
+
+  /** So many records, with their number as value, round the partitions. */
+  private static void produce(String topic, int partitions, int from, int to) {
+    try (var producer = client.producer(topic, ProducerOptions.defaults())) {
+      for (int i = from; i < to; i++) {
+        var unused =
+            producer.send(
+                Record.newBuilder().setValue(ByteString.copyFromUtf8("v" + i)).build(),
+                i % partitions);
+      }
+      assertThat(producer.flush(PATIENCE)).isTrue();
+    }
+  }
+
+  private static List<String> values(int from, int to) {
+    return IntStream.range(from, to).mapToObj(i -> "v" + i).toList();
+  }
+
+  @Test
+  void theCommandGoesOnWhereItsGroupWas() {
+    create("days", 3);
+    produce("days", 3, 0, 300);
+    String[] consume = {"consume", "-g", "reader", "days", "-f", "%v\\n"};
+
+    List<String> first = lines(run("", with(consume, "-n", "120")));
+    List<String> rest = lines(run("", with(consume, "--until-end")));
+    produce("days", 3, 300, 400);
+    List<String> next = lines(run("", with(consume, "--until-end", "--at-most-once")));
+
+    assertThat(first).hasSize(120);
+    List<String> all = new ArrayList<>(first);
+    all.addAll(rest);
+    assertThat(all).containsExactlyInAnyOrderElementsOf(values(0, 300));
+    assertThat(next).containsExactlyInAnyOrderElementsOf(values(300, 400));
+    assertThat(run("", "groups", "lag", "reader", "--fail-above", "0").exitCode()).isZero();
+    assertThat(run("", "groups", "list").succeeds().out()).contains("reader  empty");
+  }
+
+  @Test
+  void aGroupIsSentBackAndItsMembersGoOnFromThere() {
+    create("again", 2);
+    produce("again", 2, 0, 100);
+    Queue<String> handled = new ConcurrentLinkedQueue<>();
+    try (GroupConsumer consumer =
+        client.consumer(
+            ConsumerOptions.of("repeater", "again"), record -> handled.add(valueOf(record)))) {
+      await().atMost(PATIENCE).until(() -> handled.size() == 100);
+      await().atMost(PATIENCE).until(() -> lag("repeater") == 0);
+      assertThat(
+              client
+                  .admin()
+                  .groups()
+                  .resetOffsets(
+                      ResetOffsetsRequest.newBuilder()
+                          .setGroup("repeater")
+                          .setPosition(
+                              Position.newBuilder().setEarliest(Earliest.getDefaultInstance()))
+                          .build()))
+          .hasSize(2);
+      await().atMost(PATIENCE).until(() -> handled.size() == 200);
+      assertThat(consumer.assignment()).hasSize(2);
+    }
+    assertThat(handled).containsAll(values(0, 100));
+  }
+
+  private static long lag(String group) {
+    return client.admin().groups().get(group, true).getPartitionsList().stream()
+        .mapToLong(partition -> partition.getLag().getRecords())
+        .sum();
+  }
+
+  private static String valueOf(ConsumedRecord record) {
+    return record.record().getValue().toStringUtf8();
+  }
+
+  /** Members come and go in order: each record once, and each partition in its order. */
+  @Test
+  void partitionsMoveToNewMembersWithoutAnyRecordTwice() {
+    create("shared", 8);
+    Queue<ConsumedRecord> handled = new ConcurrentLinkedQueue<>();
+    ConsumerOptions options = ConsumerOptions.of("team", "shared");
+    int count = 0;
+    List<GroupConsumer> members = new ArrayList<>();
+    for (int round = 0; round < 4; round++) {
+      members.add(CLIENTS.get(round % CLIENTS.size()).consumer(options, handled::add));
+      produce("shared", 8, count, count + 2_000);
+      count += 2_000;
+    }
+    await()
+        .atMost(PATIENCE)
+        .until(() -> members.stream().allMatch(m -> m.assignment().size() == 2));
+    while (!members.isEmpty()) {
+      produce("shared", 8, count, count + 500);
+      count += 500;
+      if (members.size() == 1) {
+        int wanted = count;
+        await().atMost(PATIENCE).until(() -> handled.size() >= wanted);
+      }
+      members.remove(0).close();
+    }
+    assertThat(handled.stream().map(GroupConsumeTest::valueOf))
+        .containsExactlyInAnyOrderElementsOf(values(0, count));
+    assertInOrder(handled, 8);
+  }
+
+  private static void assertInOrder(Queue<ConsumedRecord> handled, int partitions) {
+    for (int partition = 0; partition < partitions; partition++) {
+      int wanted = partition;
+      assertThat(handled.stream().filter(record -> record.partition() == wanted))
+          .extracting(ConsumedRecord::offset)
+          .isSorted();
+    }
+  }
+
+  /** Also while brokers are killed: nothing is lost, and no partition goes back beyond a commit. */
+  @Test
+  void aMemberSurvivesItsBroker() throws Exception {
+    create("hard", 4);
+    Queue<String> handled = new ConcurrentLinkedQueue<>();
+    ConsumerOptions options = ConsumerOptions.of("survivors", "hard");
+    try (GroupConsumer one = client.consumer(options, record -> handled.add(valueOf(record)));
+        GroupConsumer two =
+            CLIENTS.get(1).consumer(options, record -> handled.add(valueOf(record)))) {
+      produce("hard", 4, 0, 4_000);
+      cluster.kill(1);
+      try {
+        produce("hard", 4, 4_000, 8_000);
+        await().atMost(PATIENCE).until(() -> handled.stream().distinct().count() == 8_000);
+      } finally {
+        cluster.start(1);
+      }
+      assertThat(one.assignment().size() + two.assignment().size()).isEqualTo(4);
+    }
+    assertThat(handled).containsAll(values(0, 8_000));
+    assertThat(run("", "cluster", "health", "--wait").exitCode()).isZero();
+  }
+
+  @Test
+  void whoIsTakenOutHearsOfIt() {
+    create("kicked", 1);
+    ConsumerOptions options = ConsumerOptions.of("closed", "kicked").withMemberId("somebody");
+    try (GroupConsumer consumer = client.consumer(options, record -> {})) {
+      await().atMost(PATIENCE).until(() -> consumer.assignment().size() == 1);
+      assertThat(run("", "groups", "members", "closed").succeeds().out()).contains("somebody");
+      run("", "groups", "delete", "closed", "--yes")
+          .refuses(ExitCode.PRECONDITION, "GROUP_NOT_EMPTY");
+      run("", "groups", "kick", "closed", "somebody").succeeds();
+      CompletionException ended =
+          Assertions.catchThrowableOfType(CompletionException.class, () -> consumer.ended().join());
+      assertThat(((AlmadiaException) ended.getCause()).reason()).isEqualTo("MEMBER_FENCED");
+    }
+    run("", "groups", "delete", "closed", "--yes").succeeds();
+  }
+
+  @Test
+  void aPausedGroupGetsNothingUntilItIsResumed() {
+    create("calm", 1);
+    Queue<String> handled = new ConcurrentLinkedQueue<>();
+    try (GroupConsumer consumer =
+        client.consumer(
+            ConsumerOptions.of("sleepers", "calm"), record -> handled.add(valueOf(record)))) {
+      await().atMost(PATIENCE).until(() -> consumer.assignment().size() == 1);
+      run("", "groups", "pause", "sleepers").succeeds();
+      await().atMost(PATIENCE).until(() -> waits("sleepers").equals("WAIT_REASON_PAUSED"));
+      produce("calm", 1, 0, 10);
+      assertThat(handled).isEmpty();
+      run("", "groups", "resume", "sleepers").succeeds();
+      await().atMost(PATIENCE).until(() -> handled.size() == 10);
+    }
+  }
+
+  private static String waits(String group) {
+    Group found = client.admin().groups().get(group, false);
+    return found.getPartitionsList().stream()
+        .map(GroupPartition::getReason)
+        .findFirst()
+        .map(Enum::name)
+        .orElse("");
+  }
+
+  private static List<String> lines(Cli.Run run) {
+    return run.succeeds().out().lines().toList();
+  }
+
+  private static String[] with(String[] command, String... more) {
+    List<String> all = new ArrayList<>(List.of(command));
+    all.addAll(List.of(more));
+    return all.toArray(String[]::new);
+  }
+
+  private static Cli.Run run(String input, String... args) {
+    List<String> all = new ArrayList<>(List.of(args));
+    all.addAll(List.of("--server", cluster.servers()));
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    Console console =
+        new Console(
+            new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
+            new PrintStream(out, false, StandardCharsets.UTF_8),
+            new PrintStream(err, true, StandardCharsets.UTF_8),
+            Map.of(),
+            false,
+            false,
+            false);
+    int exitCode = Main.run(console, all.toArray(String[]::new));
+    return new Cli.Run(
+        exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+  }
+}

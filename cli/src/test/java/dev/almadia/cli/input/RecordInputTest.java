@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.input;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.v1.Record;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Files as people, their programs and spreadsheets save them: right records, or a word why not. */
+class RecordInputTest {
+  private final List<String> notes = new ArrayList<>();
+
+  /** A file with this text. */
+  static InputStream bytes(String text, Charset charset) {
+    return new InputEncoding(new ByteArrayInputStream(text.getBytes(charset)));
+  }
+
+  static InputStream bytes(String text) {
+    return bytes(text, StandardCharsets.UTF_8);
+  }
+
+  /** Each record as {@code key=value name:header}, with single quotes for double ones. */
+  static List<String> read(RecordInput input) throws IOException {
+    List<String> all = new ArrayList<>();
+    for (RecordInput.Item item = input.next(); item != null; item = input.next()) {
+      Record record = item.record();
+      StringBuilder line = new StringBuilder();
+      line.append(record.hasKey() ? text(record.getKey()) : "null").append('=');
+      line.append(record.hasValue() ? text(record.getValue()) : "null");
+      record
+          .getHeadersList()
+          .forEach(h -> line.append(" " + h.getKey() + ":" + text(h.getValue())));
+      all.add(line.toString().replace('"', '\''));
+    }
+    return all;
+  }
+
+  private static String text(ByteString bytes) {
+    return bytes.isValidUtf8()
+        ? bytes.toStringUtf8()
+        : "0x" + HexFormat.of().formatHex(bytes.toByteArray());
+  }
+
+  private static List<String> json(String text) throws IOException {
+    return read(new JsonRecords(new TextReader(bytes(text))));
+  }
+
+  private List<String> lines(InputStream in, String separator) throws IOException {
+    return read(new TextRecords(new LineReader(in), separator, notes::add));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void aMarkSaysTheEncodingAndIsNoPartOfTheText(String charset) throws IOException {
+    Charset encoding = Charset.forName(charset);
+    assertThat(lines(bytes("\ufeffMüller:5 €\r\nb:😀\r\n", encoding), ":"))
+        .containsExactly("Müller=5 €", "b=😀");
+    assertThat(read(new JsonRecords(new TextReader(bytes("\ufeff{\"value\":\"ü\"}", encoding)))))
+        .containsExactly("null=ü");
+  }
+
+  @Test
+  void whatIsNoTextIsRefusedWithTheCommandThatHelps() {
+    byte[] gzip = {0x1f, (byte) 0x8b, 8, 0, 0};
+    byte[] workbook = {'P', 'K', 3, 4, 0};
+    assertThatThrownBy(() -> lines(new InputEncoding(new ByteArrayInputStream(gzip)), null))
+        .hasMessageContaining("zcat");
+    assertThatThrownBy(() -> lines(new InputEncoding(new ByteArrayInputStream(workbook)), null))
+        .hasMessageContaining("CSV UTF-8");
+    assertThatThrownBy(() -> lines(bytes("Müller\nb\n", StandardCharsets.UTF_16LE), null))
+        .hasMessageContaining("iconv -f UTF-16LE -t UTF-8");
+  }
+
+  @Test
+  void otherEncodingsAreRefusedWithLineAndColumn() {
+    Charset windows = Charset.forName("windows-1252");
+    String text = "{\"value\":\"a\"}\n{\"value\":\"Müller\"}\n";
+    JsonRecords records = new JsonRecords(new TextReader(bytes(text, windows)));
+    assertThatThrownBy(() -> read(records))
+        .isInstanceOfSatisfying(
+            BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(2))
+        .hasMessageContaining("not UTF-8 (byte 0xfc in column 12)")
+        .hasMessageContaining("iconv -f WINDOWS-1252 -t UTF-8");
+  }
+
+  @Test
+  void plainLinesKeepTheirBytesAndWhatIsNoTextIsTold() throws IOException {
+    Charset windows = Charset.forName("windows-1252");
+    assertThat(lines(bytes("a\nü\n\n", windows), null))
+        .containsExactly("null=a", "null=0xfc", "null=");
+    assertThat(notes).hasSize(2).first().asString().contains("line 2", "not UTF-8", "iconv");
+  }
+
+  @Test
+  void linesWithoutTheSeparatorAreTold() throws IOException {
+    assertThat(lines(bytes("a:1\nb 2\nc:3:4\n"), ":")).containsExactly("a=1", "null=b 2", "c=3:4");
+    assertThat(notes).singleElement().asString().contains("line 2: it has no ':'", "no key");
+  }
+
+  @Test
+  void lineEndsOfOldMacsAreNotOneRecord() throws IOException {
+    assertThatThrownBy(() -> lines(bytes("a:1\rb:2\r"), ":"))
+        .hasMessageContaining("tr '\\r' '\\n'");
+    assertThat(lines(bytes("10%\r20%\nb\n"), null)).containsExactly("null=10%\r20%", "null=b");
+    assertThat(json("{\"value\":1}\r{\"value\":2}\r")).containsExactly("null=1", "null=2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'key':'a','value':'1'}\n{'key':'b','value':{'n':1.50,'l':[true,null]}}\n",
+        "\n{'key':'a','value':'1'}\r\n  \r\n\n{'key':'b','value':{'n':1.50,'l':[true,null]}}\n\n",
+        "[{'key':'a','value':'1'},{'key':'b','value':{'n':1.50,'l':[true,null]}}]",
+        "[\n  {\n    'key': 'a',\n    'value': '1'\n  },\n  {\n    'key': 'b',\n"
+            + "    'value': {\n      'n': 1.50,\n      'l': [true, null]\n    }\n  }\n]\n",
+        "{'key':'a','value':'1'}{'key':'b','value':{'n':1.50,'l':[true,null]}}"
+      })
+  void objectsOfJsonMayBeLaidOutAsOneLikes(String text) throws IOException {
+    assertThat(json(text.replace('\'', '"')))
+        .containsExactly("a=1", "b={'n':1.50,'l':[true,null]}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"# of June", "// of June", "/* of June */"})
+  void aCommentBetweenObjectsIsRefusedAsJsonHasNone(String comment) throws IOException {
+    String first = "{\"value\":\"a # // \\\" #\"}\n";
+    JsonRecords records =
+        new JsonRecords(new TextReader(bytes(first + comment + "\n{\"value\":\"b\"}\n")));
+    assertThat(text(records.next().record().getValue())).isEqualTo("a # // \" #");
+    assertThatThrownBy(records::next)
+        .isInstanceOfSatisfying(
+            BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(2))
+        .hasMessageContaining("comment");
+  }
+
+  @Test
+  void nothingOfAnObjectIsLost() throws IOException {
+    assertThat(json("{\"value\":\"v\",\"headers\":{\"tag\":\"a\",\"tag\":\"b\",\"n\":null}}"))
+        .containsExactly("null=v tag:a tag:b n:");
+    assertThat(json("{\"value\":{\"a\":1,\"a\":2}}")).containsExactly("null={'a':1,'a':2}");
+    assertThat(json("{\"value\":\"\\ud83d\\ude00\",\"key\":null}")).containsExactly("null=😀");
+    assertThat(json("")).isEmpty();
+    assertThat(json("\n \n")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "x                                | no JSON object",
+        "[1]                              | no JSON object",
+        "{'kye':1}                        | unknown field 'kye'; did you mean 'key'?",
+        "{'order':1}                      | without --from-json the whole line is the value",
+        "{'partition':'x'}                | partition is no number: 'x'",
+        "{'timestamp':'soon'}             | timestamp 'soon' is no time",
+        "{'timestamp':'05/06/2026 1:00Z'} | may be 2026-06-05 or 2026-05-06",
+        "{'timestamp':1798016400}         | seems to count seconds",
+        "{'timestamp':{}}                 | another kind of value than expected at $.timestamp",
+        "{'valueBase64':'%'}              | valueBase64 is no base64",
+        "{'value':'a','valueBase64':'YQ=='} | value twice",
+        "{'headers':3}                    | headers is neither",
+        "{'headers':[{}]}                 | a header has no key",
+        "{'headers':[{'key':'a','val':1}]} | not 'val'",
+        "{'value':'\\ud83d'}              | \\ud83d is half a surrogate pair",
+        "{'value':{'a':'\\ude00 '}}       | \\ude00 is half a surrogate pair",
+        "{'value':'a',}                   | not JSON near column 15",
+        "{'value':'a' 'key':'b'}          | not JSON near column 15 (unterminated object)",
+        "{'value':'a'                     | the input ends within it",
+        "{'value':NaN}                    | not JSON near column"
+      })
+  void whatIsWrongWithAnObjectIsSaid(String text, String why) {
+    assertThatThrownBy(() -> json("{\"value\":1}\n\n" + text.replace('\'', '"')))
+        .isInstanceOfSatisfying(
+            BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(3))
+        .hasMessageContaining(why);
+  }
+
+  @Test
+  void noTwoRecordsHaveTheSameNumber() throws IOException {
+    JsonRecords records =
+        new JsonRecords(new TextReader(bytes("{}\n\n{}\n[{}, {},\n{}]\n\n\n\n\n{}")));
+    List<Long> numbers = new ArrayList<>();
+    for (RecordInput.Item item = records.next(); item != null; item = records.next()) {
+      numbers.add(item.number());
+    }
+    assertThat(numbers).containsExactly(1L, 3L, 4L, 5L, 6L, 10L);
+  }
+
+  @Test
+  void recordsThatNoBrokerTakesAreRefusedBeforeTheyFillTheMemory() {
+    assertThatThrownBy(() -> lines(endless("a\nb"), null))
+        .isInstanceOfSatisfying(
+            BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(2))
+        .hasMessageContaining("longer than 4.0 MiB");
+    assertThatThrownBy(() -> read(new JsonRecords(new TextReader(endless("{}\n{\"value\":\"")))))
+        .isInstanceOfSatisfying(
+            BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(2))
+        .hasMessageContaining("longer than 4.0 MiB");
+  }
+
+  /** The start, then one letter for ever. */
+  static InputStream endless(String start) {
+    byte[] bytes = start.getBytes(StandardCharsets.UTF_8);
+    return new InputStream() {
+      private int position;
+
+      @Override
+      public int read() {
+        return position < bytes.length ? bytes[position++] : 'x';
+      }
+    };
+  }
+}

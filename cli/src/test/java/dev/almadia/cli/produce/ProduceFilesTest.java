@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.produce;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.FakeCluster;
+import dev.almadia.client.KeyHash;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What {@code produce} makes of files and of text on its command line. */
+@Timeout(60)
+class ProduceFilesTest {
+  @TempDir private Path folder;
+  private FakeCluster cluster;
+  private Cli cli;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = new FakeCluster();
+    cli = new Cli(cluster);
+    cli.run("topics create t").succeeds();
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private Cli.Run run(String input, String... args) {
+    cli.input = input;
+    List<String> all = new ArrayList<>(List.of(args));
+    all.addAll(List.of("--server", cluster.address()));
+    return cli.plain(all.toArray(String[]::new));
+  }
+
+  private String consumed(String topic, String format) {
+    return run("", "consume", topic, "-O", "start", "--until-end", "-f", format).succeeds().out();
+  }
+
+  @Test
+  void aTabCanBeNamed() {
+    run("k1\tv1\nk1\tv2\n", "produce", "t", "--key-separator", "\\t").succeeds();
+    run("a\\b\n", "produce", "t", "--key-separator", "\\").succeeds();
+    assertThat(consumed("t", "%k=%v ")).isEqualTo("k1=v1 k1=v2 a=b ");
+  }
+
+  @Test
+  void textOnTheCommandLineIsWhatWasTyped() throws Exception {
+    Path file = Files.writeString(folder.resolve("home"), "other");
+    run("v\n", "produce", "t", "-k", "@" + file, "-H", "tag=a", "-H", "tag=b=c").succeeds();
+    assertThat(consumed("t", "%k %h")).isEqualTo("@" + file + " tag=a,tag=b=c");
+    run("", "produce", "t", "-H", "x").refuses(ExitCode.USAGE, "'x' is no header", "env=test");
+    run("", "produce", "t", "-k", "M\uFFFDller").refuses(ExitCode.USAGE, "LC_ALL=C.UTF-8");
+  }
+
+  /** Else new records of a key would go elsewhere than the copied ones. */
+  @Test
+  void aCopyGoesToThePartitionsOfItsKeys() {
+    run("", "topics", "create", "small", "--partitions", "2").succeeds();
+    run("a:1\nb:2\nc:3\nd:4\ne:5\n", "produce", "small", "--key-separator", ":").succeeds();
+    run("x\n", "produce", "small", "-p", "1").succeeds();
+    String copy = run("", "consume", "small", "-O", "start", "--until-end").succeeds().out();
+    run("", "topics", "create", "large", "--partitions", "7").succeeds();
+    run("", "topics", "create", "kept", "--partitions", "7").succeeds();
+    Cli.Run byKey = run(copy, "produce", "large", "--from-json");
+    Cli.Run kept = run(copy, "produce", "kept", "--from-json", "--keep-partitions");
+
+    assertThat(byKey.succeeds().err()).contains("partition of their key", "--keep-partitions");
+    assertThat(kept.succeeds().err()).doesNotContain("partition of their key");
+    assertThat(consumed("large", "%p %k\\n").lines())
+        .hasSize(6)
+        .contains("1 ")
+        .filteredOn(line -> line.length() > 2)
+        .allMatch(line -> line.startsWith(partition(line.substring(2), 7) + " "));
+    assertThat(consumed("kept", "%p %k\\n").lines())
+        .filteredOn(line -> line.length() > 2)
+        .allMatch(line -> line.startsWith(partition(line.substring(2), 2) + " "));
+  }
+
+  private static int partition(String key, int partitions) {
+    return KeyHash.partition(ByteString.copyFromUtf8(key), partitions);
+  }
+
+  @Test
+  void aPartitionThatTheInputNamesIsKept() {
+    run("", "topics", "create", "three", "--partitions", "3").succeeds();
+    run(
+            "{\"key\":\"a\",\"partition\":2}{\"key\":\"b\",\"partition\":1}",
+            "produce",
+            "three",
+            "--from-json")
+        .succeeds();
+    assertThat(consumed("three", "%p %k\\n")).contains("2 a\n", "1 b\n");
+  }
+
+  @Test
+  void acknowledgementsAndFailuresNameTheLineOfTheirRecord() throws Exception {
+    Path acks = folder.resolve("acks");
+    run("\n{}\n\n{}\n", "produce", "t", "--from-json", "--atomic", "--acks", acks.toString())
+        .succeeds();
+    Cli.Run failed = run("{}\n\n{\"partition\":9}\n", "produce", "t", "--from-json");
+
+    assertThat(Files.readAllLines(acks)).containsExactly("0 0 2", "0 1 4");
+    assertThat(failed.exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
+    assertThat(failed.err()).contains("produce t (line 3) failed", "1 not applied");
+  }
+
+  /** PowerShell redirects output as UTF-16. */
+  @Test
+  void aPlanMayBeUtf16() throws Exception {
+    Path plan = folder.resolve("plan.json");
+    Files.write(plan, "\ufeff{\"plan\": []}".getBytes(java.nio.charset.StandardCharsets.UTF_16LE));
+    run("", "partitions", "move", "--plan", plan.toString())
+        .refuses(ExitCode.USAGE, "has no moves");
+  }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.testing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.almadia.cli.Main;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The command as a process of its own, for what only the system can do to it. */
+public final class CommandProcess {
+  private CommandProcess() {}
+
+  /** With the flags that the launcher gives it. */
+  public static ProcessBuilder of(String... arguments) {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.add("-XX:TieredStopAtLevel=1");
+    command.add("--add-opens=java.base/sun.nio.ch=ALL-UNNAMED");
+    command.add("-cp");
+    command.add(
+        System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")));
+    command.add(Main.class.getName());
+    command.addAll(List.of(arguments));
+    return new ProcessBuilder(command);
+  }
+
+  /**
+   * Ends it as Ctrl-C would. It is SIGTERM because SIGINT, which Ctrl-C sends and Java treats
+   * alike, is ignored by builds that run in the background.
+   */
+  public static void interrupt(Process process) throws Exception {
+    Process kill =
+        new ProcessBuilder("kill", "-TERM", String.valueOf(process.pid())).inheritIO().start();
+    assertThat(kill.waitFor()).isZero();
+  }
+}

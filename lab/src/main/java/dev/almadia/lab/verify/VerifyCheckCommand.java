@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.lab.verify;
+
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.history.History;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Judges a history that was written to a file. */
+@Command(
+    name = "check",
+    description = {
+      "Judge a history: what clients did and saw, one JSON object per line.",
+      "Exit code 0 if nothing is wrong with it, 10 if a promise is broken, 11 if it proves too"
+          + " little."
+    },
+    footerHeading = "Examples:%n",
+    footer = {"  almadia verify check check.jsonl", ""})
+@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+final class VerifyCheckCommand implements Callable<Integer> {
+  private final Console console;
+
+  @Parameters(
+      paramLabel = "HISTORY",
+      description = "File from `verify run --history` or `chaos run`")
+  private Path file;
+
+  @Option(
+      names = {"-o", "--output"},
+      paramLabel = "FORMAT",
+      description = "table (text for people), json, jsonl or yaml")
+  private GlobalOptions.Format format = GlobalOptions.Format.table;
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Show this help")
+  private boolean help;
+
+  VerifyCheckCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    History history;
+    try {
+      history = History.read(file);
+    } catch (IOException e) {
+      throw new CliException(
+          ExitCode.FAILED, "cannot read history '" + file + "': " + Errors.why(e));
+    }
+    return new HistoryVerdict(new Output(console, format)).of(history, List.of());
+  }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.lab.reference;
+
+import dev.almadia.broker.config.Setting;
+import dev.almadia.cli.Main;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.topics.TopicConfigs;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.ErrorsProto;
+import dev.almadia.v1.ReasonInfo;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.Collection;
+import java.util.List;
+import java.util.TreeSet;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+
+/**
+ * What scripts and configuration files rely on, a line for each promise: commands, their options
+ * and defaults, exit codes, settings, and what the reasons of errors mean.
+ */
+final class InterfaceLines {
+  private static final String MUST = " must be given";
+
+  private final Collection<String> lines = new TreeSet<>();
+
+  private InterfaceLines() {}
+
+  /** Prints the lines, to make the file of a release. */
+  public static void main(String[] args) {
+    of().forEach(System.out::println);
+  }
+
+  /** The lines of this version, sorted. */
+  static Collection<String> of() {
+    InterfaceLines all = new InterfaceLines();
+    all.addCommand(Main.commandLine(Console.ofProcess()));
+    all.addExitCodes();
+    for (Setting setting : Setting.values()) {
+      all.lines.add("setting " + setting.key() + " = " + setting.defaultValue());
+    }
+    TopicConfigs.KEYS.forEach(key -> all.lines.add("topic setting " + key));
+    all.addReasons();
+    return all.lines;
+  }
+
+  /** What nobody had to give before: a new line of this kind breaks released calls. */
+  static boolean isDemand(String line) {
+    return line.endsWith(MUST);
+  }
+
+  /** The command that a demand is made by. */
+  static String commandOf(String demand) {
+    return demand.substring(0, demand.indexOf(": "));
+  }
+
+  private void addCommand(CommandLine command) {
+    String name = command.getCommandSpec().qualifiedName();
+    lines.add(name);
+    for (OptionSpec option : command.getCommandSpec().options()) {
+      for (String form : option.names()) {
+        addArgument(name + ": " + form, option);
+      }
+    }
+    for (PositionalParamSpec positional : command.getCommandSpec().positionalParameters()) {
+      addArgument(name + ": argument " + positional.index(), positional);
+    }
+    // Aliases are commands of their own here, as they are for who types them.
+    command.getSubcommands().values().stream().distinct().forEach(this::addCommand);
+  }
+
+  private void addArgument(String name, ArgSpec argument) {
+    lines.add(name + " takes " + argument.arity());
+    if (argument.required()) {
+      lines.add(name + MUST);
+    }
+    String value = argument.defaultValueString();
+    if (value != null && !value.equals("null")) {
+      lines.add(sameWhenEmpty(name + " = " + value));
+    }
+  }
+
+  /** No values are no values, whether a list or a map has none. */
+  static String sameWhenEmpty(String line) {
+    return line.endsWith(" = []") ? line.replace(" = []", " = {}") : line;
+  }
+
+  private void addExitCodes() {
+    for (Field field : ExitCode.class.getDeclaredFields()) {
+      if (Modifier.isStatic(field.getModifiers()) && field.getType() == int.class) {
+        try {
+          lines.add("exit code " + field.getInt(null) + " " + field.getName());
+        } catch (IllegalAccessException e) {
+          throw new IllegalStateException(e);
+        }
+      }
+    }
+  }
+
+  private void addReasons() {
+    for (ErrorReason reason : List.of(ErrorReason.values())) {
+      if (reason != ErrorReason.UNRECOGNIZED) {
+        ReasonInfo info = reason.getValueDescriptor().getOptions().getExtension(ErrorsProto.reason);
+        lines.add(
+            "reason %s %s, gRPC code %d, retry %s, write %s"
+                .formatted(
+                    reason.getNumber(),
+                    reason.name().replace("ERROR_REASON_", ""),
+                    info.getGrpcCode(),
+                    info.getRetry().name().replace("RETRY_CLASS_", ""),
+                    info.getOutcome().isEmpty() ? "-" : info.getOutcome()));
+      }
+    }
+  }
+}
