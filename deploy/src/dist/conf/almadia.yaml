@@ -2,31 +2,31 @@
 #
 # Settings of one broker: almadia server --config conf/almadia.yaml
 #
-# Each key is also an environment variable (broker-id: ALMADIA_BROKER_ID) and an option (--set KEY=VALUE), which are stronger
-# than this file, the option strongest. An unknown key is refused. What is commented out shows the default; a key without a
-# value has it, too. Values are text as written: off, no and 0123 need no quotes.
+# An environment variable (ALMADIA_BROKER_ID for broker-id) overrides this file, and an option (--set KEY=VALUE) overrides
+# both. Unknown keys are refused. Commented-out lines show the defaults. A key without a value has its default. Values are
+# read as text, so off, no and 0123 need no quotes.
 
 # --- Identity: these have no default --------------------------------------------------------------------------------------
 
 # Id of this broker in the cluster, 1 to 65535 and different on each broker.
 broker-id: 1
 
-# Data directory. It belongs to one broker of one cluster, and remembers which.
+# Data directory. It records the broker and cluster that it belongs to.
 data: /var/lib/almadia/data
 
-# The brokers that form the cluster, with the address of their internal port; the same text on all of them.
+# The brokers that form the cluster, with their internal addresses. Use the same value on every broker.
 # Three brokers survive the loss of one: 1=10.0.0.1:9401,2=10.0.0.2:9401,3=10.0.0.3:9401
 initial-brokers: 1=127.0.0.1:9401
 
-# Instead of initial-brokers, for a broker that comes later: internal addresses of brokers of the cluster that it joins.
+# To join an existing cluster, list internal addresses of its brokers here and leave out initial-brokers.
 # join: 10.0.0.1:9401,10.0.0.2:9401
 
-# Where the broker stands: a rack, a room, a data center. Replicas of a partition are spread over zones if there are enough.
+# The broker's rack, room or data center. A partition's replicas are spread across zones if there are enough.
 # zone: rack-1
 
 # --- Addresses ------------------------------------------------------------------------------------------------------------
-# There is no authentication and no TLS yet. Open these ports only where everybody may use them, and the internal port only
-# to the other brokers.
+# There is no authentication and no TLS yet. Open these ports only to trusted networks, and the internal port only to the
+# other brokers.
 
 # Public gRPC port. 0.0.0.0:9400 listens on all addresses; then advertise must be set.
 # listen: 127.0.0.1:9400
@@ -37,10 +37,10 @@ initial-brokers: 1=127.0.0.1:9401
 # HTTP port for /metrics, /health/live and /health/ready; or: off
 # http-listen: 127.0.0.1:9402
 
-# Public address that clients are told, if it is not that of listen.
+# Address advertised to clients, if it differs from listen.
 # advertise: broker-1.example.org:9400
 
-# Address that the other brokers are told, if it is not that of internal-listen.
+# Address advertised to other brokers, if it differs from internal-listen.
 # internal-advertise: 10.0.0.1:9401
 
 # --- Logs -----------------------------------------------------------------------------------------------------------------
@@ -50,36 +50,36 @@ initial-brokers: 1=127.0.0.1:9401
 
 # --- Times, in milliseconds -----------------------------------------------------------------------------------------------
 
-# Length of a Raft tick; the two below are counted in it.
+# Length of a Raft tick. The next two times are counted in ticks.
 # tick-ms: 50
 
-# How long a replica hears nothing from its leader before it seeks election. A lost connection starts that at once; this is
-# for brokers that hang and networks that swallow. Lower means quicker failover, and more elections on slow disks.
+# A replica starts an election after this much silence from its leader. A lost connection starts one at once, so this covers
+# hung brokers and dropped packets. A lower value gives faster failover, and more elections on slow disks.
 # election-timeout-ms: 1000
 
-# Pause between heartbeats, one message per broker however many partitions it leads.
+# Interval between heartbeats. One message per broker covers all partitions.
 # heartbeat-ms: 100
 
-# Most time that a graceful stop spends on handing leaders over.
+# Maximum time that a graceful stop spends on transferring leadership.
 # stop-ms: 5000
 
 # --- Memory ---------------------------------------------------------------------------------------------------------------
-# Together they should stay well below what the machine has beside the Java heap (ALMADIA_HEAP_OPTS). On a machine or in a
-# container with less than 2 GiB, memtable-bytes and block-cache-bytes are smaller by default.
+# Keep their sum well below the memory left beside the Java heap (ALMADIA_HEAP_OPTS). With less than 2 GiB in the machine or
+# container, memtable-bytes and block-cache-bytes have smaller defaults.
 
-# Recent entries of all partitions, for readers at the end and followers a little behind.
+# Cache of the recent entries of all partitions, for tailing readers and slightly lagging followers.
 # tail-cache-bytes: 16MiB
 
-# Writes of all partitions that are not yet committed; beyond it producers are told to wait.
+# Limit on the uncommitted writes of all partitions. Above it, producers are throttled.
 # inflight-bytes: 64MiB
 
-# What may wait to be sent to one other broker.
+# Limit of the send queue to each other broker.
 # peer-queue-bytes: 32MiB
 
-# A write buffer of the store.
+# Size of one write buffer of the store.
 # memtable-bytes: 32MiB
 
-# Cache of blocks that the store read.
+# Size of the store's read cache.
 # block-cache-bytes: 64MiB
 
 # --- Threads --------------------------------------------------------------------------------------------------------------
@@ -87,36 +87,36 @@ initial-brokers: 1=127.0.0.1:9401
 # Threads that run Raft groups; 0 means half of the processors.
 # shards: 0
 
-# Threads that read from the store for clients, and reads that may wait for one.
+# Threads that read from the store for clients, and the maximum number of queued reads.
 # read-threads: 4
 # read-queue-max: 1000
 
 # --- Limits ---------------------------------------------------------------------------------------------------------------
 
-# Partitions that the cluster may have.
+# Maximum number of partitions in the cluster.
 # max-partitions: 10000
 
 # Largest batch that a topic may allow.
 # max-batch-bytes: 3MiB
 
-# Producers that each partition remembers, so that what they resend is there once. They are never forgotten: names should stay
-# the same over restarts. At most 20000.
+# Producers that each partition tracks to deduplicate resends. They never expire, so keep producer names stable across
+# restarts. At most 20000.
 # max-producers-per-partition: 10000
 
-# Record ids that each partition of a topic with dedup.window remembers: some 40 bytes of memory each, on every replica. A
-# partition that has as many refuses new ones until the oldest leave the window. At most 300000.
+# Record ids that each partition of a topic with dedup.window tracks. Each takes about 40 bytes of memory on every replica. At
+# the limit, a partition refuses new ids until the oldest leave the window. At most 300000.
 # max-record-ids-per-partition: 200000
 
-# Calls at once on one connection.
+# Maximum number of concurrent calls on one connection.
 # max-calls-per-connection: 1000
 
-# For topics that name none; 0 means 3, or all brokers if there are fewer.
+# Replication factor of topics that specify none; 0 means 3, or all brokers if there are fewer.
 # default-replication-factor: 0
 
-# Bytes a second that this broker reads from its disk for replicas that are behind, all together; 0 means no limit. What is
-# still in memory does not count. An operation with --throttle can lower it while it runs.
+# Total bytes per second that this broker reads from disk for lagging replicas; 0 means no limit. Entries served from memory
+# do not count. An operation with --throttle can lower the rate while it runs.
 # catch-up-rate: 100MiB
 
-# Free space on the disk of the data below which writes are refused; reads go on, and so does what makes room. "auto" is what the
-# store needs to merge its files, and up to 512MiB.
+# Writes are refused when the data disk has less free space than this. Reads and requests that free space still work. "auto"
+# is the space that the store needs for compaction, plus up to 512MiB.
 # disk-reserve-bytes: auto

@@ -9,7 +9,7 @@
 <Configuration status="warn" monitorInterval="30" shutdownHook="disable">
   <Appenders>
     <Console name="text" target="SYSTEM_ERR">
-      <!-- What users send may stand in messages and exceptions: nothing in it moves a terminal's cursor or begins a line. -->
+      <!-- Messages and exceptions may contain user input. Replace characters that could move the cursor or forge a line. -->
       <PatternLayout alwaysWriteExceptions="false"
           pattern="%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX}{UTC} %-5level %c{1} [%t] %replace{%m}{[\p{Cc}\p{Cf}\u2028\u2029]}{?}%notEmpty{ %X}%n%replace{%ex}{[\p{Cc}\p{Cf}\u2028\u2029&amp;&amp;[^\t\n]]|\n(?!\t|Caused by: |$)}{?}"/>
     </Console>
@@ -26,7 +26,7 @@
   </Appenders>
   <Loggers>
     <Logger name="dev.almadia" level="${env:ALMADIA_LOG_LEVEL:-info}"/>
-    <!-- Says with a stack trace that a peer closed its connection in the middle of an answer. -->
+    <!-- Would log a stack trace when a peer closes its connection during a response. -->
     <Logger name="io.grpc.netty" level="error"/>
     <!-- Warns where there is no network card, as in containers. -->
     <Logger name="io.netty.util.internal.MacAddressUtil" level="error"/>

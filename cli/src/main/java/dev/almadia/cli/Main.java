@@ -46,7 +46,7 @@ public final class Main {
           CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING,
           CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST);
 
-  /** What Java puts in the place of letters that it could not read. */
+  /** Java substitutes this for characters that it cannot decode. */
   private static final char UNREADABLE = '\uFFFD';
 
   private static final int NAME_LENGTH_SHOWN = 60;
@@ -69,9 +69,9 @@ public final class Main {
   }
 
   /**
-   * Java remembers the address of a name for 30 s and a name without one for 10 s, gRPC for 30 s
-   * more: for so long a broker that came back at another address was not found. Read once, with the
-   * first name.
+   * Shortens DNS caching, so that a broker with a new address is found quickly. By default Java
+   * caches lookups for 30 s and failures for 10 s, and gRPC adds 30 s. This must run before the
+   * first lookup.
    */
   private static void rememberNamesBriefly() {
     String property = "networkaddress.cache.ttl";
@@ -80,7 +80,7 @@ public final class Main {
     System.setProperty(property, "1");
   }
 
-  /** Libraries have nothing to say to the user of a command; a server logs as it is configured. */
+  /** Silences library logs for client commands. A server logs as configured. */
   private static void quietLogs(String[] args) {
     String command = args.length > 0 ? args[0] : "";
     if (!command.equals("server")) {
@@ -106,8 +106,8 @@ public final class Main {
         console.say(
             String.format(
                 Locale.ROOT,
-                "almadia: '%s' has letters that the encoding of this system, %s, does not know; set"
-                    + " LC_ALL=C.UTF-8",
+                "almadia: '%s' has characters that this system's encoding, %s, cannot"
+                    + " represent; set LC_ALL=C.UTF-8",
                 Errors.oneLine(arg),
                 System.getProperty("sun.jnu.encoding")));
         return ExitCode.USAGE;
@@ -119,7 +119,7 @@ public final class Main {
     return flushed(console, commandLine.execute(args));
   }
 
-  /** Output that was cut short is a failure, whatever else the command has to say. */
+  /** Fails the command if its output was cut short, whatever its own exit code. */
   private static int flushed(Console console, int exitCode) {
     try {
       boolean unused = console.flush();
@@ -218,7 +218,7 @@ public final class Main {
     return ExitCode.FAILED;
   }
 
-  /** A full disk and the like are no defects, wherever they are met. */
+  /** Extracts an I/O failure such as a full disk, which is not reported as a defect. */
   private static @Nullable IOException troubleWithFiles(Exception e) {
     if (e instanceof UncheckedIOException unchecked) {
       return unchecked.getCause();

@@ -23,7 +23,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The root of the command's tree. */
+/** The root of the command tree. */
 @Command(
     name = "almadia",
     description = "Almadia: an event-streaming broker, and the command to run and use it.",

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the command says to bad input: one line, the right exit code, no stack trace, no hang. */
+/** Bad input gives one line and the right exit code, without a stack trace or a hang. */
 @Timeout(60)
 class BadInputTest {
   @TempDir Path folder;
@@ -87,9 +87,12 @@ class BadInputTest {
       String address = "127.0.0.1:" + socket.getLocalPort();
 
       assertOneLine(
-          runAt(address, "topics", "list"), ExitCode.FAILED, "is no Almadia broker", "--server");
+          runAt(address, "topics", "list"),
+          ExitCode.FAILED,
+          "is not an Almadia broker",
+          "--server");
       assertOneLine(
-          runAt(address, "topics", "create", "x"), ExitCode.FAILED, "is no Almadia broker");
+          runAt(address, "topics", "create", "x"), ExitCode.FAILED, "is not an Almadia broker");
       assertThat(runAt(address + "," + cluster.address(), "topics", "list").exitCode()).isZero();
       assertThat(runAt(address + "," + cluster.address(), "topics", "create", "x").exitCode())
           .as("who is no broker has not created it, so the next is asked")

@@ -251,7 +251,7 @@ class CommandTest {
     input = "x\ny\n";
     Run twice = run("produce", "orders", "--record-id", "one");
     assertThat(twice.exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
-    assertThat(twice.err()).contains("line 2 is no record", "{line}");
+    assertThat(twice.err()).contains("line 2 is not a valid record", "{line}");
   }
 
   @Test
@@ -275,7 +275,8 @@ class CommandTest {
     input = "{\"value\":\"good\"}\nno json\n";
     Run run = run("produce", "orders", "--from-json");
     assertThat(run.exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
-    assertThat(run.err()).contains("line 2 is no record", "1 record before it acknowledged;");
+    assertThat(run.err())
+        .contains("line 2 is not a valid record", "1 record before it acknowledged;");
     assertThat(cluster.log.records("orders", 0)).hasSize(1);
   }
 

@@ -48,8 +48,8 @@ class InterruptedWaitTest {
         List<String> lines = err.lines().toList();
         assertThat(lines)
             .containsExactly(
-                "almadia: operations/7 (drain brokers/2) goes on; follow it with: almadia"
-                    + " operations wait operations/7; end it with: almadia operations cancel"
+                "almadia: operations/7 (drain brokers/2) keeps running; follow it with: almadia"
+                    + " operations wait operations/7; cancel it with: almadia operations cancel"
                     + " operations/7");
         assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
         assertThat(process.exitValue()).as("as shells tell a signal").isEqualTo(143);

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands about brokers, replicas and operations: output, what is ordered, exit codes. */
+/** Checks output, requests and exit codes of the commands for brokers, replicas and operations. */
 @Timeout(60)
 class MembershipCommandTest {
   private FakeCluster cluster;
@@ -141,7 +141,8 @@ class MembershipCommandTest {
             logs                 3.0 MiB
             disk free            50.0 GiB of 100.0 GiB
             """);
-    run("brokers describe 9").refuses(ExitCode.NOT_FOUND, "known are 1 2 3", "BROKER_NOT_FOUND");
+    run("brokers describe 9")
+        .refuses(ExitCode.NOT_FOUND, "known brokers: 1 2 3", "BROKER_NOT_FOUND");
   }
 
   @Test
@@ -220,7 +221,7 @@ class MembershipCommandTest {
                 + " NOT_ENOUGH_BROKERS",
             "almadia: operations/7 (drain brokers/2) still runs, of 4, waits for:"
                 + " NOT_ENOUGH_BROKERS 2, LEARNER_BEHIND; follow it with: almadia operations wait"
-                + " operations/7; end it with: almadia operations cancel operations/7");
+                + " operations/7; cancel it with: almadia operations cancel operations/7");
     assertThat(run("operations describe 7").succeeds().out())
         .contains("done          1/4 leaders")
         .contains("topics/orders/partitions/2  LEARNER_BEHIND");
@@ -253,7 +254,8 @@ class MembershipCommandTest {
             operations/7  drain  brokers/2  running  1/4   1.0 MiB of 4.0 MiB  3 m 20 s  2025-11-24T16:00:00Z  LEARNER_BEHIND 2
             """);
     assertThat(run("operations cancel 7 --dry-run").succeeds().err())
-        .contains("plan: cancel operations/7 (drain brokers/2); 1/4 leaders are done and stay so");
+        .contains(
+            "plan: cancel operations/7 (drain brokers/2); 1/4 leaders are done and will not be undone");
     assertThat(membership.orders).isEmpty();
     assertThat(run("operations cancel 7").succeeds().out()).contains("cancelled");
     run("operations cancel 7").refuses(ExitCode.PRECONDITION, "is cancelled already");
@@ -271,7 +273,7 @@ class MembershipCommandTest {
     cli.input = "3\n";
     Cli.Run other = run("brokers decommission 2 --no-wait");
     assertThat(other.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(other.err()).contains("nothing was done: what was typed is not '2'");
+    assertThat(other.err()).contains("nothing was done: you did not type '2'");
     assertThat(membership.orders).isEmpty();
 
     cli.input = "2\n";
@@ -331,19 +333,21 @@ class MembershipCommandTest {
   void movesThatCannotBeMeantAreRefused(@TempDir Path folder) throws Exception {
     run("partitions move").refuses(ExitCode.USAGE, "nothing to move");
     run("partitions move orders/3").refuses(ExitCode.USAGE, "1 partitions and 0 --to");
-    run("partitions move orders --to 1").refuses(ExitCode.USAGE, "'orders' is no partition");
-    run("partitions move orders/x --to 1").refuses(ExitCode.USAGE, "'orders/x' is no partition");
-    run("partitions move orders/3 --to 1,,2").refuses(ExitCode.USAGE, "'1,,2' are no broker ids");
+    run("partitions move orders --to 1").refuses(ExitCode.USAGE, "'orders' is not a partition");
+    run("partitions move orders/x --to 1").refuses(ExitCode.USAGE, "'orders/x' is not a partition");
+    run("partitions move orders/3 --to 1,,2")
+        .refuses(ExitCode.USAGE, "'1,,2' is not a list of broker ids");
     run("partitions move orders/3 --to 1,1").refuses(ExitCode.USAGE, "broker 1 is named twice");
-    run("partitions move orders/3 --to 0").refuses(ExitCode.USAGE, "'0' are no broker ids");
-    run("partitions move orders/3 --to 65536").refuses(ExitCode.USAGE, "no broker ids");
-    run("partitions move orders/3 --to 1 --throttle fast").refuses(ExitCode.USAGE, "is no size");
+    run("partitions move orders/3 --to 0")
+        .refuses(ExitCode.USAGE, "'0' is not a list of broker ids");
+    run("partitions move orders/3 --to 65536").refuses(ExitCode.USAGE, "not a list of broker ids");
+    run("partitions move orders/3 --to 1 --throttle fast").refuses(ExitCode.USAGE, "is not a size");
     run("partitions move orders/3 --to 1 --wait --no-wait").refuses(ExitCode.USAGE, "--no-wait");
     Path file = folder.resolve("plan.json");
     run("partitions move --plan " + file).refuses(ExitCode.FAILED, "there is no file");
     for (String[] bad :
         new String[][] {
-          {"{", "is no JSON"},
+          {"{", "is not JSON"},
           {"{}", "has no list 'plan' or 'moves'"},
           {"[]", "has no moves"},
           {"[{\"topic\":\"orders\"}]", "move 1 needs topic, partition and brokerIds"},
@@ -439,7 +443,7 @@ class MembershipCommandTest {
         .contains("reducing the replicas of topic 'orders' from 3 to 1 needs --yes");
     run("topics alter orders --replication-factor 1 --yes --no-wait").succeeds();
     run("topics alter orders --replication-factor 2 --label a=b")
-        .refuses(ExitCode.USAGE, "--replication-factor is a command of its own");
+        .refuses(ExitCode.USAGE, "--replication-factor must be changed alone");
     run("topics alter nosuch --replication-factor 2").refuses(ExitCode.NOT_FOUND, "nosuch");
     assertThat(membership.orders)
         .extracting(order -> ((ChangeReplicationFactorRequest) order).getReplicationFactor())
@@ -538,7 +542,7 @@ class MembershipCommandTest {
         .hasValue(
             "2025-11-24T16:00:00Z  LEADER_CHANGED      topics/orders/partitions/1  broker 2 leads"
                 + " (term 8)");
-    assertThat(all.err()).isEqualTo("5 events were left out here: too slow a reader\n");
+    assertThat(all.err()).isEqualTo("5 events were left out here: the reader was too slow\n");
     assertThat(run("cluster watch -n 2 --type leader_changed -o jsonl").succeeds().out().lines())
         .hasSize(2)
         .allMatch(line -> line.contains("\"type\":\"LEADER_CHANGED\""));

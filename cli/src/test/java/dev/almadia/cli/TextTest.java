@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Everything that is text in and text out. */
+/** Checks text formatting, and that every error code is explained. */
 class TextTest {
   @Test
   void timesAndSizes() {
@@ -35,7 +35,7 @@ class TextTest {
     assertThat(Units.size("64KiB")).isEqualTo(65_536);
     assertThat(Units.size("1MB")).isEqualTo(1_000_000);
     assertThatThrownBy(() -> Units.time("10")).hasMessageContaining("10s");
-    assertThatThrownBy(() -> Units.size("-1")).hasMessageContaining("no size");
+    assertThatThrownBy(() -> Units.size("-1")).hasMessageContaining("not a size");
     assertThat(Units.bytes(1_536)).isEqualTo("1.5 KiB");
   }
 
@@ -87,8 +87,7 @@ class TextTest {
   @Test
   void everyHealthFindingIsExplained() throws Exception {
     List<String> codes = new ArrayList<>();
-    for (String text :
-        ClassLiterals.textsOf("/dev/almadia/broker/server/control/HealthCheck.class")) {
+    for (String text : ClassLiterals.textsOf("/dev/almadia/broker/cluster/HealthCheck.class")) {
       if (text.matches("[A-Z]+(_[A-Z]+)+")) {
         codes.add(text);
       }
@@ -100,7 +99,7 @@ class TextTest {
   @Test
   void everythingThatAnOperationWaitsForIsExplained() throws Exception {
     List<String> codes = new ArrayList<>();
-    for (String text : ClassLiterals.textsOf("/dev/almadia/broker/core/cluster/Blockers.class")) {
+    for (String text : ClassLiterals.textsOf("/dev/almadia/broker/cluster/core/Blockers.class")) {
       if (text.matches("[A-Z]+(_[A-Z]+)+")) {
         codes.add(text);
       }

@@ -4,10 +4,12 @@ package dev.almadia.cli.bench;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Commands that measure. */
+/** The {@code bench} commands. */
 @Command(
     name = "bench",
-    description = "Measure throughput, latency, and gaps; check what a cluster answers under load.",
+    description =
+        "Measure throughput, latency and availability gaps, and check a cluster's"
+            + " responses under load.",
     footerHeading = "Examples:%n",
     footer = {
       "  almadia bench produce --topic load --create --partitions 16 --duration 10s",

@@ -35,15 +35,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Many consumer groups that commit regularly, each a little later than the one before, as in a
- * cluster with many applications. A commit is late from when it was due. At the end all committed
- * offsets are read back.
+ * Measures offset commits of many consumer groups. The groups commit periodically and staggered, as
+ * in a cluster with many applications. Latency counts from a commit's scheduled time. All committed
+ * offsets are read back at the end.
  */
 @Command(
     name = "commits",
     description = {
-      "Have many consumer groups commit at a fixed pace, report how long that takes, and check that"
-          + " no committed offset is lost. Goes on when brokers die: name several in --server."
+      "Commit offsets for many consumer groups at a fixed rate, report the latency,"
+          + " and check that no committed offset is lost. To survive broker failures, list"
+          + " several in --server."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -66,10 +67,10 @@ final class BenchCommitsCommand implements Callable<Integer> {
       names = "--topic",
       required = true,
       paramLabel = "TOPIC",
-      description = "Topic whose partitions the groups read; some records are written to it")
+      description = "Topic that the groups commit offsets for; some records are written to it")
   private String topic;
 
-  @Option(names = "--groups", paramLabel = "N", description = "Groups (default 1000)")
+  @Option(names = "--groups", paramLabel = "N", description = "Number of groups (default 1000)")
   private int groups = 1_000;
 
   @Option(
@@ -83,7 +84,7 @@ final class BenchCommitsCommand implements Callable<Integer> {
       names = "--duration",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "How long (default 30s)")
+      description = "Length of the run (default 30s)")
   private Duration duration = Duration.ofSeconds(30);
 
   @Option(

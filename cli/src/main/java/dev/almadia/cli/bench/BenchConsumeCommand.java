@@ -34,17 +34,17 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Reads as fast as it can, what is there or what comes.
+ * Measures read throughput, for existing or for new records.
  *
- * <p>A record counts when {@link Subscription#poll} has given it to this process: sent, its
- * checksum checked, inflated and parsed, as any program in Java gets it. Nothing is done with it.
+ * <p>A record counts when {@link Subscription#poll} returns it: received, checksummed, decompressed
+ * and parsed, as for any Java program. It is then discarded.
  */
 @Command(
     name = "consume",
     description = {
-      "Read as fast as possible, without groups, and measure throughput. Records are parsed, as for"
-          + " any program, and dropped.",
-      "From the end it reads what others write meanwhile; else what is there when it begins, once."
+      "Read as fast as possible, without a consumer group, and measure throughput."
+          + " Records are parsed and then discarded.",
+      "With --from end it reads new records. Otherwise it reads the existing records once."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -73,20 +73,20 @@ final class BenchConsumeCommand implements Callable<Integer> {
       description = "start, end (default), or an offset, the same in all partitions")
   private String from = END;
 
-  @Option(names = "--records", paramLabel = "N", description = "End after so many")
+  @Option(names = "--records", paramLabel = "N", description = "Stop after this many records")
   private long records;
 
   @Option(
       names = "--consumers",
       paramLabel = "N",
-      description = "Connections, which share the partitions (default 1)")
+      description = "Number of connections that share the partitions (default 1)")
   private int consumers = 1;
 
   @Option(
       names = "--max-staleness",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "Read from replicas of the brokers in use, if they are not older")
+      description = "Read from followers on the connected brokers if they are at most this stale")
   private @Nullable Duration maxStaleness;
 
   BenchConsumeCommand(Console console) {

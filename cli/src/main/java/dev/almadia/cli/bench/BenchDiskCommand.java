@@ -26,18 +26,17 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Measures what a disk takes for a synced append, which is what each synced record waits for.
+ * Measures the latency of a synced append, which every synced record waits for.
  *
- * <p>Twice, as a broker's journal does it: to a file that grows, where each sync writes the size
- * too, and over a file that was written before. A broker that is new has the first kind, later most
- * are of the second.
+ * <p>It measures both cases of a broker's journal: a growing file, where each sync also writes the
+ * size, and an overwritten file. A new broker has growing files; later most are overwritten.
  */
 @Command(
     name = "disk",
     description = {
-      "Append and sync (fdatasync) in a directory, one after the other, and measure how long that"
-          + " takes: what a synced write waits for on that disk. Needs no broker.",
-      "Removes its file; needs up to 64 MiB."
+      "Measure the latency of sequential appends with fdatasync in a directory. Every"
+          + " synced write on that disk waits this long. Needs no broker.",
+      "Needs up to 64 MiB, and deletes its file afterwards."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -59,21 +58,21 @@ final class BenchDiskCommand implements Callable<Integer> {
       names = "--dir",
       required = true,
       paramLabel = "DIR",
-      description = "Directory on the disk that is to be measured")
+      description = "Directory on the disk to measure")
   private Path directory;
 
   @Option(
       names = "--bytes",
       paramLabel = "SIZE",
       converter = Units.SizeConverter.class,
-      description = "Bytes of an append (default 4KiB)")
+      description = "Size of each append (default 4KiB)")
   private long bytes = 4 << 10;
 
   @Option(
       names = "--duration",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "How long for each of the two kinds (default 5s)")
+      description = "Length of each run: growing file, overwritten file (default 5s)")
   private Duration duration = Duration.ofSeconds(5);
 
   private final JsonArray list = new JsonArray();

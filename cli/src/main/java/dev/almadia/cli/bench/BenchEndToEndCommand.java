@@ -36,16 +36,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Measures how long a record takes from when it was due until a subscriber has it.
+ * Measures the latency from a record's scheduled send time until a subscriber receives it.
  *
- * <p>The load is open. Each record says when it was due, by the clock of this process, which reads
- * it too; a mark tells records of this run from all others.
+ * <p>The load is open-loop. Each record carries its scheduled time by the clock of this process,
+ * which also reads it. A marker identifies the records of this run.
  */
 @Command(
     name = "e2e",
     description = {
-      "Write at a fixed rate, read it at the same time, and report how long records take from when"
-          + " they were due until a subscriber has them."
+      "Produce at a fixed rate while consuming, and report the latency from each"
+          + " record's scheduled send time until a subscriber receives it."
     },
     footerHeading = "Examples:%n",
     footer = {

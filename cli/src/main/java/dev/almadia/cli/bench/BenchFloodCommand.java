@@ -25,19 +25,20 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Measures what one connection that floods costs all others.
+ * Measures how one flooding connection affects all others.
  *
- * <p>The others write at a steady rate the whole time; the load is open, so a stall is seen in
- * full. Windows without and with the flood take turns, so that whatever else the machine does is in
- * both. What is due in the first second after a change counts for neither.
+ * <p>The others write at a steady rate throughout. The load is open-loop, so stalls count in full.
+ * Windows with and without the flood alternate, so background noise affects both. Records scheduled
+ * in the first second after a switch are not counted.
  */
 @Command(
     name = "flood",
     description = {
-      "Write a little on many connections, with and without one more that floods, in turns, and"
-          + " compare latencies.",
-      "The one that floods sends the biggest batches that its topic takes, as fast as it can and"
-          + " never reads an answer. Exit code 7 if writes of the others failed."
+      "Produce lightly on many connections, and compare their latency with and"
+          + " without one flooding connection, in alternating windows.",
+      "The flooding connection sends the largest batches that its topic accepts, as"
+          + " fast as it can, and never reads a response. Exit code 7 if writes on the"
+          + " other connections failed."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -57,31 +58,35 @@ final class BenchFloodCommand implements Callable<Integer> {
   private final Console console;
   @Mixin private GlobalOptions global;
 
-  @Option(names = "--topic", required = true, paramLabel = "TOPIC", description = "Topic to write")
+  @Option(
+      names = "--topic",
+      required = true,
+      paramLabel = "TOPIC",
+      description = "Topic to write to")
   private String topic;
 
   @Option(
       names = "--flood-topic",
       paramLabel = "TOPIC",
-      description = "Topic that is flooded (default: the same)")
+      description = "Topic to flood (default: --topic)")
   private String floodTopic;
 
   @Option(
       names = "--connections",
       paramLabel = "N",
-      description = "Connections that write a little (default 199)")
+      description = "Number of lightly loaded connections (default 199)")
   private int connections = 199;
 
   @Option(
       names = "--rate",
       paramLabel = "N",
-      description = "Records/s of all of them together, 1 KiB each (default 200)")
+      description = "Total records/s of these connections, 1 KiB each (default 200)")
   private int rate = 200;
 
   @Option(
       names = "--streams",
       paramLabel = "N",
-      description = "Streams on the connection that floods (default 8)")
+      description = "Streams on the flooding connection (default 8)")
   private int streams = 8;
 
   @Option(
@@ -102,7 +107,7 @@ final class BenchFloodCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
       description =
-          "Load before the first window (default 10s), and half as long again with the flood")
+          "Warm-up before the first window (default 10s), plus half as long with the flood")
   private Duration warm = Duration.ofSeconds(10);
 
   private final LightProducers.Seen uncounted = new LightProducers.Seen(null);

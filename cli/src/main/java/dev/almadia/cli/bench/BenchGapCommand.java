@@ -33,16 +33,17 @@ import picocli.CommandLine.Option;
 /**
  * Measures the longest time in which a partition acknowledged nothing.
  *
- * <p>The load is open: a record is due every 1/rate seconds whether or not earlier ones were
- * answered. Each is its own batch over the unary call with a short deadline. One that fails is not
- * repeated, the next one goes to the next broker: that is how soon a client that retries would be
- * served again, and keeps an outage from being followed by a burst that is part of no workload.
+ * <p>The load is open-loop: a record is due every 1/rate seconds, whether or not earlier ones were
+ * answered. Each record is one unary call with a short deadline. A failed record is not retried,
+ * and the next one goes to the next broker. This shows how soon a retrying client would be served,
+ * without an artificial burst after the outage.
  */
 @Command(
     name = "gap",
     description = {
-      "Send small batches at a fixed rate and report the longest gap between two acknowledged"
-          + " writes of a partition. Goes on when brokers die: name several in --server."
+      "Send small batches at a fixed rate and report the longest gap between two"
+          + " acknowledged writes of a partition. To survive broker failures, list several"
+          + " in --server."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -58,14 +59,18 @@ final class BenchGapCommand implements Callable<Integer> {
   private final Console console;
   @Mixin private GlobalOptions global;
 
-  @Option(names = "--topic", required = true, paramLabel = "TOPIC", description = "Topic to write")
+  @Option(
+      names = "--topic",
+      required = true,
+      paramLabel = "TOPIC",
+      description = "Topic to write to")
   private String topic;
 
   @Option(
       names = {"-p", "--partition"},
       split = ",",
       paramLabel = "N",
-      description = "Only these (default: all, in turn)")
+      description = "Only these partitions (default: all, round-robin)")
   private List<Integer> partitions = new ArrayList<>();
 
   @Option(names = "--rate", paramLabel = "N", description = "Records/s (default 1000)")
@@ -75,7 +80,7 @@ final class BenchGapCommand implements Callable<Integer> {
       names = "--duration",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "How long (default 10s)")
+      description = "Length of the run (default 10s)")
   private Duration duration = Duration.ofSeconds(10);
 
   @Option(

@@ -24,15 +24,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Measures the way to each broker and back: one call after the other that a broker answers from
- * memory, over one connection.
+ * Measures the round-trip time to each broker. It makes sequential calls on one connection, which
+ * the broker answers from memory.
  */
 @Command(
     name = "network",
     description = {
-      "Call each broker of the cluster, one call after the other, and measure how long the way there"
-          + " and back takes. The call reads and writes nothing.",
-      "For throughput see bench produce and consume: no call takes bytes only to drop them."
+      "Measure the round-trip time to each broker with sequential calls that read and"
+          + " write nothing.",
+      "To measure throughput, use bench produce and bench consume: the API has no"
+          + " call that discards bytes."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -52,7 +53,7 @@ final class BenchNetworkCommand implements Callable<Integer> {
       names = "--duration",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "How long for each broker (default 2s)")
+      description = "Length of the run for each broker (default 2s)")
   private Duration duration = Duration.ofSeconds(2);
 
   BenchNetworkCommand(Console console) {

@@ -31,19 +31,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Produces as much, or as evenly, as asked, and measures.
+ * Measures produce throughput and latency, at full speed or at a fixed rate.
  *
- * <p>Batches are made once and sent many times, so that this process is not what is measured; or
- * the client gets records one by one, as from any program. With a rate the load is open: latency
- * counts from the moment at which something should have been sent, so a stall of the broker is seen
- * in full and not left out with what it delayed.
+ * <p>Batches are built once and sent many times, so that this process is not the bottleneck. With
+ * {@code --single} the client gets records one by one instead. With a rate the load is open-loop:
+ * latency counts from the scheduled send time, which avoids coordinated omission.
  */
 @Command(
     name = "produce",
     description = {
       "Produce random records and measure throughput and latency (from sending to the"
           + " acknowledgement of each batch).",
-      "With --rate the load is open: latency counts from when a batch was due."
+      "With --rate the load is open-loop: latency counts from a batch's scheduled send time."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -78,8 +77,8 @@ final class BenchProduceCommand implements Callable<Integer> {
   @Option(
       names = "--single",
       description =
-          "Give the client records one by one, as programs do, so that it makes the batches."
-              + " Else they are made once and sent many times, which costs little here")
+          "Pass records to the client one by one and let it batch them, as applications"
+              + " do. By default batches are built once and reused, which takes less CPU")
   private boolean single;
 
   @Option(
@@ -89,32 +88,35 @@ final class BenchProduceCommand implements Callable<Integer> {
       description = "With --single: how long a batch waits for more records (default 5ms)")
   private @Nullable Duration linger;
 
-  @Option(names = "--records", paramLabel = "N", description = "How many, instead of --duration")
+  @Option(
+      names = "--records",
+      paramLabel = "N",
+      description = "Number of records to send, instead of --duration")
   private long records;
 
-  @Option(names = "--producers", paramLabel = "N", description = "Streams (default 1)")
+  @Option(
+      names = "--producers",
+      paramLabel = "N",
+      description = "Number of producer streams (default 1)")
   private int producers = 1;
 
-  @Option(names = "--rate", paramLabel = "N", description = "Records/s of all streams together")
+  @Option(names = "--rate", paramLabel = "N", description = "Total records/s of all streams")
   private long rate;
 
   @Option(
       names = "--burst",
       paramLabel = "N",
-      description =
-          "With --rate: so many are due at once on each stream, then none until the next N are"
-              + " (default 1)")
+      description = "With --rate: send records in bursts of N on each stream (default 1)")
   private long burst = 1;
 
   @Option(
       names = "--direct",
-      description =
-          "Straight to the brokers that lead the partitions (--idempotent does it anyway)")
+      description = "Send directly to the partition leaders (implied by --idempotent)")
   private boolean direct;
 
   @Option(
       names = "--idempotent",
-      description = "Number the records of each producer, so that each is stored once")
+      description = "Use sequence numbers, so that each record is stored once")
   private boolean idempotent;
 
   private final AtomicLong sendsBegun = new AtomicLong();
@@ -180,7 +182,7 @@ final class BenchProduceCommand implements Callable<Integer> {
       throw CliException.usage("--burst needs a --rate, as in --rate 1000");
     }
     if (linger != null && !single) {
-      throw CliException.usage("--linger is for --single: batches that are made do not wait");
+      throw CliException.usage("--linger is for --single: prebuilt batches do not wait");
     }
   }
 

@@ -20,9 +20,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Processor time of this process and of the brokers, per megabyte of a load. Brokers tell theirs
- * with their metrics; one whose HTTP port is off or cannot be reached from here is left out. One
- * thread.
+ * Measures the CPU time of this process and of the brokers per megabyte of load. Broker figures
+ * come from their metrics; a broker whose HTTP port is off or unreachable is omitted. One thread.
  */
 final class CpuUsage {
   private static final String METRIC = "process_cpu_time_ns_total";

@@ -22,8 +22,8 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A client as bad as the protocol lets it be: on one connection, several streams write big batches
- * as fast as the transport takes them, and nobody ever reads an answer.
+ * The worst client that the protocol allows. Several streams on one connection write large batches
+ * as fast as the transport accepts them, and never read a response.
  */
 final class Flooder implements AutoCloseable {
   private static final int RECORD_BYTES = 1 << 20;

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** How long things took, and the percentiles of it. Any thread. */
+/** A latency histogram with percentiles. Any thread. */
 final class Latencies {
   private static final long MICROS_MAX = TimeUnit.MINUTES.toMicros(10);
   private static final double[] SHOWN = {50, 90, 99, 99.9, 100};
@@ -25,7 +25,7 @@ final class Latencies {
     micros.recordValue(Math.max(0, Math.min(MICROS_MAX, TimeUnit.NANOSECONDS.toMicros(nanos))));
   }
 
-  /** How many there are. */
+  /** The number of recorded values. */
   long count() {
     return micros.getTotalCount();
   }

@@ -22,14 +22,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Many connections, each of which writes a little. Every second one uses unary calls, the others a
- * stream; they start at all brokers in turn. Nothing is sent twice, so that what fails is seen.
+ * Produces at a low rate on many connections, spread across all brokers. Half use unary calls, the
+ * others a stream. Nothing is retried, so every failure is visible.
  */
 final class LightProducers implements AutoCloseable {
   private static final int CONNECTING_MAX = 4;
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  /** What was seen of the writes that were due in some time. Any thread. */
+  /** The results of the writes scheduled in one window. Any thread. */
   static final class Seen {
     private final @Nullable Seen total;
     private final Latencies latencies = new Latencies();

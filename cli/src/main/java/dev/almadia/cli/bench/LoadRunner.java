@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * Runs the threads of a load and watches them: progress, intervals, and processor time from the end
- * of the warm-up on. One thread.
+ * Runs the threads of a load, and tracks progress, intervals, and CPU time after the warm-up. One
+ * thread.
  *
- * <p>It collects garbage before the warm-up ends: else the first collection, which has all that the
- * start of this process left to move, stops the load for up to 70 ms in the time that counts. Of a
- * run of five seconds that alone is the slowest percent.
+ * <p>It collects garbage before the warm-up ends. Otherwise the first collection would move all
+ * start-up objects and pause the measured load for up to 70 ms. In a five-second run that pause
+ * alone would set the p99.
  */
 final class LoadRunner {
   private static final int LOOK_MS = 100;

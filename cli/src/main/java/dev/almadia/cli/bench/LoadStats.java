@@ -19,9 +19,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a load did. What was done or due in the warm-up is in no figure but {@link #allRecords} and
- * {@link #allBytes}; failures always count. Any thread, but for intervals: those belong to the
- * thread that watches the load.
+ * Statistics of a load. The warm-up counts only in {@link #allRecords} and {@link #allBytes};
+ * failures always count. Any thread, except that intervals belong to the thread that watches the
+ * load.
  */
 final class LoadStats {
   private record Interval(double endSeconds, double records, double megabytes, Latencies took) {}

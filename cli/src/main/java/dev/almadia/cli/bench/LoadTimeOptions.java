@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** How long a load runs, and what of it counts. Filled in by picocli. */
+/** Options for a load's duration, warm-up and reporting interval. Filled in by picocli. */
 final class LoadTimeOptions {
   private static final Duration USUAL = Duration.ofSeconds(10);
 
@@ -18,21 +18,21 @@ final class LoadTimeOptions {
       names = "--duration",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "How long (default 10s)")
+      description = "Length of the run (default 10s)")
   @Nullable Duration duration;
 
   @Option(
       names = "--warmup",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "Load before that, which no figure counts (default 0s)")
+      description = "Warm-up before the measurement (default 0s)")
   Duration warmup = Duration.ZERO;
 
   @Option(
       names = "--interval",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "Figures of each such interval besides")
+      description = "Also report statistics at this interval")
   @Nullable Duration interval;
 
   /**

@@ -11,16 +11,26 @@ import picocli.CommandLine.Option;
 /** The topic that a load writes to. Filled in by picocli. */
 @SuppressWarnings("NullAway.Init")
 final class LoadTopicOptions {
-  @Option(names = "--topic", required = true, paramLabel = "TOPIC", description = "Topic to write")
+  @Option(
+      names = "--topic",
+      required = true,
+      paramLabel = "TOPIC",
+      description = "Topic to write to")
   String name;
 
   @Option(names = "--create", description = "Create the topic if it does not exist")
   private boolean create;
 
-  @Option(names = "--partitions", paramLabel = "N", description = "For --create (default 1)")
+  @Option(
+      names = "--partitions",
+      paramLabel = "N",
+      description = "With --create: number of partitions (default 1)")
   private int partitions = 1;
 
-  @Option(names = "--replication-factor", paramLabel = "N", description = "For --create")
+  @Option(
+      names = "--replication-factor",
+      paramLabel = "N",
+      description = "With --create: replicas of each partition")
   private int replicationFactor;
 
   /** Makes it if that is wanted. Returns how many partitions it has. */

@@ -22,7 +22,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands that say what a broker is to do. */
+/** Commands that change a broker's state: drain, decommission, undrain and recommission. */
 final class BrokerStateCommands {
   private BrokerStateCommands() {}
 
@@ -30,9 +30,9 @@ final class BrokerStateCommands {
   @Command(
       name = "drain",
       description = {
-        "Move all leaders off a broker and keep them off, so that it can be stopped without anybody"
-            + " noticing. It keeps its replicas.",
-        "Exit code 0 when it leads nothing any more; 'undrain' lets it lead again."
+        "Move all leaders off a broker and keep them off, so that it can be stopped"
+            + " without affecting clients. It keeps its replicas.",
+        "Exit code 0 once it leads no partition; 'undrain' lets it lead again."
       },
       footerHeading = "Examples:%n",
       footer = {
@@ -47,7 +47,7 @@ final class BrokerStateCommands {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;
 
-    @Parameters(paramLabel = "BROKER", description = "Its id")
+    @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
 
     Drain(Console console) {
@@ -81,8 +81,9 @@ final class BrokerStateCommands {
   @Command(
       name = "decommission",
       description = {
-        "Move everything off a broker and forget it. Then it can be stopped and its disk be wiped.",
-        "'recommission' keeps it, as long as this has not ended."
+        "Move everything off a broker and remove it from the cluster. You can then stop"
+            + " it and wipe its disk.",
+        "'recommission' cancels this while it is still running."
       },
       footerHeading = "Examples:%n",
       footer = {
@@ -98,10 +99,10 @@ final class BrokerStateCommands {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;
 
-    @Parameters(paramLabel = "BROKER", description = "Its id")
+    @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
 
-    @Option(names = "--yes", description = "Do not ask")
+    @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
     Decommission(Console console) {
@@ -134,7 +135,7 @@ final class BrokerStateCommands {
       if (!yes) {
         Confirmation.ask(
             console,
-            "This moves everything off broker " + brokerId + " and forgets it.",
+            "This moves everything off broker " + brokerId + " and removes it from the cluster.",
             String.valueOf(brokerId),
             "decommissioning broker " + brokerId + " needs --yes");
       }
@@ -153,7 +154,7 @@ final class BrokerStateCommands {
     @Mixin private GlobalOptions global;
     @Mixin private DryRunOption planned;
 
-    @Parameters(paramLabel = "BROKER", description = "Its id")
+    @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
 
     Undrain(Console console) {
@@ -175,7 +176,8 @@ final class BrokerStateCommands {
   @Command(
       name = "recommission",
       description =
-          "Keep a broker that was to be decommissioned; what has moved stays where it is.",
+          "Cancel the decommissioning of a broker. Replicas that have already moved do"
+              + " not move back.",
       footerHeading = "Examples:%n",
       footer = {"  almadia brokers recommission 5", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -184,7 +186,7 @@ final class BrokerStateCommands {
     @Mixin private GlobalOptions global;
     @Mixin private DryRunOption planned;
 
-    @Parameters(paramLabel = "BROKER", description = "Its id")
+    @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
 
     Recommission(Console console) {

@@ -22,7 +22,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands about brokers. */
+/** The {@code brokers} commands. */
 @Command(
     name = "brokers",
     description = "List, drain and decommission the brokers of the cluster.",
@@ -85,7 +85,7 @@ public final class BrokersCommand {
   /** Describes one. */
   @Command(
       name = "describe",
-      description = "Describe a broker: addresses, what it is to do, what it carries, its disk.",
+      description = "Describe a broker: addresses, state, load and disk.",
       footerHeading = "Examples:%n",
       footer = {"  almadia brokers describe 2", "  almadia brokers describe 2 -o yaml", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -93,7 +93,7 @@ public final class BrokersCommand {
     private final Console console;
     @Mixin private GlobalOptions global;
 
-    @Parameters(paramLabel = "BROKER", description = "Its id")
+    @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
 
     Describe(Console console) {
@@ -126,12 +126,12 @@ public final class BrokersCommand {
         ExitCode.NOT_FOUND,
         "there is no broker "
             + brokerId
-            + "; known are "
+            + "; known brokers: "
             + OperationView.brokers(brokers.stream().map(Broker::getBrokerId).toList())
             + "; reason=BROKER_NOT_FOUND see: almadia explain BROKER_NOT_FOUND");
   }
 
-  /** What it is to do, in lower case; {@code -} if the server does not say. */
+  /** The broker's state in lower case; {@code -} if the server does not report it. */
   public static String state(BrokerState state) {
     return switch (state) {
       case BROKER_STATE_ACTIVE, BROKER_STATE_DRAINING, BROKER_STATE_DECOMMISSIONING ->

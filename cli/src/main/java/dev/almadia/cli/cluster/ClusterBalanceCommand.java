@@ -20,12 +20,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Commands about balance. */
+/** The {@code cluster balance} commands. */
 @Command(
     name = "balance",
     description = {
-      "Say how evenly replicas and leaders are spread, and even them out.",
-      "Leaders go back to the brokers that are meant to lead by themselves, unless that is paused."
+      "Show how evenly replicas and leaders are spread, and rebalance them.",
+      "Leadership returns to the preferred leaders automatically, unless balancing is" + " paused."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -92,7 +92,7 @@ final class ClusterBalanceCommand {
   /** Describes it. */
   @Command(
       name = "status",
-      description = "Say what each broker carries, and whether leaders are balanced.",
+      description = "Show each broker's load, and whether leaders are balanced.",
       footerHeading = "Examples:%n",
       footer = {"  almadia cluster balance status", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -116,7 +116,7 @@ final class ClusterBalanceCommand {
   /** Pauses it. */
   @Command(
       name = "pause",
-      description = "Stop moving leaders, and replicas off full disks, until 'resume'.",
+      description = "Pause leader balancing and automatic moves off full disks, until 'resume'.",
       footerHeading = "Examples:%n",
       footer = {"  almadia cluster balance pause", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -138,7 +138,7 @@ final class ClusterBalanceCommand {
   /** Resumes it. */
   @Command(
       name = "resume",
-      description = "Move leaders back to the brokers that are meant to lead, in the background.",
+      description = "Resume moving leadership to the preferred leaders in the background.",
       footerHeading = "Examples:%n",
       footer = {"  almadia cluster balance resume", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -160,7 +160,7 @@ final class ClusterBalanceCommand {
   /** Moves replicas. */
   @Command(
       name = "run",
-      description = "Even out replicas over brokers and zones, by moving as few as it takes.",
+      description = "Balance replicas across brokers and zones with as few moves as possible.",
       footerHeading = "Examples:%n",
       footer = {
         "  almadia cluster balance run --dry-run",

@@ -26,10 +26,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Commands about the cluster. */
+/** The {@code cluster} commands. */
 @Command(
     name = "cluster",
-    description = "Describe the cluster, say whether all is well, watch, balance and upgrade it.",
+    description = "Describe, check, watch, balance and upgrade the cluster.",
     footerHeading = "Examples:%n",
     footer = {
       "  almadia cluster info",
@@ -100,7 +100,7 @@ public final class ClusterCommand {
       return Units.count(topics.size())
           + " with "
           + Units.count(partitions, "partition")
-          + (own > 0 ? "; " + own + " more partitions are the cluster's own" : "");
+          + (own > 0 ? "; " + own + " more partitions are internal" : "");
     }
   }
 
@@ -108,7 +108,7 @@ public final class ClusterCommand {
   @Command(
       name = "health",
       description = {
-        "Say whether all is well, and if not, what is wrong and what to do.",
+        "Check the cluster's health, and show each problem with its remedy.",
         "Exit code 0 if healthy, 10 if not, 6 if no broker answers."
       },
       footerHeading = "Examples:%n",
@@ -128,7 +128,7 @@ public final class ClusterCommand {
 
     @Option(
         names = "--wait",
-        description = "Wait until healthy, at most --timeout (then default 60s)")
+        description = "Wait until the cluster is healthy, up to --timeout (default here: 60s)")
     private boolean wait;
 
     private String waitsFor = "";

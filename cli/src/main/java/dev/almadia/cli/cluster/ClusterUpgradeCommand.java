@@ -17,13 +17,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Commands about the upgrade to a newer version. */
+/** The {@code cluster upgrade} commands. */
 @Command(
     name = "upgrade",
     description = {
-      "Say how far an upgrade of the brokers is, and finish it.",
-      "Brokers are replaced one by one. Until the upgrade is finished each can go back to the"
-          + " version before."
+      "Show the progress of a rolling upgrade, and finish it.",
+      "Brokers are upgraded one by one. Each can be rolled back until the upgrade is" + " finished."
     },
     footerHeading = "Examples:%n",
     footer = {"  almadia cluster upgrade status", "  almadia cluster upgrade finish --dry-run", ""},
@@ -61,8 +60,7 @@ final class ClusterUpgradeCommand {
     return upgrade.getBehindBrokerIdsCount() == 0
         ? "all brokers run "
             + version
-            + " or later; when you are sure that none has to go back: almadia cluster upgrade"
-            + " finish"
+            + " or later; once you need no rollback, run: almadia cluster upgrade finish"
         : "still to be upgraded to "
             + version
             + ": "
@@ -101,8 +99,8 @@ final class ClusterUpgradeCommand {
   @Command(
       name = "finish",
       description = {
-        "Let the cluster use what the new version brought, once all brokers run it.",
-        "From then on no broker can go back to an older version."
+        "Enable the features of the new version, once all brokers run it.",
+        "After that, no broker can be rolled back to an older version."
       },
       footerHeading = "Examples:%n",
       footer = {
@@ -116,7 +114,7 @@ final class ClusterUpgradeCommand {
     @Mixin private GlobalOptions global;
     @Mixin private DryRunOption planned;
 
-    @Option(names = "--yes", description = "Do not ask")
+    @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
     Finish(Console console) {
@@ -140,7 +138,7 @@ final class ClusterUpgradeCommand {
         if (!yes) {
           Confirmation.ask(
               console,
-              "Brokers older than " + version + " are refused from then on, for good.",
+              "Brokers older than " + version + " will be refused permanently.",
               version,
               "finishing the upgrade to " + version + " cannot be undone and needs --yes");
         }

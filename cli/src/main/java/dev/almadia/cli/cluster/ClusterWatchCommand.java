@@ -22,14 +22,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Follows what happens. */
+/** Prints cluster events as they happen. */
 @Command(
     name = "watch",
     description = {
-      "Show what happens in the cluster, one line each, until Ctrl-C: elections, brokers that come"
-          + " and go, moves, drains.",
-      "It is what one broker learns, in its order; if that broker is lost, the next is watched and"
-          + " a line says that there is a gap."
+      "Print cluster events, one per line, until Ctrl-C: elections, brokers joining"
+          + " and leaving, moves, drains.",
+      "Events come in the order in which one broker sees them. If that broker fails,"
+          + " the command switches to the next and reports a gap."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -53,13 +53,13 @@ final class ClusterWatchCommand implements Callable<Integer> {
       names = "--type",
       split = ",",
       paramLabel = "TYPE",
-      description = "Only these, such as LEADER_CHANGED")
+      description = "Only these event types, such as LEADER_CHANGED")
   private List<String> types = new ArrayList<>();
 
   @Option(
       names = {"-n", "--count"},
       paramLabel = "N",
-      description = "Stop after so many lines")
+      description = "Stop after this many lines")
   private long count = Long.MAX_VALUE;
 
   ClusterWatchCommand(Console console) {
@@ -86,7 +86,7 @@ final class ClusterWatchCommand implements Callable<Integer> {
           continue;
         }
         if (event.getSkipped() > 0) {
-          console.say(event.getSkipped() + " events were left out here: too slow a reader");
+          console.say(event.getSkipped() + " events were left out here: the reader was too slow");
         }
         boolean isGap = event.getType().equals(ClusterWatch.RESUMED);
         if (wanted.isEmpty() || isGap || wanted.contains(event.getType())) {

@@ -10,11 +10,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link PrintStream} that can tell why a write failed. That decides how a command ends: quietly
- * if its reader went away, as {@code head} does, with an error if the disk is full.
+ * A {@link PrintStream} that reports why a write failed. A command ends quietly if its reader has
+ * gone, as {@code head} does, and with an error if the disk is full.
  *
- * <p>Nothing is written after the first failure. Else, once the disk has room again, the output
- * would go on behind a hole that nobody notices.
+ * <p>Nothing is written after the first failure. Otherwise the output would have an unnoticed hole
+ * once the disk has room again.
  */
 public final class CheckedPrintStream extends PrintStream {
   private static final int BUFFER_BYTES = 64 << 10;

@@ -6,29 +6,28 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** Lets people type the name of what they are about to destroy. */
+/** Asks the user to confirm a destructive action by typing the name of its target. */
 public final class Confirmation {
   private static final int TYPED_MAX = 1_000;
 
   private Confirmation() {}
 
   /**
-   * Asks on a terminal.
+   * Asks for confirmation on a terminal.
    *
-   * @param warning a sentence about what will happen
-   * @param name what has to be typed
-   * @param needs the line for a script, which nobody can ask
-   * @throws CliException if the name does not match, or nobody can be asked
+   * @param warning describes what will happen
+   * @param name the text to type
+   * @param needs the error line if there is no terminal
+   * @throws CliException if the name does not match, or there is no terminal
    */
   public static void ask(Console console, String warning, String name, String needs) {
     if (!console.inIsTerminal()) {
       throw CliException.usage(needs);
     }
-    console.err().print(warning + " Type " + name + " to go on: ");
+    console.err().print(warning + " Type " + name + " to continue: ");
     console.err().flush();
     if (!line(console).strip().equals(name)) {
-      throw new CliException(
-          ExitCode.FAILED, "nothing was done: what was typed is not '" + name + "'");
+      throw new CliException(ExitCode.FAILED, "nothing was done: you did not type '" + name + "'");
     }
   }
 

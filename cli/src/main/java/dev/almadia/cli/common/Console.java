@@ -12,15 +12,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * Where a command reads and writes: data to out, messages to err. One per run.
+ * The streams and environment of one run of a command.
  *
  * @param in standard input
  * @param out data; buffered, so flush it
  * @param err messages; flushed line by line
  * @param environment environment variables
- * @param inIsTerminal a person types
- * @param outIsTerminal a person reads the data
- * @param errIsTerminal a person reads the messages
+ * @param inIsTerminal whether standard input is a terminal
+ * @param outIsTerminal whether standard output is a terminal
+ * @param errIsTerminal whether standard error is a terminal
  */
 public record Console(
     InputStream in,
@@ -71,20 +71,14 @@ public record Console(
     err.println(isLong ? LineWrapper.parts(line, Stty.size().columns()) : line);
   }
 
-  /**
-   * A message for a person at a terminal, who else would wonder what the command does. Programs
-   * that read standard error are spared it.
-   */
+  /** Prints a hint, but only if standard error is a terminal. */
   public void hint(String line) {
     if (errIsTerminal) {
       say("almadia: " + line);
     }
   }
 
-  /**
-   * For a command that people end by Ctrl-C, which leaves ^C on the line: the prompt comes on a
-   * line of its own.
-   */
+  /** Prints a line break after Ctrl-C, so that the shell prompt does not follow ^C. */
   public ExitHook endsByInterrupt() {
     return new ExitHook(
         "almadia-end-of-line",
@@ -95,7 +89,7 @@ public record Console(
         });
   }
 
-  /** The last words of a command that was ended by Ctrl-C, which leaves ^C on the line. */
+  /** Prints the final message after Ctrl-C, on a new line. */
   public void sayLast(String line) {
     say((errIsTerminal ? "\n" : "") + "almadia: " + line);
   }
@@ -117,8 +111,8 @@ public record Console(
   }
 
   /**
-   * Whether somebody still reads the data. To be asked now and then by a command that waits for
-   * something to print: else it would not notice that {@code head} has ended.
+   * Whether the output still has a reader. A waiting command must poll this to notice that {@code
+   * head} has exited.
    */
   public boolean hasReader() {
     return !(out instanceof CheckedPrintStream data) || data.hasReader();

@@ -3,7 +3,7 @@ package dev.almadia.cli.common;
 
 import picocli.CommandLine.Option;
 
-/** Options of every command that changes something. Filled in by picocli. */
+/** The {@code --dry-run} option of commands that change something. Filled in by picocli. */
 public final class DryRunOption {
   @Option(names = "--dry-run", description = "Check and print the plan; change nothing")
   public boolean dryRun;

@@ -85,7 +85,7 @@ public final class Errors {
       return message;
     }
     if (e.isStranger()) {
-      return "what answers there is no Almadia broker, or one of another version ("
+      return "the server is not an Almadia broker, or runs another version ("
           + firstCause(e, message)
           + ")";
     }
@@ -108,7 +108,7 @@ public final class Errors {
     return oneLine(reason == null || reason.isEmpty() ? e.getClass().getSimpleName() : reason);
   }
 
-  /** The same with the file's name, if it is known. */
+  /** Describes an I/O failure, with the file's name if it is known. */
   public static String whereAndWhy(IOException e) {
     String file = e instanceof FileSystemException known ? known.getFile() : null;
     return file == null ? why(e) : "'" + oneLine(file) + "': " + why(e);
@@ -141,7 +141,7 @@ public final class Errors {
       return withValues(now, e.metadata());
     }
     if (e.isStranger()) {
-      return "give --server the public gRPC address of a broker (its setting listen)";
+      return "give --server the public gRPC address of a broker (its listen setting)";
     }
     return switch (e.code()) {
       case UNAVAILABLE -> "is the broker running, and is --server right?";
@@ -171,7 +171,7 @@ public final class Errors {
     return text;
   }
 
-  /** All that the server said, for -v; one fact a line. */
+  /** The server's error details for -v, one per line. */
   public static List<String> details(AlmadiaException e) {
     List<String> lines = new ArrayList<>();
     lines.add("  call: " + e.operation() + "  code: " + e.code() + "  outcome: " + e.outcome());

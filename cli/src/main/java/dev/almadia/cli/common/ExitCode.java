@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.common;
 
-/** What the command's exit code says. Part of its contract: never change a number. */
+/** The exit codes. Scripts rely on them: never change a number. */
 public final class ExitCode {
   public static final int OK = 0;
   public static final int FAILED = 1;
   public static final int USAGE = 2;
   public static final int NOT_FOUND = 3;
 
-  /** Conflict, or something else has to be true first. */
+  /** A conflict or a failed precondition. */
   public static final int PRECONDITION = 4;
 
   public static final int AUTH = 5;
@@ -20,7 +20,7 @@ public final class ExitCode {
   public static final int OUTCOME_UNKNOWN = 8;
   public static final int UNHEALTHY = 10;
 
-  /** What was to be proved is neither proved nor disproved. */
+  /** The check was inconclusive. */
   public static final int PROVES_NOTHING = 11;
 
   private ExitCode() {}

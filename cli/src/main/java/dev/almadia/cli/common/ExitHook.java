@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.common;
 
-/** Something that is done if the process is told to end (Ctrl-C) before this is closed. */
+/** Runs an action if the process is interrupted (Ctrl-C) before this hook is closed. */
 public final class ExitHook implements AutoCloseable {
   private final Thread thread;
 

@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** What each error reason and health finding means. Texts are in {@code explanations.txt}. */
+/** Loads the explanations of error reasons and health findings from {@code explanations.txt}. */
 public final class Explanations {
   private static final Map<String, Entry> ENTRIES = load();
 

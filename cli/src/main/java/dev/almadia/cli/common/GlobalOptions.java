@@ -26,7 +26,7 @@ public final class GlobalOptions {
     never
   }
 
-  /** Where a broker listens that was told nothing else. */
+  /** A broker's default address. */
   public static final String SERVER_DEFAULT = "127.0.0.1:9400";
 
   private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(5);
@@ -36,7 +36,7 @@ public final class GlobalOptions {
       paramLabel = "HOST:PORT[,...]",
       defaultValue = "${env:ALMADIA_SERVER:-" + SERVER_DEFAULT + "}",
       description =
-          "Brokers to ask; any will do, the next is used when one fails"
+          "Brokers to connect to; any broker works, and the next is used if one fails"
               + " (env ALMADIA_SERVER; default "
               + SERVER_DEFAULT
               + ")")
@@ -45,19 +45,19 @@ public final class GlobalOptions {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "table, json, jsonl or yaml; JSON is that of the API")
+      description = "table, json, jsonl or yaml; JSON follows the API's messages")
   public @Nullable Format output;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "Longest wait for an answer, such as 500ms, 10s, 2m (default 5s)")
+      description = "Maximum wait for a response, such as 500ms, 10s, 2m (default 5s)")
   @Nullable Duration timeout;
 
   @Option(
       names = {"-v", "--verbose"},
-      description = "With an error, show all that the server said")
+      description = "On an error, show all details from the server")
   public boolean verbose;
 
   @Option(names = "--color", paramLabel = "WHEN", description = "auto, always or never")

@@ -6,14 +6,14 @@ import dev.almadia.v1.Header;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** For options that take {@code NAME=VALUE}. A name may come twice, so they are no map. */
+/** Parses {@code NAME=VALUE} options. A header name may repeat, so a map would not do. */
 public final class HeaderConverter implements ITypeConverter<Header> {
   @Override
   public Header convert(String value) {
     int end = value.indexOf('=');
     if (end < 0) {
       throw new TypeConversionException(
-          "'" + value + "' is no header; write NAME=VALUE, such as env=test");
+          "'" + value + "' is not a header; write NAME=VALUE, such as env=test");
     }
     return Header.newBuilder()
         .setKey(value.substring(0, end))

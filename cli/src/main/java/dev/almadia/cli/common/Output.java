@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
-/** Writes one answer in the form that the user asked for. */
+/** Writes one response in the requested output format. */
 public final class Output {
   private final Console console;
   private final GlobalOptions.Format format;
@@ -25,7 +25,7 @@ public final class Output {
     this.format = format;
   }
 
-  /** A list: whole as JSON and YAML, each item a line as JSON lines. */
+  /** Prints a list: one document as JSON or YAML, one item per line as JSON lines. */
   public void list(Message whole, List<? extends Message> items, Table table) {
     List<JsonElement> lines = new ArrayList<>();
     if (format == GlobalOptions.Format.jsonl) {
@@ -36,22 +36,22 @@ public final class Output {
     }
   }
 
-  /** A single thing. */
+  /** Prints one API message. */
   public void one(Message message, Table table) {
     tree(Json.of(message), table);
   }
 
-  /** A single thing that is no message of the API. */
+  /** Prints a JSON tree that is not an API message. */
   public void tree(JsonElement tree, Table table) {
     tree(tree, columns -> table.render(columns));
   }
 
-  /** A single thing, with what people read instead of a tree. */
+  /** Prints a JSON tree, or its human-readable form. */
   public void tree(JsonElement tree, Supplier<String> forPeople) {
     tree(tree, columns -> forPeople.get());
   }
 
-  /** The same for people with a text that is made for so many characters a line. */
+  /** Prints a JSON tree, or a text rendered for the terminal's width. */
   public void tree(JsonElement tree, IntFunction<String> forPeople) {
     String text =
         switch (format) {

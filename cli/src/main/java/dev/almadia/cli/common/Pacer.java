@@ -3,16 +3,16 @@ package dev.almadia.cli.common;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** Lets so many steps pass per second, evenly. One thread. */
+/** Spaces steps evenly at a fixed rate per second. One thread. */
 public final class Pacer {
   private final long perSecond;
   private final long startNanos = System.nanoTime();
   private long steps;
 
   /**
-   * A pace that begins now.
+   * Starts pacing now.
    *
-   * @param perSecond 0 for as many as come
+   * @param perSecond 0 for no limit
    */
   public Pacer(long perSecond) {
     this.perSecond = perSecond;

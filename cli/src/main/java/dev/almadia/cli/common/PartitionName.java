@@ -25,7 +25,7 @@ public record PartitionName(String topic, int partition) {
     String number = text.substring(slash + 1);
     if (slash < 1 || !number.matches("[0-9]{1,9}")) {
       throw CliException.usage(
-          "'" + text + "' is no partition; write topic and number, such as orders/3");
+          "'" + text + "' is not a partition; write topic and number, such as orders/3");
     }
     return new PartitionName(text.substring(0, slash), Integer.parseInt(number));
   }
@@ -42,7 +42,10 @@ public record PartitionName(String topic, int partition) {
       String id = part.strip();
       if (!id.matches("[0-9]{1,5}") || Integer.parseInt(id) < 1 || idOf(id) > BROKER_ID_MAX) {
         throw CliException.usage(
-            option + ": '" + text + "' are no broker ids; write them with commas, such as 1,2,4");
+            option
+                + ": '"
+                + text
+                + "' is not a list of broker ids; write them with commas, such as 1,2,4");
       }
       if (!ids.add(idOf(id))) {
         throw CliException.usage(option + ": broker " + id + " is named twice in '" + text + "'");

@@ -12,8 +12,8 @@ import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows how far a long command is. On a terminal that is a bar, or a line that changes if nobody
- * knows how much is to come; else a line every ten seconds. On standard error only. One thread.
+ * Shows the progress of a long command on standard error. A terminal gets a bar, or an updating
+ * line if the total is unknown. Other outputs get a line every ten seconds. One thread.
  */
 public final class Progress implements AutoCloseable {
   private static final long LINE_NANOS = 10_000_000_000L;
@@ -32,13 +32,13 @@ public final class Progress implements AutoCloseable {
   private long nextLineNanos;
 
   /**
-   * What is being done.
+   * The work to display.
    *
    * @param task its name
-   * @param total units to come, -1 if not known
-   * @param unit what is counted, in the plural
-   * @param done how many are done; any thread may change it
-   * @param more what else there is to say; may be empty
+   * @param total expected units, -1 if unknown
+   * @param unit the unit's name, in the plural
+   * @param done completed units; any thread may change it
+   * @param more extra text; may be empty
    */
   public record Work(
       String task, long total, String unit, LongSupplier done, Supplier<String> more) {}
@@ -54,7 +54,7 @@ public final class Progress implements AutoCloseable {
     this(console, color, new Work(task, total, "records", records, () -> ""));
   }
 
-  /** A display for anything. */
+  /** A display for any kind of work. */
   public Progress(Console console, GlobalOptions.Color color, Work work) {
     this(
         console,
@@ -72,7 +72,7 @@ public final class Progress implements AutoCloseable {
     this.nextLineNanos = startNanos + (isChanging ? CHANGE_NANOS : LINE_NANOS);
   }
 
-  /** One that shows nothing. */
+  /** A display that shows nothing. */
   public static Progress hidden(Console console) {
     return new Progress(console, new Work("", -1, "", () -> 0, () -> ""), null, true);
   }
@@ -94,7 +94,7 @@ public final class Progress implements AutoCloseable {
         .build();
   }
 
-  /** To be called now and then. */
+  /** Refreshes the display. Call it periodically. */
   public void update() {
     if (bar != null) {
       var unused = bar.stepTo(work.done().getAsLong());

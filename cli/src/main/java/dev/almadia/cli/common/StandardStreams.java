@@ -8,7 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** What is behind the standard streams of this process. Java does not tell, so the system does. */
+/**
+ * Asks the operating system whether a standard stream is a terminal or a pipe. Java has no API for
+ * that.
+ */
 public final class StandardStreams {
   /** Of the mode that {@code stat} gives; the same numbers on Linux and macOS. */
   private static final int TYPE_MASK = 0xF000;

@@ -8,17 +8,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The terminal of this process, by the program {@code stty}; where that is missing, defaults. */
+/** Accesses this process's terminal through {@code stty}, and uses defaults if that is missing. */
 public final class Stty {
   private static final Pattern SIZE = Pattern.compile("([1-9][0-9]{0,4}) ([1-9][0-9]{0,4})");
   private static final File TERMINAL = new File("/dev/tty");
 
   private Stty() {}
 
-  /** How much fits on it. */
+  /** A terminal's size in characters. */
   public record Size(int lines, int columns) {}
 
-  /** Its size at this moment; 24 lines of 80 if that cannot be told. */
+  /** The current size; 24 lines of 80 columns if unknown. */
   public static Size size() {
     Matcher told = SIZE.matcher(run("size"));
     return told.matches()
@@ -26,7 +26,7 @@ public final class Stty {
         : new Size(24, 80);
   }
 
-  /** Asks or sets; empty if that does not work. */
+  /** Runs stty and returns its output; empty if it fails. */
   public static String run(String... arguments) {
     String[] command = new String[arguments.length + 1];
     command[0] = "stty";

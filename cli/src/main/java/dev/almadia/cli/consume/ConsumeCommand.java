@@ -30,15 +30,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Reads records. */
+/** Reads records from an offset range or as a group member, and prints them. */
 @Command(
     name = "consume",
     description = {
       "Read records of a topic, by default one line of JSON each.",
-      "Without --offset only records that come from now on are shown, until Ctrl-C.",
-      "--offset start shows what is there and then waits for more; with --until-end it stops at"
-          + " what is the end now. A range with an end (47:99) stops there.",
-      "With a group (-g) it goes on where the group was, and commits what it has printed."
+      "Without --offset it shows only new records, until Ctrl-C.",
+      "--offset start shows the existing records and waits for more; --until-end"
+          + " stops at the current end. A range with an end (47:99) stops there.",
+      "With a group (-g) it resumes at the committed offsets, and commits what it has" + " printed."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -68,9 +68,9 @@ public final class ConsumeCommand implements Callable<Integer> {
       names = {"-O", "--offset"},
       paramLabel = "RANGE",
       description =
-          "start, end, 47, -100 (the last 100 of each partition, with -n of the topic), +5 (after"
-              + " the start), 47:99, :end, @-1h:now, @2026-09-01; the end is exclusive (default"
-              + " end)")
+          "start, end, 47, -100 (the last 100 of each partition; with -n, of the whole"
+              + " topic), +5 (after the start), 47:99, :end, @-1h:now, @2026-09-01; the end is"
+              + " exclusive (default end)")
   private @Nullable String range;
 
   @Option(
@@ -83,7 +83,7 @@ public final class ConsumeCommand implements Callable<Integer> {
   @Option(
       names = {"-n", "--count"},
       paramLabel = "N",
-      description = "Stop after so many records")
+      description = "Stop after this many records")
   private long count = Long.MAX_VALUE;
 
   @Option(
@@ -94,10 +94,12 @@ public final class ConsumeCommand implements Callable<Integer> {
               + " %%k and %%v also with {hex}, {base64}, {json}; \\n, \\t and so on")
   private @Nullable String format;
 
-  @Option(names = "--follow", description = "Go on as records come (default if RANGE has no end)")
+  @Option(
+      names = "--follow",
+      description = "Keep waiting for new records (default if RANGE has no end)")
   private boolean follow;
 
-  @Option(names = "--until-end", description = "Stop at what is the end now")
+  @Option(names = "--until-end", description = "Stop at the current end")
   private boolean untilEnd;
 
   @Option(
@@ -105,8 +107,8 @@ public final class ConsumeCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
       description =
-          "With a range that ends at a time: records come at most so long after their time, so stop"
-              + " there (default: look through the topic to its present end)")
+          "With a range that ends at a time: assume that records arrive at most this"
+              + " late, and stop there (default: scan to the current end of the topic)")
   private @Nullable Duration latenessMax;
 
   @Mixin private FetchOptions choices;
@@ -139,10 +141,11 @@ public final class ConsumeCommand implements Callable<Integer> {
   private int readAsMember() {
     if (range != null || !partitions.isEmpty()) {
       throw CliException.usage(
-          "a group says what is read; leave out -O and -p, see --from, and 'almadia groups seek'");
+          "the group determines partitions and offsets; leave out -O and -p, see --from,"
+              + " and 'almadia groups seek'");
     }
     if (follow && untilEnd) {
-      throw CliException.usage("--follow goes on for ever; leave out --until-end");
+      throw CliException.usage("--follow never ends; leave out --until-end");
     }
     ReadOptions options = choices.toOptions();
     try (AlmadiaClient client = global.connect()) {
@@ -198,8 +201,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
     OffsetRange asked = OffsetRange.parse(range == null ? "end" : range, Instant.now());
     if (follow && (untilEnd || asked.to() != null)) {
-      throw CliException.usage(
-          "--follow goes on for ever; leave out --until-end and the range's end");
+      throw CliException.usage("--follow never ends; leave out --until-end and the range's end");
     }
     if (latenessMax != null && (asked.to() == null || !asked.to().isTime())) {
       throw CliException.usage("--max-lateness needs a range that ends at a time");

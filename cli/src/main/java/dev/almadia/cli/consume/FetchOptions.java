@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** Options of every command that reads records: which ones, and what if some are gone. */
+/** Options for reading records: filters, follower reads, and the reaction to data loss. */
 final class FetchOptions {
   /** Lower case, because that is what people type. */
   enum LossChoice {
@@ -25,22 +25,22 @@ final class FetchOptions {
   @Option(
       names = "--key-prefix",
       paramLabel = "TEXT",
-      description = "Only records whose key begins so; the brokers leave out the others")
+      description = "Only records whose key has this prefix; the brokers do the filtering")
   private String keyPrefix = "";
 
   @Option(
       names = {"-H", "--header"},
       paramLabel = "NAME=VALUE",
       converter = HeaderConverter.class,
-      description = "Only records with this header; several times for several headers")
+      description = "Only records with this header; repeatable")
   private List<Header> headers = new ArrayList<>();
 
   @Option(
       names = "--on-data-loss",
       paramLabel = "fail|skip",
       description =
-          "When records are removed before they were read: end with an error, or say how many on"
-              + " standard error and go on (default fail)")
+          "If records are removed before they are read: fail, or report their number on"
+              + " standard error and continue (default fail)")
   private LossChoice onDataLoss = LossChoice.fail;
 
   @Option(
@@ -48,8 +48,8 @@ final class FetchOptions {
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
       description =
-          "Also read from replicas of the broker in use that do not lead, if they are not older:"
-              + " 100ms to 1d (default: read at the leaders)")
+          "Also read from followers on the connected broker if they are at most this"
+              + " stale: 100ms to 1d (default: read from the leaders)")
   private Duration maxStaleness = Duration.ZERO;
 
   boolean skipsLost() {

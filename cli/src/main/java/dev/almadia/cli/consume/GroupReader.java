@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * {@code consume -g}: reads as a member of a consumer group, and commits what was printed. Ctrl-C
- * leaves the group in order. One run.
+ * Implements {@code consume -g}: reads as a group member and commits the printed records. On Ctrl-C
+ * it leaves the group cleanly. One run.
  */
 final class GroupReader {
   private static final Duration POLL = Duration.ofMillis(200);
@@ -42,27 +42,26 @@ final class GroupReader {
       names = {"-g", "--group"},
       paramLabel = "GROUP",
       description =
-          "Read as a member of this consumer group: go on where it was, share partitions with its"
-              + " other members, commit what was printed")
+          "Read as a member of this consumer group: resume at its committed offsets,"
+              + " share partitions with other members, commit the printed records")
   @Nullable String group;
 
   @Option(
       names = "--from",
       paramLabel = "PLACE",
       description =
-          "With -g: where it begins if the group has committed nothing: start (default), end, -100,"
-              + " @-1h")
+          "With -g: where to start without a committed offset: start (default), end, -100, @-1h")
   @Nullable String from;
 
   @Option(
       names = "--at-most-once",
-      description = "With -g: commit before printing; what is lost on the way is not read again")
+      description = "With -g: commit before printing; records lost in between are not read again")
   boolean atMostOnce;
 
   @Option(
       names = "--member-id",
       paramLabel = "ID",
-      description = "With -g: get the partitions back that a member of this id had a moment ago")
+      description = "With -g: take back the partitions that a member with this id just had")
   @Nullable String memberId;
 
   /** Offsets at which to stop, by partition; null to go on for ever. */
@@ -81,7 +80,7 @@ final class GroupReader {
     String name = String.valueOf(group);
     boolean isPattern = topics.stream().anyMatch(GroupReader::isPattern);
     if (isPattern && topics.size() > 1) {
-      throw CliException.usage("a pattern stands alone: give names, or one pattern");
+      throw CliException.usage("give either topic names, or one pattern");
     }
     ConsumerOptions options =
         isPattern
@@ -90,14 +89,14 @@ final class GroupReader {
     if (from != null) {
       OffsetRange range = OffsetRange.parse(from, Instant.now());
       if (range.to() != null || range.from().shift() != 0) {
-        throw CliException.usage("--from is one place, such as start, end, -100 or @-1h");
+        throw CliException.usage("--from takes one position, such as start, end, -100 or @-1h");
       }
       options = options.withInitialPosition(range.from().position());
     }
     options = atMostOnce ? options.withAtMostOnce() : options;
     options = memberId == null ? options : options.withMemberId(memberId);
     if (!choices.maxStaleness().isZero()) {
-      throw CliException.usage("a group reads at the leaders; leave out --max-staleness");
+      throw CliException.usage("a group reads from the leaders; leave out --max-staleness");
     }
     if (choices.onDataLoss() == OnDataLoss.ON_DATA_LOSS_SKIP) {
       options = options.withSkippedDataLoss();
@@ -302,13 +301,13 @@ final class GroupReader {
               + nameOf(partition)
               + ": "
               + Units.records(toOffset - fromOffset)
-              + " removed before they were read; on from offset "
+              + " removed before they were read; continuing at offset "
               + toOffset);
     }
 
     @Override
     public void streamFailed(String name, AlmadiaException failure) {
-      sink.say("almadia: connection lost, going on: " + Errors.oneLine(Errors.why(failure)));
+      sink.say("almadia: connection lost, reconnecting: " + Errors.oneLine(Errors.why(failure)));
     }
   }
 }

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * The newest records of several partitions, by when they were appended. Takes records of each
- * partition in their order, and gives them back in it. Pure.
+ * Keeps the newest records of several partitions by append time, and preserves the order within
+ * each partition. Pure.
  */
 final class NewestRecords {
   private static final Comparator<Placed> ORDER =

@@ -15,13 +15,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which records to read: {@code FROM}, {@code FROM:TO} or {@code :TO}, in every partition.
+ * The range of records to read in each partition: {@code FROM}, {@code FROM:TO} or {@code :TO}.
  *
- * <p>FROM and TO are {@code start}, {@code end}, an offset {@code 47}, {@code -100} (that many
- * before the end), {@code +5} (that many after the start), or a time with {@code @}:
- * {@code @2026-09-01}, {@code @2026-09-01T12:00:00Z}, {@code @-1h} (ago), {@code @now}. Within a
- * range of times the second needs no {@code @}. TO is exclusive. A range without TO has no end. One
- * from a time to a time has the records of that time, in whatever order they came.
+ * <p>FROM and TO are {@code start}, {@code end}, an offset {@code 47}, {@code -100} (before the
+ * end), {@code +5} (after the start), or a time with {@code @}: {@code @2026-09-01},
+ * {@code @2026-09-01T12:00:00Z}, {@code @-1h} (ago), {@code @now}. In a time range, TO needs no
+ * {@code @}. TO is exclusive; without it the range has no end. A time range selects records by
+ * timestamp, in whatever order they arrived.
  *
  * @param from where to start
  * @param to where to stop, null if never

@@ -106,8 +106,8 @@ final class RangeReader {
     if (!isLaterExplained && now - firstLaterNanos > EXPLAIN_NANOS) {
       isLaterExplained = true;
       sink.hint(
-          "reading on to the end of the topic, as records of this time may have come late;"
-              + " --max-lateness 1h would stop an hour behind it");
+          "reading on to the end of the topic, because records in this time range may"
+              + " have arrived late; --max-lateness 1h would stop an hour after the range");
     }
   }
 
@@ -184,7 +184,7 @@ final class RangeReader {
       sink.say(
           String.format(
               Locale.ROOT,
-              "partition %d: %s removed before they were read; on from offset %d",
+              "partition %d: %s removed before they were read; continuing at offset %d",
               chunk.partition(),
               Units.records(chunk.lostRecords()),
               chunk.nextOffset()));

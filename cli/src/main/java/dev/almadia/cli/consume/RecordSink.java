@@ -3,7 +3,7 @@ package dev.almadia.cli.consume;
 
 import dev.almadia.client.ReadRecord;
 
-/** Where {@code consume} puts what it reads. One thread. */
+/** Receives the records that {@code consume} reads. One thread. */
 interface RecordSink {
   /** Writes a record. False if nothing more is wanted, this record included. */
   boolean write(String topic, ReadRecord record);

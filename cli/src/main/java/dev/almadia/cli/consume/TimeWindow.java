@@ -2,10 +2,10 @@
 package dev.almadia.cli.consume;
 
 /**
- * Times of records, in milliseconds since 1970.
+ * A range of record timestamps, in milliseconds since 1970.
  *
- * @param fromMs first time that belongs to it
- * @param toMs first time behind it
+ * @param fromMs start, inclusive
+ * @param toMs end, exclusive
  */
 record TimeWindow(long fromMs, long toMs) {
   /** Every time. */

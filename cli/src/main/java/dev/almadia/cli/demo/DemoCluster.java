@@ -125,7 +125,7 @@ public final class DemoCluster {
       brokers.put(id, broker);
     } catch (ConfigException | StartupException e) {
       throw new CliException(
-          ExitCode.FAILED, "broker " + id + " does not start: " + e.getMessage());
+          ExitCode.FAILED, "broker " + id + " failed to start: " + e.getMessage());
     }
   }
 

@@ -24,14 +24,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Shows on one machine, in one process, what the product promises. */
+/** Demonstrates failover without data loss, with three brokers in this process. */
 @Command(
     name = "demo",
     description = {
-      "Start three brokers in this process, take in a file of events, kill the broker that leads"
-          + " most partitions in the middle, and check that nothing is lost.",
-      "Then the cluster stays up for you to try; Ctrl-C ends it. Exit code 0 only if all was"
-          + " verified."
+      "Start three brokers in this process and produce a file of events. Halfway"
+          + " through, kill the broker that leads the most partitions. Then check that"
+          + " nothing is lost.",
+      "The cluster then stays up for you to try, until Ctrl-C. Exit code 0 only if"
+          + " all checks passed."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -58,7 +59,7 @@ public final class DemoCommand implements Callable<Integer> {
       description = "New or empty directory for the data (default: a temporary one, deleted)")
   private @Nullable Path directory;
 
-  @Option(names = "--once", description = "End when all is shown")
+  @Option(names = "--once", description = "Exit after the demonstration")
   private boolean once;
 
   @Option(names = "--events", paramLabel = "N", description = "Events to produce (default 5000)")

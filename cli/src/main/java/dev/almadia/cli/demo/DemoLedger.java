@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers what was acknowledged and compares it with what is read. Any thread may note. */
+/** Records acknowledgements and compares them with the records read back. Any thread may record. */
 final class DemoLedger {
   private final List<Record> events;
   private final @Nullable Acknowledged[] places;
@@ -61,7 +61,7 @@ final class DemoLedger {
           logs.computeIfAbsent(record.partition(), p -> new TreeMap<>())
               .put(record.offset(), record.record());
       if (other != null) {
-        problems.add(place(record.partition(), record.offset()) + " was given twice");
+        problems.add(place(record.partition(), record.offset()) + " was assigned twice");
       }
     }
     checkDense(logs, problems);
@@ -114,7 +114,7 @@ final class DemoLedger {
     for (Map.Entry<Record, Integer> e : found.entrySet()) {
       if (e.getValue() > sent.getOrDefault(e.getKey(), 0)) {
         problems.add(
-            "an event is there " + e.getValue() + " times: " + e.getKey().getKey().toStringUtf8());
+            "an event is stored " + e.getValue() + " times: " + e.getKey().getKey().toStringUtf8());
       }
     }
   }

@@ -38,7 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** The steps of the demo, in order. Everything but start and kill goes through the public API. */
+/** Runs the steps of the demo. All steps except starting and killing brokers use the public API. */
 final class DemoRun {
   private static final String TOPIC = "orders";
   private static final int PARTITIONS = 6;
@@ -155,7 +155,7 @@ final class DemoRun {
     load.setDaemon(true);
     load.start();
     if (!half.await(WAIT_SECONDS, TimeUnit.SECONDS)) {
-      return fail("half of the events were not taken in " + WAIT_SECONDS + " s");
+      return fail("half of the events were not accepted within " + WAIT_SECONDS + " s");
     }
     Map<Integer, Integer> before = leaders(admin);
     int victim = mostLeaders(before);
@@ -181,7 +181,7 @@ final class DemoRun {
               + " events were acknowledged"
               + (failure == null ? "" : ": " + Errors.oneLine(String.valueOf(failure))));
     }
-    ok("producing went on with two brokers: all " + Units.count(events.size()) + " acknowledged");
+    ok("producing continued with two brokers: all " + Units.count(events.size()) + " acknowledged");
     return victim;
   }
 
@@ -284,8 +284,7 @@ final class DemoRun {
     ok(
         String.format(
             Locale.ROOT,
-            "read back: each of %s events is there once, in order, at the offset of its"
-                + " acknowledgement",
+            "read back: each of %s events is stored once, in order, at its acknowledged offset",
             Units.count(sent)));
     return true;
   }
@@ -328,7 +327,7 @@ final class DemoRun {
       records += answer.getRecords();
     }
     ok(
-        "all three brokers hold the same: "
+        "all three brokers hold the same data: "
             + Units.records(records)
             + " in 6 partitions, compared entry by entry");
     return true;

@@ -28,7 +28,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands about where consumer groups are. */
+/** Commands that show and set a consumer group's offsets: {@code lag} and {@code seek}. */
 final class GroupOffsetCommands {
   private GroupOffsetCommands() {}
 
@@ -36,15 +36,15 @@ final class GroupOffsetCommands {
   @Command(
       name = "lag",
       description = {
-        "Show how far a group is behind: records, their size, and how old the oldest of them is.",
-        "A line for each topic, then the partitions that are furthest behind."
+        "Show a group's lag: records, bytes, and the age of the oldest record.",
+        "Prints one line per topic, then the partitions with the most lag."
       },
       footerHeading = "Examples:%n",
       footer = {
         "  almadia groups lag billing",
         "  almadia groups lag billing --worst 50",
         "  almadia groups lag billing --all -o json",
-        "  almadia groups lag billing --fail-above 10000  # exit code 10 if it is",
+        "  almadia groups lag billing --fail-above 10000  # exit code 10 if above",
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -58,7 +58,7 @@ final class GroupOffsetCommands {
     @Option(
         names = "--worst",
         paramLabel = "N",
-        description = "Show so many partitions, those furthest behind (default 10)")
+        description = "Show the N partitions with the most lag (default 10)")
     private int worst = 10;
 
     @Option(names = "--all", description = "Show all partitions, by topic and number")
@@ -67,7 +67,8 @@ final class GroupOffsetCommands {
     @Option(
         names = "--fail-above",
         paramLabel = "RECORDS",
-        description = "Exit code 10 if it is more records behind, or some partition did not answer")
+        description =
+            "Exit with 10 if the lag exceeds this many records, or a partition did not answer")
     private @Nullable Long failAbove;
 
     Lag(Console console) {
@@ -112,17 +113,17 @@ final class GroupOffsetCommands {
   @Command(
       name = "seek",
       description = {
-        "Set where a group goes on, forth or back, also while it runs.",
-        "Without topics: all of which it has committed something. Shows first what it would skip"
-            + " and what it would see again; asks if it would skip anything."
+        "Move a group's committed offsets forward or back, even while it runs.",
+        "By default it covers all topics with committed offsets. It first shows how"
+            + " many records would be skipped or read again, and asks before skipping any."
       },
       footerHeading = "Examples:%n",
       footer = {
-        "  almadia groups seek billing --to @-1h --dry-run    # what that would mean",
+        "  almadia groups seek billing --to @-1h --dry-run    # preview",
         "  almadia groups seek billing --to start orders",
         "  almadia groups seek billing --to 1042 orders -p 3  # past a bad record",
         "  almadia groups seek billing --shift -100",
-        "  almadia groups seek billing-test --like billing    # where another one is",
+        "  almadia groups seek billing-test --like billing    # copy a group's offsets",
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -149,10 +150,10 @@ final class GroupOffsetCommands {
         description = "start, end, 47, -100 (last), @-1h, @2026-09-01")
     private @Nullable String to;
 
-    @Option(names = "--like", paramLabel = "GROUP", description = "Where another group is")
+    @Option(names = "--like", paramLabel = "GROUP", description = "Copy the offsets of this group")
     private @Nullable String like;
 
-    @Option(names = "--shift", paramLabel = "N", description = "So many records on, or -N back")
+    @Option(names = "--shift", paramLabel = "N", description = "Move N records forward, or -N back")
     private @Nullable Long shift;
 
     @Option(
@@ -170,7 +171,7 @@ final class GroupOffsetCommands {
         description = "Only show what would change")
     private boolean dryRun;
 
-    @Option(names = "--yes", description = "Do not ask")
+    @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
     Seek(Console console) {
@@ -206,7 +207,7 @@ final class GroupOffsetCommands {
 
     private ResetOffsetsRequest request() {
       if (Stream.of(to, like, shift).filter(one -> one != null).count() != 1) {
-        throw CliException.usage("say where to go with one of --to, --like and --shift");
+        throw CliException.usage("give the target with one of --to, --like and --shift");
       }
       if (!partitions.isEmpty() && topics.size() != 1) {
         throw CliException.usage("-p needs exactly one topic");
@@ -220,7 +221,7 @@ final class GroupOffsetCommands {
         OffsetRange range = OffsetRange.parse(to, Instant.now());
         if (range.to() != null || range.from().shift() != 0) {
           throw CliException.usage(
-              "--to is one place, such as start, end, 47, -100 or @-1h; for +N see --shift");
+              "--to takes one position, such as start, end, 47, -100 or @-1h; for +N see --shift");
         }
         request.setPosition(range.from().position());
       } else if (like != null) {

@@ -19,7 +19,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Consumer groups for people. A table of all partitions is of no use where there are hundreds. */
+/**
+ * Formats consumer groups as tables. It summarizes, because a group may have hundreds of
+ * partitions.
+ */
 final class GroupTables {
   private GroupTables() {}
 
@@ -173,7 +176,7 @@ final class GroupTables {
                         + " holds records and has not committed for a minute or more"
                     : "member "
                         + member.getMemberId()
-                        + " is away; its partitions wait for its resume window")
+                        + " is disconnected; it keeps its partitions until its resume window ends")
         .collect(Collectors.toList());
   }
 

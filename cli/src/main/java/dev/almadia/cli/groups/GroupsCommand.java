@@ -22,18 +22,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands about consumer groups. */
+/** The {@code groups} commands. */
 @Command(
     name = "groups",
     description = {
-      "Show consumer groups, how far they are behind, and say where they go on.",
-      "A group begins with its first consumer: almadia consume -g GROUP TOPIC"
+      "Show consumer groups and their lag, and set their offsets.",
+      "The first consumer creates a group: almadia consume -g GROUP TOPIC"
     },
     footerHeading = "Examples:%n",
     footer = {
       "  almadia groups list",
       "  almadia groups lag billing  # how far it is behind",
-      "  almadia groups seek billing --to @-1h --dry-run  # what that would mean",
+      "  almadia groups seek billing --to @-1h --dry-run  # preview",
       "  almadia groups pause billing --for 10m",
       ""
     },
@@ -91,7 +91,7 @@ public final class GroupsCommand {
         new Output(console, global)
             .list(ListGroupsResponse.newBuilder().addAllGroups(groups).build(), groups, table);
         if (groups.isEmpty() && filter.isEmpty()) {
-          console.hint("there are no groups yet; one begins with: almadia consume -g GROUP TOPIC");
+          console.hint("there are no groups yet; create one with: almadia consume -g GROUP TOPIC");
         }
         return ExitCode.OK;
       }
@@ -101,7 +101,7 @@ public final class GroupsCommand {
   /** Describes a group. */
   @Command(
       name = "describe",
-      description = "Show a group: its state, members, and how far it is behind in each topic.",
+      description = "Show a group's state, members, and lag per topic.",
       footerHeading = "Examples:%n",
       footer = {
         "  almadia groups describe billing",
@@ -191,7 +191,7 @@ public final class GroupsCommand {
   /** Pauses a group. */
   @Command(
       name = "pause",
-      description = "Stop all deliveries of a group. Its members stay, and keep what they have.",
+      description = "Pause all deliveries to a group. Its members stay and keep their partitions.",
       footerHeading = "Examples:%n",
       footer = {
         "  almadia groups pause billing  # until resume",
@@ -210,7 +210,7 @@ public final class GroupsCommand {
         names = "--for",
         paramLabel = "TIME",
         converter = Units.TimeConverter.class,
-        description = "Resume by itself after this time, such as 10m")
+        description = "Resume automatically after this time, such as 10m")
     private Duration duration = Duration.ZERO;
 
     Pause(Console console) {
@@ -234,7 +234,7 @@ public final class GroupsCommand {
   /** Resumes a group. */
   @Command(
       name = "resume",
-      description = "Go on with the deliveries of a group that was paused.",
+      description = "Resume deliveries to a paused group.",
       footerHeading = "Examples:%n",
       footer = {"  almadia groups resume billing", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -263,8 +263,9 @@ public final class GroupsCommand {
   @Command(
       name = "kick",
       description = {
-        "Take a member out of a group: its consumer ends, and its partitions go to others.",
-        "What it had processed and not committed is processed again."
+        "Remove a member from a group. Its consumer stops, and its partitions go to"
+            + " other members.",
+        "Records that it processed but did not commit are processed again."
       },
       footerHeading = "Examples:%n",
       footer = {
@@ -291,7 +292,7 @@ public final class GroupsCommand {
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         client.admin().groups().removeMember(group, member);
-        console.say("member " + member + " is out of group '" + group + "'");
+        console.say("member " + member + " was removed from group '" + group + "'");
         return ExitCode.OK;
       }
     }
@@ -311,7 +312,7 @@ public final class GroupsCommand {
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
 
-    @Option(names = "--yes", description = "Do not ask")
+    @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
     Delete(Console console) {
@@ -323,7 +324,7 @@ public final class GroupsCommand {
       if (!yes) {
         Confirmation.ask(
             console,
-            "This forgets where group '" + group + "' was in all its topics.",
+            "This deletes the committed offsets of group '" + group + "' in all its topics.",
             group,
             "deleting group '" + group + "' needs --yes");
       }

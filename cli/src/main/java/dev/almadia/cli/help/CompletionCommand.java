@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
 /** Writes a completion script. */
 @Command(
     name = "completion",
-    description = "Write a script that completes commands and options.",
+    description = "Print a shell completion script.",
     footerHeading = "Examples:%n",
     footer = {
       "  source <(almadia completion bash)",

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 /** Explains error reasons and health findings. */
 @Command(
     name = "explain",
-    description = "Say what an error reason or a health finding means and what to do.",
+    description = "Explain an error reason or a health finding, and what to do about it.",
     footerHeading = "Examples:%n",
     footer = {"  almadia explain NO_LEADER", "  almadia explain  # list all codes", ""})
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.

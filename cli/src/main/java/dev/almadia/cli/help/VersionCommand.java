@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Mixin;
 
-/** Says which version this is, and that of the broker if one answers. */
+/** Prints the version of this command, and of a broker if one answers. */
 @Command(
     name = "version",
     description = "Show the version of this command, and of the broker if one answers.",

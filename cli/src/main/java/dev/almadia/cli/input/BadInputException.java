@@ -3,7 +3,7 @@ package dev.almadia.cli.input;
 
 import java.io.IOException;
 
-/** What is wrong with a user's input, and in which line; for one line on standard error. */
+/** Reports invalid user input with its line number, for one line on standard error. */
 public final class BadInputException extends IOException {
   private final long lineNumber;
   private final boolean isCutOff;
@@ -19,9 +19,9 @@ public final class BadInputException extends IOException {
   }
 
   /**
-   * The same.
+   * Reports a problem in a line.
    *
-   * @param isCutOff whether the input ended too early: more of it may make it right
+   * @param isCutOff whether the input ended early, so that more input could make it valid
    */
   public BadInputException(long lineNumber, String problem, boolean isCutOff) {
     super(problem);

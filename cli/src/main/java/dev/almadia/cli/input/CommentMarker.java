@@ -5,9 +5,9 @@ import java.io.IOException;
 import java.io.Reader;
 
 /**
- * Marks where a comment begins in JSON text. JSON has none, and the parser passes over them in
- * silence as soon as it is told that several values may follow each other. Outside of strings
- * neither {@code #} nor {@code /} means anything else. One thread.
+ * Marks where a comment begins in JSON text. JSON has no comments, but the parser skips them
+ * silently once it accepts several top-level values. Outside strings, {@code #} and {@code /} can
+ * only begin a comment. One thread.
  */
 final class CommentMarker extends Reader {
   /** Takes the place of the comment's first character. No JSON text has it. */

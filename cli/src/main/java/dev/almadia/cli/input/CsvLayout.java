@@ -20,23 +20,23 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a file of columns is laid out: which line has their names, and what separates them. Found in
- * its first lines. Titles above the header have text in one cell; the header is the first line with
- * text in more, and all lines below it have as many columns. If that leaves a choice, nothing is
- * guessed: the user has to say it.
+ * The header line and separator of a CSV file, detected from its first lines. A title above the
+ * header has text in one cell. The header is the first line with text in several cells, and all
+ * lines below it have the same number of columns. If the layout is ambiguous, the user must specify
+ * it.
  *
  * @param headerLineNumber from 1
  * @param separator between columns
- * @param names of the columns; empty for those without one
+ * @param names of the columns; empty for an unnamed column
  * @param isSpaced whether a space follows each separator
  */
 public record CsvLayout(
     long headerLineNumber, char separator, List<String> names, boolean isSpaced) {
   /**
-   * What the user said about it.
+   * Layout settings from the user.
    *
-   * @param separator null if nothing
-   * @param headerLineNumber 0 if nothing
+   * @param separator null to detect it
+   * @param headerLineNumber 0 to detect it
    * @param columns names that the header must have
    */
   public record Overrides(

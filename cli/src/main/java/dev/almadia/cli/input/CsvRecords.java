@@ -22,10 +22,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record for each line of a table with a header: CSV, or columns separated by tabs and the like.
- * One column may be the key. If one is the value, the others are headers; else the value is a JSON
- * object of them. Cells are text, as written. Nothing but the present line is in memory. One
- * thread.
+ * Reads one record per row of a CSV or similarly delimited file with a header. One column may be
+ * the key. If one column is the value, the others become headers; otherwise the value is a JSON
+ * object of the cells. Cells stay text, as written. Only the current row is in memory. One thread.
  */
 public final class CsvRecords implements RecordInput {
   /** How the parser says where a problem is. */
@@ -124,7 +123,7 @@ public final class CsvRecords implements RecordInput {
             table.headerLineNumber(),
             String.format(
                 Locale.ROOT,
-                "it has column '%s' twice, which one JSON object cannot; rename one",
+                "it has column '%s' twice, which a JSON object does not allow; rename one",
                 name));
       }
     }
@@ -189,7 +188,7 @@ public final class CsvRecords implements RecordInput {
     if (message.startsWith("Unexpected character after")) {
       return new BadInputException(
           lineNumber,
-          "there is text behind a closing quote; a quote within a cell is written twice (\"\")");
+          "there is text after a closing quote; a quote within a cell is written twice (\"\")");
     }
     return new BadInputException(lineNumber, Errors.oneLine(message));
   }

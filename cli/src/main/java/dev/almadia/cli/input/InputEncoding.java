@@ -16,9 +16,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Text that users hand to the command, as UTF-8. Windows puts a mark before it, PowerShell writes
- * UTF-16 with a mark: both are read. Files that are no text at all are refused by their first
- * bytes; whether the rest is UTF-8 is for the reader to judge, as plain lines may have any bytes.
+ * Converts user input to UTF-8. It accepts a byte order mark, which Windows writes, and UTF-16 with
+ * such a mark, which PowerShell writes. Binary formats are rejected by their first bytes. The
+ * caller validates the rest, because plain lines may contain any bytes.
  */
 public final class InputEncoding extends InputStream {
   /** What files that are no text begin with, in hexadecimal digits, and what to do with them. */
@@ -31,10 +31,10 @@ public final class InputEncoding extends InputStream {
           new String[] {"fd377a58", "it is compressed; unpack it first: xzcat FILE | almadia …"},
           new String[] {
             "504b0304",
-            "it is a workbook or an archive (ZIP), no text; save a workbook as CSV UTF-8"
+            "it is a workbook or an archive (ZIP), not text; save a workbook as CSV UTF-8"
           },
           new String[] {
-            "d0cf11e0", "it is an old workbook or document, no text; save it as CSV UTF-8"
+            "d0cf11e0", "it is an old workbook or document, not text; save it as CSV UTF-8"
           },
           new String[] {"fffe0000", "it is UTF-32; convert it: iconv -f UTF-32 -t UTF-8 FILE"},
           new String[] {"0000feff", "it is UTF-32; convert it: iconv -f UTF-32 -t UTF-8 FILE"});
@@ -51,10 +51,10 @@ public final class InputEncoding extends InputStream {
   private @Nullable InputStream text;
 
   /**
-   * The same text as UTF-8 without a mark. Reading it throws {@link BadInputException} if it is no
-   * text.
+   * Wraps a stream as UTF-8 without a byte order mark. Reading throws {@link BadInputException} if
+   * it is not text.
    *
-   * @param in bytes that nobody has read yet; they are asked for when somebody reads this
+   * @param in an unread stream; it is read lazily
    */
   public InputEncoding(InputStream in) {
     this.in = in;
@@ -82,7 +82,10 @@ public final class InputEncoding extends InputStream {
     if (isUtf16WithoutMark(first)) {
       String order = first[0] == 0 ? "BE" : "LE";
       throw new BadInputException(
-          0, "it is UTF-16 without a mark; convert it: iconv -f UTF-16" + order + " -t UTF-8 FILE");
+          0,
+          "it is UTF-16 without a byte order mark; convert it: iconv -f UTF-16"
+              + order
+              + " -t UTF-8 FILE");
     }
     return new Rest(first, begins(first, UTF_8_MARK) ? UTF_8_MARK.length : 0, in);
   }
@@ -175,7 +178,7 @@ public final class InputEncoding extends InputStream {
           throw new IllegalArgumentException(
               String.format(
                   Locale.ROOT,
-                  "\\u%04x is half a surrogate pair, no character",
+                  "\\u%04x is half a surrogate pair, not a character",
                   (int) text.charAt(i)));
         }
         i++;

@@ -24,9 +24,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as JSON: an object each, one per line or over several, or all in one array. Fields are
- * key, value, headers, timestamp, recordId and partition, each optional; what {@code consume}
- * writes is read back. Nothing but the present record is in memory. One thread.
+ * Reads one record per JSON object. An object may span lines, and all may be in one array. The
+ * fields key, value, headers, timestamp, recordId and partition are optional. The output of {@code
+ * consume} is valid input. Only the current record is in memory. One thread.
  */
 public final class JsonRecords implements RecordInput {
   private static final List<String> FIELDS =
@@ -80,7 +80,7 @@ public final class JsonRecords implements RecordInput {
       }
       throw text.isAtEnd() ? wrong("the input ends within it") : malformed("" + e.getMessage());
     } catch (IllegalStateException e) {
-      throw wrong("it has another kind of value than expected at " + json.getPath());
+      throw wrong("it has a value of the wrong type at " + json.getPath());
     } catch (IllegalArgumentException e) {
       throw wrong("" + e.getMessage());
     }
@@ -132,7 +132,7 @@ public final class JsonRecords implements RecordInput {
     return wrong(
         found.startsWith(String.valueOf(CommentMarker.MARK))
             ? "it is a comment, and JSON has none; delete it"
-            : "it is no JSON object with key and value");
+            : "it is not a JSON object with key and value");
   }
 
   private BadInputException malformed(String message) {
@@ -219,7 +219,7 @@ public final class JsonRecords implements RecordInput {
         return Integer.parseInt(text);
       } catch (NumberFormatException e) {
         throw new IllegalArgumentException(
-            "partition is no number: '" + Errors.oneLine(text) + "'", e);
+            "partition is not a number: '" + Errors.oneLine(text) + "'", e);
       }
     }
 
@@ -293,7 +293,7 @@ public final class JsonRecords implements RecordInput {
       try {
         return ByteString.copyFrom(Base64.getDecoder().decode(json.nextString()));
       } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException(field + " is no base64", e);
+        throw new IllegalArgumentException(field + " is not base64", e);
       }
     }
 

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * What the user should know of lines that are taken as they are, though something else may be
- * meant: the first of each kind is told at once, the number of all in the end. One thread.
+ * Warns about lines that are accepted but may be mistakes. The first line of each kind is reported
+ * at once, and the total at the end. One thread.
  */
 final class LineWarnings {
   private final Consumer<String> notes;

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Records that a user hands to the command, one after the other. One thread. */
+/** A source of the records in the user's input. One thread. */
 public interface RecordInput {
   /**
    * A record to produce.
@@ -23,7 +23,7 @@ public interface RecordInput {
       @Nullable Integer copiedFrom,
       long number,
       boolean isOpen) {
-    /** The same with another record and partition. */
+    /** Returns a copy with another record and partition. */
     public Item with(Record other, @Nullable Integer place) {
       return new Item(other, place, copiedFrom, number, isOpen);
     }

@@ -12,9 +12,8 @@ import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Characters of UTF-8 for a parser. It knows in which line they are, refuses bytes that are no
- * UTF-8, and records that no broker would take, so that a quote that is never closed does not fill
- * the memory. One thread.
+ * Decodes UTF-8 for a parser and tracks the line number. It rejects invalid bytes. It also rejects
+ * records too large for any broker, so that an unclosed quote cannot fill the memory. One thread.
  */
 public final class TextReader extends Reader {
   /** Of one record: a broker takes 1 MiB, and escapes make it several times as long. */

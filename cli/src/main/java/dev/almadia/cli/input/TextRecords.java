@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record for each line: its value, and its key if there is a separator. Lines are bytes, so that
- * any value can be produced; what is probably not meant is told. One thread.
+ * Reads one record per line: the value, and the key if there is a separator. Lines are bytes, so
+ * any value can be produced. Likely mistakes get a warning. One thread.
  */
 public final class TextRecords implements RecordInput {
   private static final byte[] CARRIAGE_RETURN = {'\r'};
@@ -57,7 +57,7 @@ public final class TextRecords implements RecordInput {
     } else if (separator != null) {
       remarks.add(number, withoutSeparator);
     } else if (isBlank(line)) {
-      remarks.add(number, "it is empty, and a record as any other");
+      remarks.add(number, "it is empty, and is sent as an empty record");
     }
     if (!bytes.isValidUtf8()) {
       remarks.add(

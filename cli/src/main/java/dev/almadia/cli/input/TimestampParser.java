@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moments as people, programs and spreadsheets write them. What could be two moments is refused
- * with the form that is one.
+ * Parses timestamps as people, programs and spreadsheets write them. An ambiguous one is rejected,
+ * and the message shows an unambiguous form.
  */
 public final class TimestampParser {
   private static final String RIGHT_FORM = "2026-12-23T10:00:00+01:00";
@@ -71,7 +71,7 @@ public final class TimestampParser {
   private static Instant parseLoosely(String text, @Nullable ZoneOffset zone) {
     Matcher whole = WHOLE.matcher(text.toLowerCase(Locale.ROOT));
     if (!whole.matches()) {
-      throw wrong(text, "is no time; write it like " + RIGHT_FORM);
+      throw wrong(text, "is not a time; write it like " + RIGHT_FORM);
     }
     try {
       LocalDate date = date(text, whole.group("date"));
@@ -83,7 +83,7 @@ public final class TimestampParser {
       }
       return moment.toInstant(offset);
     } catch (DateTimeException e) {
-      throw wrong(text, "is no time that there is; write it like " + RIGHT_FORM);
+      throw wrong(text, "is a time that does not exist; write it like " + RIGHT_FORM);
     }
   }
 
@@ -106,7 +106,7 @@ public final class TimestampParser {
                 + LocalDate.of(year, second, first)
                 + " or "
                 + LocalDate.of(year, first, second)
-                + "; write it so");
+                + "; write one of these");
       }
       boolean isMonthFirst = !isDotted && second > 12;
       return isMonthFirst ? LocalDate.of(year, first, second) : LocalDate.of(year, second, first);
@@ -123,7 +123,7 @@ public final class TimestampParser {
           month(text, monthFirst.group(1)),
           number(monthFirst.group(2)));
     }
-    throw wrong(text, "is no time; write it like " + RIGHT_FORM);
+    throw wrong(text, "is not a time; write it like " + RIGHT_FORM);
   }
 
   private static int year(String text, String digits) {
@@ -149,7 +149,7 @@ public final class TimestampParser {
     String half = whole.group("half");
     if (half != null) {
       if (hour < 1 || hour > 12) {
-        throw new DateTimeException("hour " + hour + " of half a day");
+        throw new DateTimeException("hour " + hour + " on a 12-hour clock");
       }
       hour = hour % 12 + (half.equals("p") ? 12 : 0);
     }
@@ -182,7 +182,7 @@ public final class TimestampParser {
     try {
       number = Long.parseLong(digits);
     } catch (NumberFormatException e) {
-      throw wrong(digits, "is no number of milliseconds");
+      throw wrong(digits, "is not a number of milliseconds");
     }
     if (number >= SECONDS_MIN && number < SECONDS_MIN * 10) {
       throw wrong(

@@ -23,7 +23,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/** Finds in the facts what is wrong. Pure; one use. Each code is explained by `explain`. */
+/**
+ * Derives findings from {@link DoctorFacts}. Pure; one use. {@code almadia explain} covers each
+ * code.
+ */
 final class DoctorChecks {
   /** Below this a difference of clocks has no consequence that anybody notices. */
   private static final long CLOCK_MS_MAX = 500;
@@ -64,7 +67,7 @@ final class DoctorChecks {
     check("partitions", Optional.of(facts.cluster().getPartitions() + " partitions"));
     check("leaders", ifTold(facts.balancing(), this::leadersNote));
     check("operations", ifTold(facts.running(), this::operationsNote));
-    check("settings", Optional.of("as far as the brokers tell"));
+    check("settings", Optional.of("as reported by the brokers"));
     return new DoctorReport(checks, all, brokers.size(), facts.cluster().getPartitions());
   }
 
@@ -87,7 +90,7 @@ final class DoctorChecks {
     }
     String text =
         current.isEmpty()
-            ? note.orElse("the cluster does not tell")
+            ? note.orElse("not reported by the cluster")
             : current.size() + (current.size() == 1 ? " finding" : " findings");
     checks.add(new DoctorReport.Check(name, state, text));
     all.addAll(current);
@@ -138,7 +141,7 @@ final class DoctorChecks {
                 + probe.broker().getEndpoint()
                 + ": "
                 + probe.failure(),
-            "correct its setting advertise, or open the port");
+            "correct its advertise setting, or open the port");
       }
       if (probe.broker().getState() == BrokerState.BROKER_STATE_DRAINING) {
         warn(
@@ -167,7 +170,7 @@ final class DoctorChecks {
               + info.getBrokerId()
               + (isOtherCluster ? " of cluster " + info.getClusterId() : "")
               + " answers",
-          "correct the setting advertise of the brokers concerned");
+          "correct the advertise setting of these brokers");
     }
   }
 
@@ -185,12 +188,12 @@ final class DoctorChecks {
                   + id
                   + " at "
                   + seen.getInternalEndpoint()
-                  + ", though that one runs",
+                  + ", although it is running",
               "check the network between their internal addresses");
         }
       }
     }
-    return Optional.of("those that answer reach each other");
+    return Optional.of("all responding brokers reach each other");
   }
 
   private boolean isAlive(int brokerId) {
@@ -218,7 +221,7 @@ final class DoctorChecks {
           "BROKER_VERSION_DIFFERS",
           "brokers",
           "brokers run different versions: " + String.join(", ", parts),
-          "bring all to the same version, one by one");
+          "upgrade them to the same version, one by one");
     }
     return Optional.of("all run " + String.join(", ", byVersion.keySet()));
   }
@@ -246,7 +249,7 @@ final class DoctorChecks {
                 + " ms "
                 + (offMs > 0 ? "ahead of" : "behind")
                 + " the others",
-            "see that NTP runs there");
+            "check that NTP runs there");
       }
     }
     long spread = sorted.get(sorted.size() - 1) - sorted.get(0);
@@ -297,7 +300,7 @@ final class DoctorChecks {
           "ZONES_UNEVEN",
           "brokers",
           "brokers are spread unevenly over zones: " + sizes,
-          "give each zone about as many brokers");
+          "give each zone a similar number of brokers");
     }
     return Optional.of(sizes.size() + " zones: " + sizes);
   }
@@ -309,8 +312,8 @@ final class DoctorChecks {
         warn(
             "METADATA_VOTER_DOWN",
             name(voter.getBrokerId()),
-            "broker " + voter.getBrokerId() + " votes on metadata and does not answer",
-            "start it; another one takes its place after some minutes, if there is one");
+            "broker " + voter.getBrokerId() + " is a metadata voter and does not answer",
+            "start it; otherwise a spare broker, if any, replaces it after some minutes");
       }
     }
     long staying =
@@ -323,7 +326,7 @@ final class DoctorChecks {
           "METADATA_VOTERS_FEW",
           "metadata",
           voters.size() + " brokers vote on metadata; " + wanted + " should",
-          "wait some minutes; see that enough brokers are active and connected");
+          "wait some minutes; check that enough brokers are active and connected");
     }
     return Optional.of(
         "led by broker "
@@ -338,19 +341,18 @@ final class DoctorChecks {
       warn(
           "LEADER_MISPLACED",
           "partitions",
-          balancing.getMisplacedLeaders()
-              + " partitions are not led by the broker that is meant to",
+          balancing.getMisplacedLeaders() + " partitions are not led by their preferred leader",
           "wait a minute; then see: almadia cluster balance status");
     }
     if (!balancing.getLeaderBalancing()) {
       warn(
           "BALANCING_PAUSED",
           "cluster",
-          "leaders are not moved back to the brokers that are meant to lead",
+          "leadership is not moved back to the preferred leaders",
           "almadia cluster balance resume");
     }
     checkLoad(balancing);
-    return "each partition is led by the broker that is meant to";
+    return "each partition is led by its preferred leader";
   }
 
   private void checkLoad(Balancing balancing) {

@@ -20,14 +20,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Looks for everything that may be wrong. */
+/** Diagnoses a cluster and reports the findings. */
 @Command(
     name = "doctor",
     description = {
-      "Check the cluster from here: brokers and the ways between them, versions, clocks, disks,"
-          + " zones, metadata, partitions, leaders, operations, settings.",
+      "Check the cluster from this machine: brokers and their connections, versions,"
+          + " clocks, disks, zones, metadata, partitions, leaders, operations, settings.",
       "Each finding has a code; 'almadia explain CODE' says what it means.",
-      "Exit code 0 if nothing is found, 10 if something is; with --format nagios 0, 1, 2."
+      "Exit code 0 without findings, 10 with findings; with --format nagios 0, 1 or 2."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -58,13 +58,13 @@ public final class DoctorCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "nagios: one line and the exit codes of its plugins; json: as -o json")
+      description = "nagios: one line and Nagios plugin exit codes; json: same as -o json")
   private @Nullable ReportFormat format;
 
   @Option(
       names = "--fail-on",
       paramLabel = "SEVERITY",
-      description = "Exit with 10 from this on: warning (default) or critical")
+      description = "Lowest severity that gives exit code 10: warning (default) or critical")
   private FailOn failOn = FailOn.warning;
 
   /** Of the cluster, if something is wrong with it. */

@@ -24,13 +24,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be seen from here: the cluster by the word of one broker, and each broker by its own.
+ * The input of the doctor's checks: one broker's view of the cluster, and each broker's view of
+ * itself.
  *
- * @param cluster the cluster
- * @param health what the broker finds wrong
- * @param balancing empty if it cannot be told
- * @param running running operations; empty if they cannot be told
- * @param probes each broker, asked itself
+ * @param cluster the cluster's description
+ * @param health the broker's health findings
+ * @param balancing the balancing status; empty if unavailable
+ * @param running running operations; empty if unavailable
+ * @param probes the result of calling each broker directly
  */
 record DoctorFacts(
     GetClusterResponse cluster,

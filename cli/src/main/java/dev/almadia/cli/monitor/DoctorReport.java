@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What was checked and what was found.
+ * The doctor's checks and findings.
  *
- * @param checks in the order in which they were made
- * @param findings the worst first
- * @param brokers brokers of the cluster
- * @param partitions partitions of the cluster
+ * @param checks in execution order
+ * @param findings the most severe first
+ * @param brokers number of brokers
+ * @param partitions number of partitions
  */
 record DoctorReport(List<Check> checks, List<Finding> findings, int brokers, int partitions) {
   /** Nagios has its own exit codes. */

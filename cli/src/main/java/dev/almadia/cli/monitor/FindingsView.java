@@ -22,8 +22,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Findings as people read them: one for each cause, however many partitions it touches. Programs
- * get each finding on its own, as JSON.
+ * Formats findings for people, grouped by cause across partitions. JSON output lists each finding
+ * separately.
  */
 public final class FindingsView {
   private static final String UNREACHABLE = "BROKER_UNREACHABLE";

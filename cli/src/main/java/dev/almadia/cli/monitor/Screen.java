@@ -10,11 +10,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The whole terminal as one page that is drawn anew. What was on it comes back when this is closed,
- * also by Ctrl-C. One thread; {@link #close} from any.
+ * A full-screen terminal display. Closing it, or Ctrl-C, restores the previous content. One thread;
+ * {@link #close} from any.
  *
- * <p>Keys are read without Enter as far as {@code stty} is there to ask for that; without it only
- * Ctrl-C ends the display.
+ * <p>Keys are read without Enter if {@code stty} is available. Otherwise only Ctrl-C ends the
+ * display.
  */
 final class Screen implements AutoCloseable {
   /** Other page, no cursor. */

@@ -22,13 +22,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Shows what brokers and partitions carry, again and again. */
+/** Shows a live view of the load on brokers and partitions. */
 @Command(
     name = "top",
     description = {
-      "Show brokers, partitions and their rates, again and again. q or Ctrl-C ends it.",
-      "Rates are those between two looks. Where the output is no terminal, each look is printed"
-          + " below the last."
+      "Show a live view of brokers, partitions and their rates. q or Ctrl-C quits.",
+      "Rates are measured between two samples. If the output is not a terminal, each"
+          + " sample is printed below the last."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -49,22 +49,22 @@ public final class TopCommand implements Callable<Integer> {
       names = "--interval",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "Time between two looks, 100ms to 1h (default 2s)")
+      description = "Time between samples, 100ms to 1h (default 2s)")
   private Duration interval = Duration.ofSeconds(2);
 
   @Option(
       names = "--sort",
       paramLabel = "BY",
-      description = "Partitions by rate (default), lag or name")
+      description = "Sort partitions by rate (default), lag or name")
   private TopView.Order sort = TopView.Order.rate;
 
   @Option(
       names = "--rows",
       paramLabel = "N",
-      description = "Lines in all (default: what fits; 40 without a terminal)")
+      description = "Total number of lines (default: the terminal's height, or 40 without one)")
   private int rows;
 
-  @Option(names = "--once", description = "Print once and end")
+  @Option(names = "--once", description = "Print once and exit")
   private boolean once;
 
   TopCommand(Console console) {

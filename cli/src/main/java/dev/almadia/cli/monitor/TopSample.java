@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the cluster carries at one moment.
+ * One sample of the cluster's load.
  *
- * @param epochMs when, by the clock of this machine
- * @param nanos when, for rates
+ * @param epochMs wall-clock time on this machine
+ * @param nanos monotonic time, for rates
  * @param brokers by id
  * @param partitions by topic and number
  */

@@ -21,7 +21,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/** Two samples as tables or as JSON: the later one, with rates since the earlier one. */
+/** Formats a sample as tables or JSON, with rates since the previous sample. */
 final class TopView {
   /** What partitions are ordered by. */
   enum Order {

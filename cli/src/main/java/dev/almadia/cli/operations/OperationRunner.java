@@ -17,7 +17,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The way of every order that begins an operation: plan, confirmation, order, wait. One use. */
+/** Runs a command that starts an operation: plan, confirm, submit, wait. One use. */
 public final class OperationRunner {
   private static final int ROWS_MAX = 50;
 
@@ -35,13 +35,13 @@ public final class OperationRunner {
   }
 
   /**
-   * An order.
+   * A request to start an operation.
    *
-   * @param title what will be done, for people
-   * @param plan asks for the plan; changes nothing
-   * @param begin gives the order, made from the plan
-   * @param needsMoves if the plan moves nothing, there is nothing to do
-   * @param confirm called with the plan before the order if it destroys something; may throw
+   * @param title describes it to the user
+   * @param plan fetches the plan; changes nothing
+   * @param begin submits the request, built from the plan
+   * @param needsMoves whether an empty plan means that there is nothing to do
+   * @param confirm runs before a destructive request is submitted; may throw
    */
   public record Request(
       String title,

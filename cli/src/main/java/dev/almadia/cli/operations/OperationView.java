@@ -16,7 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** Operations and plans for people. */
+/** Formats operations and plans for people. */
 public final class OperationView {
   /** Blockers that go away without anybody's help. */
   private static final Set<String> PASSING =
@@ -59,12 +59,12 @@ public final class OperationView {
     };
   }
 
-  /** What is counted. */
+  /** The unit of the operation's progress. */
   public static String unit(Operation operation) {
     return operation.getKind().equals("drain") ? "leaders" : "partitions";
   }
 
-  /** What it is, such as {@code decommission brokers/2}. */
+  /** A short title, such as {@code decommission brokers/2}. */
   public static String title(Operation operation) {
     return (operation.getKind() + " " + operation.getResource()).strip();
   }

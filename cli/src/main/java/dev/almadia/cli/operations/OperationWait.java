@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Waits for the end of an operation: progress, time left, and each kind of obstacle in one line
- * when it comes up. Ctrl-C leaves the operation running and says how to follow it. One thread.
+ * Waits for an operation to end. It shows progress, the remaining time, and one line for each new
+ * kind of blocker. Ctrl-C leaves the operation running and prints how to follow it. One thread.
  */
 public final class OperationWait {
   /** What goes away by itself is told only if it stays so long. */
@@ -96,15 +96,15 @@ public final class OperationWait {
     return operation.getName()
         + " ("
         + OperationView.title(operation)
-        + ") goes on; "
+        + ") keeps running; "
         + follow(operation);
   }
 
-  /** How to follow and how to end it. */
+  /** Names the commands that follow and cancel the operation. */
   public static String follow(Operation operation) {
     return "follow it with: almadia operations wait "
         + operation.getName()
-        + "; end it with: almadia operations cancel "
+        + "; cancel it with: almadia operations cancel "
         + operation.getName();
   }
 }

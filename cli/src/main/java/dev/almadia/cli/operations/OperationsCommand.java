@@ -21,12 +21,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands about operations. */
+/** The {@code operations} commands. */
 @Command(
     name = "operations",
     description = {
-      "Follow and end long work, such as a drain, a decommission or a move.",
-      "Operations live in the cluster: they go on when this command ends and when brokers fail."
+      "Follow and cancel long-running operations, such as a drain, a decommission or a move.",
+      "Operations run in the cluster. They continue when this command exits or brokers fail."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -58,7 +58,7 @@ public final class OperationsCommand {
   /** Lists them. */
   @Command(
       name = "list",
-      description = "List operations, the newest first, with what they wait for.",
+      description = "List operations with their blockers, newest first.",
       footerHeading = "Examples:%n",
       footer = {"  almadia operations list", "  almadia operations list --running -o jsonl", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -66,7 +66,7 @@ public final class OperationsCommand {
     private final Console console;
     @Mixin private GlobalOptions global;
 
-    @Option(names = "--running", description = "Only those that have not ended")
+    @Option(names = "--running", description = "Only running operations")
     private boolean running;
 
     ListOperations(Console console) {
@@ -90,7 +90,7 @@ public final class OperationsCommand {
   /** Describes one. */
   @Command(
       name = "describe",
-      description = "Describe an operation: how far it is, and all that it waits for.",
+      description = "Show an operation's progress and all its blockers.",
       footerHeading = "Examples:%n",
       footer = {"  almadia operations describe operations/1234", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -98,7 +98,7 @@ public final class OperationsCommand {
     private final Console console;
     @Mixin private GlobalOptions global;
 
-    @Parameters(paramLabel = "OPERATION", description = "Its name, such as operations/1234")
+    @Parameters(paramLabel = "OPERATION", description = "Operation name, such as operations/1234")
     private String operation;
 
     Describe(Console console) {
@@ -120,7 +120,7 @@ public final class OperationsCommand {
   @Command(
       name = "wait",
       description = {
-        "Wait until an operation has ended; progress and obstacles are shown.",
+        "Wait for an operation to end, and show its progress and blockers.",
         "Exit code 0 if it is done, 1 if it failed, 4 if it was cancelled, 7 if it still runs."
       },
       footerHeading = "Examples:%n",
@@ -134,14 +134,14 @@ public final class OperationsCommand {
     private final Console console;
     @Mixin private GlobalOptions global;
 
-    @Parameters(paramLabel = "OPERATION", description = "Its name, such as operations/1234")
+    @Parameters(paramLabel = "OPERATION", description = "Operation name, such as operations/1234")
     private String operation;
 
     @Option(
         names = "--at-most",
         paramLabel = "TIME",
         converter = Units.TimeConverter.class,
-        description = "Longest wait, such as 10m (default: until it ends)")
+        description = "Maximum wait, such as 10m (default: until it ends)")
     private Duration atMost = Duration.ofDays(365);
 
     Wait(Console console) {
@@ -165,8 +165,8 @@ public final class OperationsCommand {
   @Command(
       name = "cancel",
       description = {
-        "End an operation: what has not moved yet stays where it was.",
-        "A cancelled drain or decommission leaves its broker as undrain or recommission would."
+        "Cancel an operation. Replicas that have not moved yet stay where they are.",
+        "Cancelling a drain or decommission has the same effect as undrain or recommission."
       },
       footerHeading = "Examples:%n",
       footer = {
@@ -180,7 +180,7 @@ public final class OperationsCommand {
     @Mixin private GlobalOptions global;
     @Mixin private DryRunOption planned;
 
-    @Parameters(paramLabel = "OPERATION", description = "Its name, such as operations/1234")
+    @Parameters(paramLabel = "OPERATION", description = "Operation name, such as operations/1234")
     private String operation;
 
     Cancel(Console console) {
@@ -204,7 +204,7 @@ public final class OperationsCommand {
                 + OperationView.done(found)
                 + " "
                 + OperationView.unit(found)
-                + " are done and stay so");
+                + " are done and will not be undone");
         if (!planned.dryRun) {
           found = client.admin().cancelOperation(found.getName());
         }

@@ -19,21 +19,21 @@ public final class WaitOptions {
               + " running")
   boolean wait;
 
-  @Option(names = "--no-wait", description = "Begin it and return")
+  @Option(names = "--no-wait", description = "Start the operation and return")
   boolean noWait;
 
   @Option(
       names = "--wait-at-most",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "Wait, but not longer than this; exit code 7 if it still runs then")
+      description = "Wait at most this long; exit code 7 if the operation is still running")
   @Nullable Duration waitAtMost;
 
   @Option(
       names = "--throttle",
       paramLabel = "SIZE",
       converter = Units.SizeConverter.class,
-      description = "Bytes that each broker may copy per second for it, such as 20MiB")
+      description = "Bytes per second that each broker may copy for this operation, such as 20MiB")
   public long throttleBytesPerSecond;
 
   /** Whether to wait. */

@@ -26,11 +26,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Lists what is moving. */
+/** Lists the replica moves in progress. */
 @Command(
     name = "moves",
-    description =
-        "List partitions whose replicas are moving, how far they are, what they wait for.",
+    description = "List replica moves with their progress and blockers.",
     footerHeading = "Examples:%n",
     footer = {"  almadia partitions moves", "  almadia partitions moves orders -o jsonl", ""})
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.

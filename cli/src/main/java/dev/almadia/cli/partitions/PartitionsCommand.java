@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands about partitions. */
+/** The {@code partitions} commands. */
 @Command(
     name = "partitions",
     description = "Show partitions, compare their replicas, and move them.",
@@ -108,7 +108,7 @@ public final class PartitionsCommand {
     @Parameters(index = "0", paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
-    @Parameters(index = "1", paramLabel = "PARTITION", description = "Number, from 0")
+    @Parameters(index = "1", paramLabel = "PARTITION", description = "Partition number, from 0")
     private int partition;
 
     Describe(Console console) {
@@ -177,7 +177,7 @@ public final class PartitionsCommand {
         names = {"-p", "--partition"},
         split = ",",
         paramLabel = "N",
-        description = "Only these (default: all)")
+        description = "Only these partitions (default: all)")
     private List<Integer> partitions = new ArrayList<>();
 
     Verify(Console console) {

@@ -29,8 +29,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A plan of moves as JSON: what {@code --dry-run -o json} prints, or only its list {@code plan}, or
- * an object with a list {@code moves} as a request of MoveReplicas has it.
+ * Reads a JSON plan of replica moves. It accepts the output of {@code --dry-run -o json}, the bare
+ * {@code plan} list, or a MoveReplicas request with a {@code moves} list.
  */
 final class PlanFile {
   private static final int BYTES_MAX = 64 << 20;
@@ -72,7 +72,7 @@ final class PlanFile {
       }
       return TextReader.all(new ByteArrayInputStream(bytes));
     } catch (BadInputException e) {
-      throw wrong(file, "is no text, in line " + e.lineNumber() + ": " + e.problem());
+      throw wrong(file, "is not text, in line " + e.lineNumber() + ": " + e.problem());
     } catch (NoSuchFileException | InvalidPathException e) {
       throw new CliException(ExitCode.FAILED, "there is no file '" + file + "'");
     } catch (IOException e) {
@@ -85,7 +85,7 @@ final class PlanFile {
     try {
       return JsonParser.parseString(text);
     } catch (JsonParseException e) {
-      throw wrong(file, "is no JSON: " + problem(e));
+      throw wrong(file, "is not JSON: " + problem(e));
     }
   }
 

@@ -34,7 +34,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands that say where replicas and leaders of partitions are to be. */
+/** Commands that reassign replicas and leaders: {@code move} and {@code transfer-leader}. */
 final class ReassignmentCommands {
   private ReassignmentCommands() {}
 
@@ -42,10 +42,10 @@ final class ReassignmentCommands {
   @Command(
       name = "move",
       description = {
-        "Move replicas of partitions to other brokers. The first broker is meant to lead.",
-        "New replicas are copied before old ones go, so nothing is less safe meanwhile.",
-        "A plan file is what --dry-run -o json printed; it is refused if replicas are elsewhere"
-            + " by then."
+        "Move partition replicas to other brokers. The first broker is the preferred leader.",
+        "New replicas are copied before old ones are removed, so redundancy never drops.",
+        "A plan file is the output of --dry-run -o json. It is refused if the replicas"
+            + " have moved since."
       },
       footerHeading = "Examples:%n",
       footer = {
@@ -68,10 +68,14 @@ final class ReassignmentCommands {
     @Option(
         names = "--to",
         paramLabel = "BROKERS",
-        description = "Where all its replicas are to be, such as 1,2,4; one for each partition")
+        description =
+            "Brokers for all replicas of a partition, such as 1,2,4; repeat for each partition")
     private List<String> to = new ArrayList<>();
 
-    @Option(names = "--plan", paramLabel = "FILE", description = "Moves as JSON; - reads input")
+    @Option(
+        names = "--plan",
+        paramLabel = "FILE",
+        description = "JSON file with the moves; - reads standard input")
     private @Nullable String file;
 
     Move(Console console) {
@@ -143,8 +147,8 @@ final class ReassignmentCommands {
   @Command(
       name = "transfer-leader",
       description = {
-        "Move the leadership of partitions to other replicas of theirs. Takes a moment in which"
-            + " writes wait; none fails."
+        "Transfer partition leadership to another replica. Writes wait briefly, but"
+            + " none fails."
       },
       footerHeading = "Examples:%n",
       footer = {
@@ -161,7 +165,10 @@ final class ReassignmentCommands {
     @Parameters(arity = "1..*", paramLabel = "TOPIC/PARTITION", description = "Such as orders/3")
     private List<String> partitions = new ArrayList<>();
 
-    @Option(names = "--to", paramLabel = "BROKER", description = "Default: the best follower")
+    @Option(
+        names = "--to",
+        paramLabel = "BROKER",
+        description = "New leader (default: the best follower)")
     private int to;
 
     TransferLeader(Console console) {

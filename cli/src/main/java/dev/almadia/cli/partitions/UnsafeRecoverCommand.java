@@ -26,14 +26,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Gives up what a majority took with it. */
+/** Recovers partitions that have permanently lost their majority, and accepts the data loss. */
 @Command(
     name = "unsafe-recover",
     description = {
-      "LOSES DATA. Let the replicas that are left go on alone where a majority is lost for good.",
-      "Only for brokers whose disks will never come back: one that comes back later is refused.",
-      "First run it with --dry-run: it prints what each partition loses, and the text that"
-          + " --confirm needs. If the cluster changes in between, that text no longer fits."
+      "LOSES DATA. Resume partitions from their surviving replicas after a majority"
+          + " is permanently lost.",
+      "Use it only for brokers whose disks will never return. Such a broker is"
+          + " refused if it returns later.",
+      "Run it with --dry-run first. That prints what each partition loses, and the"
+          + " text for --confirm. The text becomes invalid if the cluster changes in"
+          + " between."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -52,13 +55,13 @@ final class UnsafeRecoverCommand implements Callable<Integer> {
       names = "--lost",
       required = true,
       paramLabel = "BROKERS",
-      description = "Brokers that are lost for good, such as 2,3")
+      description = "Permanently lost brokers, such as 2,3")
   private String lost;
 
   @Option(
       names = "--confirm",
       paramLabel = "TEXT",
-      description = "What the dry run gave; without it, it is asked for on a terminal")
+      description = "The text from the dry run; on a terminal the command asks for it if omitted")
   private @Nullable String confirm;
 
   UnsafeRecoverCommand(Console console) {
@@ -101,7 +104,9 @@ final class UnsafeRecoverCommand implements Callable<Integer> {
   private String asked(UnsafeRecoverResponse plan) {
     Confirmation.ask(
         console,
-        "This loses what stands above, for good, in " + plan.getPartitionsCount() + " partitions.",
+        "This permanently loses the data listed above, in "
+            + plan.getPartitionsCount()
+            + " partitions.",
         plan.getConfirm(),
         "recovery loses data, so it needs --confirm with the text that --dry-run gives");
     return plan.getConfirm();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Records that are to be one batch of one partition. One thread. */
+/** Collects the whole input into one batch for one partition. One thread. */
 final class AtomicInput {
   private static final int BYTES_MAX = 3 << 20;
   private static final int FRAME_BYTES = 6;
@@ -44,7 +44,7 @@ final class AtomicInput {
     }
     if (belongs != null && partition != null && !belongs.equals(partition)) {
       throw refused(
-          "the record of line "
+          "the record in line "
               + item.number()
               + (" belongs to partition " + belongs + ", others to " + partition)
               + " (-p N puts all into one)");

@@ -12,13 +12,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Options of {@code produce} for tables. Filled in by picocli. */
+/** Options of {@code produce} for CSV input. Filled in by picocli. */
 final class CsvOptions {
   @Option(
       names = "--from-csv",
       description =
-          "The input is a table with a header, its columns separated by commas, semicolons or"
-              + " tabs; a record per row, with its cells as a JSON object")
+          "Read a table with a header, separated by commas, semicolons or tabs; each row"
+              + " becomes a record with its cells as a JSON object")
   private boolean fromCsv;
 
   @Option(
@@ -36,13 +36,13 @@ final class CsvOptions {
   @Option(
       names = "--column-separator",
       paramLabel = "TEXT",
-      description = "With --from-csv: what separates columns, if it is not clear; \\t is a tab")
+      description = "With --from-csv: the column separator, if it is ambiguous; \\t is a tab")
   private @Nullable String columnSeparator;
 
   @Option(
       names = "--header-line",
       paramLabel = "N",
-      description = "With --from-csv: the line with the names of columns, if it is not clear")
+      description = "With --from-csv: the number of the header line, if it is ambiguous")
   private @Nullable Long headerLine;
 
   /** Whether the input is a table. */

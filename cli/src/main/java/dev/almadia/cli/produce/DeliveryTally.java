@@ -16,7 +16,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Counts what became of records, and writes down each acknowledgement if asked to. Any thread. */
+/**
+ * Counts the outcomes of produced records, and optionally logs each acknowledgement. Any thread.
+ */
 final class DeliveryTally {
   private final AtomicLong acknowledged = new AtomicLong();
   private final AtomicLong duplicates = new AtomicLong();

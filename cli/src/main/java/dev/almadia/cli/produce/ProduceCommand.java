@@ -97,8 +97,8 @@ public final class ProduceCommand implements Callable<Integer> {
   @Option(
       names = "--direct",
       description =
-          "With --not-idempotent or --resend: send each batch straight to the broker that leads its"
-              + " partition, as otherwise is done anyway")
+          "With --not-idempotent or --resend: send each batch directly to its partition's"
+              + " leader, as the other modes always do")
   private boolean direct;
 
   @Option(
@@ -111,45 +111,45 @@ public final class ProduceCommand implements Callable<Integer> {
       names = "--idempotent",
       paramLabel = "NAME",
       description = {
-        "Store each record once, as always, but under a name, that no other running producer has."
-            + " What it produced before stays known: new records go after it, and the first failure"
-            + " ends the command"
+        "Store each record once, as by default, but under a producer name that no other"
+            + " running producer uses. New records follow those of earlier runs, and the"
+            + " first failure ends the command"
       })
   private @Nullable String name;
 
   @Option(
       names = "--resume",
       description =
-          "With --idempotent and the input of an earlier run: leave out the records that are there."
-              + " The last line of a file is sent when it has a line end")
+          "With --idempotent and the input of an earlier run: skip the records that are"
+              + " already stored. The last line of a file is sent only once it has a line end")
   private boolean resume;
 
   @Option(
       names = "--atomic",
-      description = "All of the input as one batch of one partition, at most 3MiB")
+      description = "Send the whole input as one batch to one partition, at most 3MiB")
   private boolean atomic;
 
   @Option(
       names = "--expect-offset",
       paramLabel = "N",
       description =
-          "As --atomic, and only if the batch's first record gets this offset; if others were"
-              + " quicker nothing is stored (exit 4)")
+          "Like --atomic, but only if the first record gets this offset; otherwise"
+              + " nothing is stored (exit 4)")
   private @Nullable Long expectedOffset;
 
-  @Option(names = "--rate", paramLabel = "N", description = "At most so many records/s")
+  @Option(names = "--rate", paramLabel = "N", description = "Maximum records/s")
   private long rate;
 
   @Option(
       names = "--resend",
       description =
-          "At least once: send batches with unknown outcome again without numbers; they may be"
-              + " stored twice")
+          "At least once: resend batches with unknown outcome, without sequence numbers;"
+              + " they may be stored twice")
   private boolean resend;
 
   @Option(
       names = "--not-idempotent",
-      description = "Send nothing twice: what had no answer is reported as unknown")
+      description = "Never resend: report unanswered batches as unknown")
   private boolean notIdempotent;
 
   ProduceCommand(Console console) {
@@ -240,7 +240,7 @@ public final class ProduceCommand implements Callable<Integer> {
           "--resend and --not-idempotent are for producers that are not --idempotent");
     }
     if (resend && notIdempotent) {
-      throw CliException.usage("--resend sends again, --not-idempotent does not");
+      throw CliException.usage("--resend and --not-idempotent exclude each other");
     }
     if (expectedOffset != null && (expectedOffset < 0 || name != null || resend)) {
       throw CliException.usage(
@@ -291,11 +291,11 @@ public final class ProduceCommand implements Callable<Integer> {
       console.say(
           String.format(
                   Locale.ROOT,
-                  "producer '%s' has %s here from before; what it sends now goes after them"
-                      + " (--resume leaves",
+                  "producer '%s' has %s here from before; new records follow them"
+                      + " (--resume skips",
                   id,
                   Units.records(before.records()))
-              + " out as many of the same input)");
+              + " that many records of the same input)");
     }
     return before;
   }
@@ -325,7 +325,7 @@ public final class ProduceCommand implements Callable<Integer> {
           throw new CliException(
               ExitCode.FAILED,
               ("partition " + target + " has " + i + " records of producer '" + name + "'")
-                  + ", so not all of this input: it is another");
+                  + ", which does not match this input");
         }
       }
       return;
@@ -437,7 +437,7 @@ public final class ProduceCommand implements Callable<Integer> {
         tally.acknowledged() > 0 ? ExitCode.PARTLY_DONE : ExitCode.FAILED,
         (why.lineNumber() == 0
                 ? input.name() + " cannot be read: "
-                : "line " + why.lineNumber() + " is no record: ")
+                : "line " + why.lineNumber() + " is not a valid record: ")
             + input.withName(why.problem())
             + "; "
             + (tally.all() == 0
@@ -483,8 +483,8 @@ public final class ProduceCommand implements Callable<Integer> {
             Units.records(tally.acknowledged()),
             tally.duplicates() == 0
                 ? ""
-                : ", " + Units.count(tally.duplicates()) + " of them were there already",
-            leftOut == 0 ? "" : ", " + Units.count(leftOut) + " left out that were there",
+                : ", " + Units.count(tally.duplicates()) + " of them were already stored",
+            leftOut == 0 ? "" : ", " + Units.count(leftOut) + " skipped as already stored",
             Units.bytes((double) bytes),
             seconds,
             rate < 1 ? "" : ", " + Units.count((long) rate) + " records/s",

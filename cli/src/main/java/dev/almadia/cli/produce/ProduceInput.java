@@ -29,21 +29,24 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Options of {@code produce} that say where records come from and what they are made of. */
+/** Options of {@code produce} that select the input and map it to records. */
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class ProduceInput {
   private static final String LINE = "{line}";
   private static final Path STANDARD_INPUT = Path.of("/proc/self/fd/0");
 
-  @Option(names = "--file", paramLabel = "FILE", description = "Read this instead of stdin")
+  @Option(
+      names = "--file",
+      paramLabel = "FILE",
+      description = "Read this file instead of standard input")
   private @Nullable Path file;
 
   @Option(
       names = "--from-json",
       description =
-          "The input is objects of JSON, one per line or in an array: {\"key\", \"value\","
-              + " \"headers\", \"timestamp\", \"recordId\", \"partition\"}, all optional; a value"
-              + " that is no string stands for its compact JSON")
+          "Read JSON objects, one per line or in an array: {\"key\", \"value\","
+              + " \"headers\", \"timestamp\", \"recordId\", \"partition\"}, all optional; a"
+              + " value that is not a string is stored as compact JSON")
   private boolean fromJson;
 
   @Mixin private CsvOptions table;
@@ -51,42 +54,41 @@ final class ProduceInput {
   @Option(
       names = {"-k", "--key"},
       paramLabel = "KEY",
-      description = "Key of all records that have none of their own")
+      description = "Key for records without their own")
   private @Nullable String key;
 
   @Option(
       names = "--key-separator",
       paramLabel = "TEXT",
-      description = "What stands before the first TEXT in a line is its key; \\t is a tab")
+      description = "Split each line into key and value at the first TEXT; \\t is a tab")
   private @Nullable String keySeparator;
 
   @Option(
       names = {"-H", "--header"},
       paramLabel = "NAME=VALUE",
       converter = HeaderConverter.class,
-      description = "Header of all records; several times for several headers")
+      description = "Header for all records; repeatable")
   private List<Header> headers = new ArrayList<>();
 
   @Option(
       names = {"-p", "--partition"},
       paramLabel = "N",
-      description = "Partition of all records that name none")
+      description = "Partition for records without their own")
   private @Nullable Integer partition;
 
   @Option(
       names = "--keep-partitions",
       description =
-          "With what consume has written: to the partitions that records had there (default: to"
-              + " those of their keys)")
+          "When the input is the output of consume: keep each record's partition"
+              + " (default: partition by key)")
   private boolean keepPartitions;
 
   @Option(
       names = "--record-id",
       paramLabel = "TEXT",
       description =
-          "Id of all records that have none, by which a topic with dedup.window knows them; {line}"
-              + " in it is the number of the line. What is sent again with the same ids is there"
-              + " once")
+          "Id for records without their own; {line} stands for the line number. A topic"
+              + " with dedup.window stores a resent id only once")
   private @Nullable String recordId;
 
   /** How many records got the id of the command line. */
@@ -258,7 +260,11 @@ final class ProduceInput {
     if (!text.contains(LINE) && givenIds++ > 0) {
       throw new BadInputException(
           lineNumber,
-          "--record-id '" + text + "' is the id of an earlier record; " + LINE + " in it helps");
+          "--record-id '"
+              + text
+              + "' is the id of an earlier record; "
+              + LINE
+              + " in it makes ids unique");
     }
     return ByteString.copyFromUtf8(text.replace(LINE, String.valueOf(lineNumber)));
   }

@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Ctrl-C during {@code produce}: what was sent gets its answer, and the person hears how many
- * records are in the topic. Else nobody would know what to send again.
+ * Handles Ctrl-C during {@code produce}. It waits for outstanding acknowledgements and reports how
+ * many records are stored, so that the user knows what to resend.
  */
 final class ProduceInterrupt implements AutoCloseable {
   /** A person waits for the prompt; what has no answer by then is told. */

@@ -22,10 +22,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands about producers that name themselves. */
+/** The {@code producers} commands, for named producers. */
 @Command(
     name = "producers",
-    description = "Show the producers that a topic knows by name, and end one that must not go on.",
+    description = "Show and fence the named producers of a topic.",
     footerHeading = "Examples:%n",
     footer = {
       "  almadia producers list orders",
@@ -52,7 +52,8 @@ public final class ProducersCommand {
       name = "list",
       description = {
         "List the producers of a topic, by name.",
-        "Names that begin with ~ are of programs that did not choose one; only the newest are kept."
+        "Names that begin with ~ were generated for unnamed producers; only the newest"
+            + " are kept."
       },
       footerHeading = "Examples:%n",
       footer = {"  almadia producers list orders", "  almadia producers list orders -o jsonl", ""})
@@ -106,7 +107,7 @@ public final class ProducersCommand {
   /** Describes one producer. */
   @Command(
       name = "describe",
-      description = "Show where a producer stands in each partition that knows it.",
+      description = "Show a producer's state in each partition that knows it.",
       footerHeading = "Examples:%n",
       footer = {
         "  almadia producers describe orders orders-writer",
@@ -153,8 +154,8 @@ public final class ProducersCommand {
   @Command(
       name = "fence",
       description = {
-        "End the instance of a producer that is at work, wherever it is.",
-        "What it sends from now on is refused (PRODUCER_FENCED), until the producer is opened again."
+        "Fence the running instance of a producer, wherever it runs.",
+        "Its writes are refused (PRODUCER_FENCED) until the producer is opened again."
       },
       footerHeading = "Examples:%n",
       footer = {
@@ -173,7 +174,7 @@ public final class ProducersCommand {
     @Parameters(index = "1", paramLabel = "PRODUCER", description = "Name of the producer")
     private String producer;
 
-    @Option(names = "--yes", description = "Do not ask")
+    @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
     Fence(Console console) {
@@ -185,14 +186,14 @@ public final class ProducersCommand {
       if (!yes) {
         Confirmation.ask(
             console,
-            "This ends producer '" + producer + "' of topic '" + topic + "', if it is at work.",
+            "This fences producer '" + producer + "' of topic '" + topic + "', if it is running.",
             producer,
             "fencing producer '" + producer + "' needs --yes");
       }
       try (AlmadiaClient client = global.connect()) {
         FenceProducerResponse fenced = client.admin().fenceProducer(topic, producer);
         new Output(console, global).one(fenced, positions(fenced.getPositionsList()));
-        console.say("fenced; epoch " + fenced.getProducerEpoch() + " is nobody's");
+        console.say("fenced; epoch " + fenced.getProducerEpoch() + " belongs to no instance");
         return ExitCode.OK;
       }
     }

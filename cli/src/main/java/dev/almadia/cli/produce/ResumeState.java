@@ -9,8 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a named producer sent before, and where its records belong: the same input always gives the
- * same records to the same partitions, so counting them tells which are there. One thread.
+ * Tracks the records that a named producer stored in earlier runs. The same input always sends the
+ * same records to the same partitions, so a count per partition identifies the stored ones. One
+ * thread.
  */
 final class ResumeState {
   private final ByteString name;

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
     name = "server",
     description = {
       "Run a broker until it is stopped (SIGTERM hands its leaders over first).",
-      "Settings: flag, then environment ALMADIA_..., then --config file, then default."
+      "Precedence of settings: flag, environment ALMADIA_..., --config file, default."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -72,31 +72,34 @@ public final class ServerCommand implements Callable<Integer> {
   @Option(
       names = "--advertise",
       paramLabel = "HOST:PORT",
-      description = "Public address told to clients (default: --listen)")
+      description = "Address advertised to clients (default: --listen)")
   private @Nullable String advertise;
 
   @Option(
       names = "--internal-advertise",
       paramLabel = "HOST:PORT",
-      description = "Address told to brokers (default: --internal-listen)")
+      description = "Address advertised to brokers (default: --internal-listen)")
   private @Nullable String internalAdvertise;
 
   @Option(
       names = "--initial-brokers",
       paramLabel = "ID=HOST:PORT,...",
-      description = "Internal addresses of the brokers that form the cluster; the same on all")
+      description =
+          "Internal addresses of the brokers that form the cluster; identical on every broker")
   private @Nullable String initialBrokers;
 
   @Option(
       names = "--join",
       paramLabel = "HOST:PORT,...",
-      description = "Instead: internal addresses of brokers of the cluster to join")
+      description =
+          "Instead of --initial-brokers: internal addresses of brokers in the cluster to join")
   private @Nullable String join;
 
   @Option(
       names = "--zone",
       paramLabel = "NAME",
-      description = "Rack or the like; replicas of a partition are spread over zones")
+      description =
+          "Failure domain, such as a rack; a partition's replicas are spread across zones")
   private @Nullable String zone;
 
   @Option(names = "--log-format", paramLabel = "FORMAT", description = "text or json")

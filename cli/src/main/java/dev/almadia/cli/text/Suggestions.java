@@ -4,7 +4,7 @@ package dev.almadia.cli.text;
 import java.util.Collection;
 import java.util.Optional;
 
-/** Finds what somebody may have meant. */
+/** Finds the closest match for a mistyped name. */
 public final class Suggestions {
   private Suggestions() {}
 

@@ -4,7 +4,7 @@ package dev.almadia.cli.text;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rows under headings; columns of numbers to the right. */
+/** A text table with headings. Numeric columns are right-aligned. */
 public final class Table {
   /** Text that is broken into narrower lines cannot be read any more. */
   private static final int TEXT_COLUMNS_MIN = 16;
@@ -47,10 +47,10 @@ public final class Table {
   }
 
   /**
-   * The same for a terminal: if it is too wide, columns that may be missed are left out, then cells
-   * of text get several lines.
+   * Renders the table for a terminal. If it is too wide, optional columns are dropped, then text
+   * cells wrap.
    *
-   * @param columnsMax characters that fit on a line
+   * @param columnsMax the terminal's width
    */
   public String render(int columnsMax) {
     Table fitting = this;

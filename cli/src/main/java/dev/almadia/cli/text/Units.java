@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Times and sizes as people write them. */
+/** Parses and formats durations, sizes and counts. */
 public final class Units {
   private static final Pattern TIME = Pattern.compile("([0-9]{1,12})(ms|s|m|h|d)");
   private static final Pattern SIZE = Pattern.compile("([0-9]{1,12})(B|KiB|MiB|GiB|kB|MB|GB)?");
@@ -25,7 +25,7 @@ public final class Units {
     Matcher m = TIME.matcher(text);
     if (!m.matches()) {
       throw new IllegalArgumentException(
-          "'" + text + "' is no time; write a number and ms, s, m, h or d, such as 10s");
+          "'" + text + "' is not a time; write a number and ms, s, m, h or d, such as 10s");
     }
     long number = Long.parseLong(m.group(1));
     return switch (m.group(2)) {
@@ -46,7 +46,7 @@ public final class Units {
     Matcher m = SIZE.matcher(text);
     if (!m.matches()) {
       throw new IllegalArgumentException(
-          "'" + text + "' is no size; write bytes, or a number and KiB, MiB or GiB");
+          "'" + text + "' is not a size; write bytes, or a number and KiB, MiB or GiB");
     }
     long number = Long.parseLong(m.group(1));
     String unit = m.group(2) == null ? "B" : m.group(2);

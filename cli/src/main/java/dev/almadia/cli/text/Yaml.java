@@ -8,7 +8,10 @@ import com.google.gson.JsonPrimitive;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Writes a JSON tree as YAML 1.2: block style, strings in quotes wherever plain could mislead. */
+/**
+ * Writes a JSON tree as YAML 1.2 in block style. It quotes strings that could be misread as another
+ * type.
+ */
 public final class Yaml {
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z_/][A-Za-z0-9_./-]*");
   private static final Pattern WORD =

@@ -11,7 +11,7 @@ import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.ChangeReplicationFactorRequest;
 
-/** Changes how many replicas the partitions of a topic have. One use. */
+/** Changes a topic's replication factor. One use. */
 final class ReplicationChange {
   private final Console console;
   private final GlobalOptions global;

@@ -13,7 +13,7 @@ import dev.almadia.v1.RetentionImpact;
 import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.UpdateTopicResponse;
 
-/** Shows what new limits of retention would remove, before they are set. */
+/** Previews the records that new retention limits would remove. */
 final class RetentionChange {
   private final Console console;
   private final GlobalOptions global;
@@ -61,7 +61,7 @@ final class RetentionChange {
     return impact.getUnknownPartitionsCount() == 0
         ? removed
         : removed
-            + " and what is not known of partitions without a leader: "
+            + " and an unknown amount from partitions without a leader: "
             + String.join(
                 ", ", impact.getUnknownPartitionsList().stream().map(String::valueOf).toList());
   }

@@ -39,20 +39,20 @@ public final class TopicConfigs {
           RETENTION_GROUP,
           RETENTION_GROUP_MAX_BYTES);
 
-  /** What the options say of them. */
+  /** The help text of {@code --config}. */
   public static final String HELP =
-      "A setting; several times for several:"
-          + "%ndurability=synced|buffered"
-          + "%ncompression=any|none|gzip|lz4|zstd"
-          + "%nmax.batch.bytes=SIZE"
-          + "%ndedup.window=TIME|off"
-          + "%nof each partition, what is kept:"
-          + "%nretention.time=TIME|forever (default 7d)"
-          + "%nretention.bytes=SIZE|unlimited"
-          + "%nretention.records=N|unlimited"
-          + "%nand what a group has not committed:"
-          + "%nretention.group=GROUP|none"
-          + "%nretention.group.max.bytes=SIZE|unlimited";
+      "A topic setting; repeatable:%n"
+          + "durability=synced|buffered%n"
+          + "compression=any|none|gzip|lz4|zstd%n"
+          + "max.batch.bytes=SIZE%n"
+          + "dedup.window=TIME|off%n"
+          + "retention per partition:%n"
+          + "retention.time=TIME|forever (default 7d)%n"
+          + "retention.bytes=SIZE|unlimited%n"
+          + "retention.records=N|unlimited%n"
+          + "keep records until a group commits:%n"
+          + "retention.group=GROUP|none%n"
+          + "retention.group.max.bytes=SIZE|unlimited";
 
   private static final String OFF = "off";
   private static final String FOREVER = "forever";
@@ -197,7 +197,7 @@ public final class TopicConfigs {
 
   private static long number(String text) {
     if (!text.matches("[0-9]{1,18}")) {
-      throw new IllegalArgumentException("'" + text + "' is no number");
+      throw new IllegalArgumentException("'" + text + "' is not a number");
     }
     return Long.parseLong(text);
   }

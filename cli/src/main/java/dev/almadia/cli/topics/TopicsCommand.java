@@ -31,7 +31,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands about topics. */
+/** The {@code topics} commands. */
 @Command(
     name = "topics",
     description = "Create, list, change and delete topics.",
@@ -114,13 +114,16 @@ public final class TopicsCommand {
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
-    @Option(names = "--partitions", paramLabel = "N", description = "Default 1")
+    @Option(
+        names = "--partitions",
+        paramLabel = "N",
+        description = "Number of partitions (default 1)")
     private int partitions = 1;
 
     @Option(
         names = "--replication-factor",
         paramLabel = "N",
-        description = "Replicas of each partition (default: 3, or the brokers if fewer)")
+        description = "Replicas of each partition (default: 3, or the number of brokers if lower)")
     private int replicationFactor;
 
     @Option(
@@ -129,7 +132,7 @@ public final class TopicsCommand {
         description = TopicConfigs.HELP)
     private Map<String, String> config = new LinkedHashMap<>();
 
-    @Option(names = "--label", paramLabel = "KEY=VALUE", description = "A free label")
+    @Option(names = "--label", paramLabel = "KEY=VALUE", description = "A free-form label")
     private Map<String, String> labels = new LinkedHashMap<>();
 
     @Option(
@@ -275,8 +278,8 @@ public final class TopicsCommand {
       if (replicationFactor != null) {
         if (!isPlain) {
           throw CliException.usage(
-              "--replication-factor is a command of its own; change settings and labels before or"
-                  + " after it");
+              "--replication-factor must be changed alone; change settings and labels"
+                  + " before or after it");
         }
         return new ReplicationChange(console, global, waiting, topic, replicationFactor)
             .run(validateOnly, yes);
@@ -333,7 +336,7 @@ public final class TopicsCommand {
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
-    @Option(names = "--yes", description = "Do not ask")
+    @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
     @Option(

@@ -35,8 +35,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "trim",
     description = {
-      "Remove the oldest records of a partition, or all records of a partition or topic, for good.",
-      "Batches go as a whole: one that holds a record to be kept stays. Offsets go on as before."
+      "Permanently remove the oldest records of a partition, or all records of a"
+          + " partition or topic.",
+      "Only whole batches are removed, so a batch with a record to keep stays."
+          + " Offsets do not change."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -58,12 +60,12 @@ final class TrimCommand implements Callable<Integer> {
   @ArgGroup(multiplicity = "1")
   private Until until;
 
-  @Option(names = "--yes", description = "Do not ask")
+  @Option(names = "--yes", description = "Do not ask for confirmation")
   private boolean yes;
 
   @Option(
       names = {"--dry-run", "--validate-only"},
-      description = "Only say what would go, remove nothing")
+      description = "Only show what would be removed")
   private boolean dryRun;
 
   /** How much goes. */
@@ -71,10 +73,10 @@ final class TrimCommand implements Callable<Integer> {
     @Option(
         names = "--before-offset",
         paramLabel = "N",
-        description = "Records below this offset; at most the high watermark")
+        description = "Remove records below this offset; at most the high watermark")
     private @Nullable Long beforeOffset;
 
-    @Option(names = "--all", description = "All records that are there now")
+    @Option(names = "--all", description = "Remove all current records")
     private boolean all;
   }
 

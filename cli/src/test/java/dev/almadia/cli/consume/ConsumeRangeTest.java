@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Which records a range of {@code consume} has. */
+/** Checks the records that each range of {@code consume} selects. */
 @Timeout(60)
 class ConsumeRangeTest {
   private FakeCluster cluster;

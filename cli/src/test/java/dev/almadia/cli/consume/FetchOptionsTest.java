@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which records consume reads, from where, and what if some are gone. */
+/** Checks filters, follower reads and the reaction to data loss in {@code consume}. */
 @Timeout(120)
 class FetchOptionsTest {
   private static final Pattern NEAR = Pattern.compile("from broker 2, \\d+ ms old");
@@ -36,7 +36,8 @@ class FetchOptionsTest {
       Cli.Run skipped = cli.run("consume orders -O 1:4 -f %o%v --on-data-loss skip").succeeds();
       assertThat(skipped.out()).isEqualTo("3d");
       assertThat(skipped.err())
-          .isEqualTo("partition 0: 2 records removed before they were read; on from offset 3\n");
+          .isEqualTo(
+              "partition 0: 2 records removed before they were read; continuing at offset 3\n");
       cli.run("consume orders --on-data-loss maybe").refuses(ExitCode.USAGE, "maybe");
       cli.run("consume orders --max-staleness 5ms").refuses(ExitCode.USAGE, "100ms to 1d");
     } finally {

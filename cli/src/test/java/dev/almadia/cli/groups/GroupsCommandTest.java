@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Commands about consumer groups: tables, what is ordered, exit codes. */
+/** Checks tables, requests and exit codes of the {@code groups} commands. */
 @Timeout(60)
 class GroupsCommandTest {
   private FakeCluster cluster;
@@ -260,12 +260,12 @@ class GroupsCommandTest {
   void wrongOptionsAreOneLine() {
     cli.run("groups seek billing").refuses(ExitCode.USAGE, "--to, --like and --shift");
     cli.run("groups seek billing --to end --shift 1").refuses(ExitCode.USAGE, "one of");
-    cli.run("groups seek billing --to 5:9").refuses(ExitCode.USAGE, "one place");
+    cli.run("groups seek billing --to 5:9").refuses(ExitCode.USAGE, "one position");
     cli.run("groups seek billing --to end -p 1").refuses(ExitCode.USAGE, "exactly one topic");
     cli.run("consume a b").refuses(ExitCode.USAGE, "several topics need a group");
     cli.run("consume -g g a -O start").refuses(ExitCode.USAGE, "--from");
     cli.run("consume a --from end").refuses(ExitCode.USAGE, "need a group");
-    cli.run("consume -g g a --from 5:9").refuses(ExitCode.USAGE, "one place");
+    cli.run("consume -g g a --from 5:9").refuses(ExitCode.USAGE, "one position");
     cli.run("consume -g g no-topic").refuses(ExitCode.NOT_FOUND, "no-topic");
   }
 }

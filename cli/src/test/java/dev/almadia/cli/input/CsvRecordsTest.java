@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tables as people, Windows and spreadsheets save them: right records, or a word why not. */
+/** Tables saved by people, Windows and spreadsheets give the right records or a clear error. */
 class CsvRecordsTest {
   private static final String TABLE =
       """
@@ -130,7 +130,7 @@ class CsvRecordsTest {
       value = {
         "a,b~1,2~1,2,3~              | 3 | it has 3 columns, but line 1, the header, has 2 (a, b)",
         "a,b~1,2~1~                  | 3 | it has 1 column, but",
-        "a,b~1,'x' y~                | 2 | behind a closing quote",
+        "a,b~1,'x' y~                | 2 | after a closing quote",
         "a,b~1,2~1,'x~               | 3 | a quote that is not closed",
         "1,Olga,3~2,Ana,4~           | 1 | looks like data ('1')",
         "Details,,Values,~a,b,c,d~1,2,3,4~ | 1 | no name for column 2; if the header is another"

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Files as people, their programs and spreadsheets save them: right records, or a word why not. */
+/** Files saved by people, programs and spreadsheets give the right records or a clear error. */
 class RecordInputTest {
   private final List<String> notes = new ArrayList<>();
 
@@ -161,16 +161,16 @@ class RecordInputTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "x                                | no JSON object",
-        "[1]                              | no JSON object",
+        "x                                | not a JSON object",
+        "[1]                              | not a JSON object",
         "{'kye':1}                        | unknown field 'kye'; did you mean 'key'?",
         "{'order':1}                      | without --from-json the whole line is the value",
-        "{'partition':'x'}                | partition is no number: 'x'",
-        "{'timestamp':'soon'}             | timestamp 'soon' is no time",
+        "{'partition':'x'}                | partition is not a number: 'x'",
+        "{'timestamp':'soon'}             | timestamp 'soon' is not a time",
         "{'timestamp':'05/06/2026 1:00Z'} | may be 2026-06-05 or 2026-05-06",
         "{'timestamp':1798016400}         | seems to count seconds",
-        "{'timestamp':{}}                 | another kind of value than expected at $.timestamp",
-        "{'valueBase64':'%'}              | valueBase64 is no base64",
+        "{'timestamp':{}}                 | a value of the wrong type at $.timestamp",
+        "{'valueBase64':'%'}              | valueBase64 is not base64",
         "{'value':'a','valueBase64':'YQ=='} | value twice",
         "{'headers':3}                    | headers is neither",
         "{'headers':[{}]}                 | a header has no key",

@@ -48,14 +48,14 @@ class TimestampParserTest {
         "2026-12-23 10:00       | names no time zone; write 2026-12-23T10:00Z",
         "2026-12-23             | names no time zone; write 2026-12-23T00:00Z",
         "23.12.26 10:00Z        | year of four digits",
-        "23. Dezember 2026      | is no time",
+        "23. Dezember 2026      | is not a time",
         "23 Foo 2026 10:00Z     | no month in English",
-        "2026-02-30 10:00Z      | is no time that there is",
-        "2026-12-23 25:00Z      | is no time that there is",
-        "2026-12-23 13:00 PM Z  | is no time that there is",
-        "2026-12-23 10:00 CET   | is no time",
-        "46014.375              | is no time",
-        "soon                   | is no time; write it like 2026-12-23T10:00:00+01:00"
+        "2026-02-30 10:00Z      | is a time that does not exist",
+        "2026-12-23 25:00Z      | is a time that does not exist",
+        "2026-12-23 13:00 PM Z  | is a time that does not exist",
+        "2026-12-23 10:00 CET   | is not a time",
+        "46014.375              | is not a time",
+        "soon                   | is not a time; write it like 2026-12-23T10:00:00+01:00"
       })
   void whatCouldBeTwoMomentsIsRefusedWithTheRightForm(String text, String why) {
     assertThatThrownBy(() -> TimestampParser.parse(text, null))

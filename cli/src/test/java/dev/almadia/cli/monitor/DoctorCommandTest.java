@@ -113,16 +113,16 @@ class DoctorCommandTest {
             """
             CHECK       STATE  NOTE
             brokers     ok     3 of 3 answer this machine
-            links       ok     those that answer reach each other
+            links       ok     all responding brokers reach each other
             versions    ok     all run 1.0
             clocks      ok     within 0 ms
             disks       ok     each has more than a tenth free
             zones       ok     3 zones: {z1=1, z2=1, z3=1}
             metadata    ok     led by broker 1, 3 voters
             partitions  ok     6 partitions
-            leaders     ok     each partition is led by the broker that is meant to
+            leaders     ok     each partition is led by its preferred leader
             operations  ok     none are running
-            settings    ok     as far as the brokers tell
+            settings    ok     as reported by the brokers
             """);
   }
 
@@ -251,8 +251,8 @@ class DoctorCommandTest {
     assertThat(report.findings()).isEmpty();
     assertThat(report.checks())
         .contains(
-            new DoctorReport.Check("leaders", "skipped", "the cluster does not tell"),
-            new DoctorReport.Check("operations", "skipped", "the cluster does not tell"));
+            new DoctorReport.Check("leaders", "skipped", "not reported by the cluster"),
+            new DoctorReport.Check("operations", "skipped", "not reported by the cluster"));
   }
 
   @Test
@@ -295,7 +295,7 @@ class DoctorCommandTest {
     assertThat(sick.out()).contains("warning   BALANCING_PAUSED  cluster");
     assertThat(sick.err())
         .isEqualTo(
-            "almadia: leaders are not moved back to the brokers that are meant to lead; see:"
+            "almadia: leadership is not moved back to the preferred leaders; see:"
                 + " almadia explain BALANCING_PAUSED\n");
     cli.run("doctor --fail-on critical").succeeds();
     cli.run("doctor --format json -o json").refuses(ExitCode.USAGE, "exclude each other");

@@ -14,7 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** One cause is one thing to read, however many partitions it touches. */
+/** Findings with the same cause are shown once, for any number of partitions. */
 class FindingsViewTest {
   private final List<Finding> findings = new ArrayList<>();
   private final List<Partition> partitions = new ArrayList<>();

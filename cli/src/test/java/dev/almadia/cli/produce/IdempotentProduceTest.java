@@ -61,8 +61,8 @@ class IdempotentProduceTest {
     Cli.Run more = run("k1:more", produce);
 
     assertThat(first.succeeds().err()).contains("2,000 records acknowledged,");
-    assertThat(again.succeeds().err()).contains("500 records acknowledged, 2,000 left out");
-    assertThat(nothing.succeeds().err()).contains("0 records acknowledged, 2,500 left out");
+    assertThat(again.succeeds().err()).contains("500 records acknowledged, 2,000 skipped");
+    assertThat(nothing.succeeds().err()).contains("0 records acknowledged, 2,500 skipped");
     assertThat(more.succeeds().err()).contains("has 2,500 records here from before");
     assertThat(values("days")).hasSize(2_501).doesNotHaveDuplicates().contains("v0", "more");
   }
@@ -83,7 +83,7 @@ class IdempotentProduceTest {
 
     assertThat(early.exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
     assertThat(early.err()).contains("1 record acknowledged", "line 2 has no line end yet");
-    assertThat(late.succeeds().err()).contains("1 record acknowledged, 1 left out");
+    assertThat(late.succeeds().err()).contains("1 record acknowledged, 1 skipped");
     assertThat(atomic.exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
     assertThat(atomic.err()).contains("0 records acknowledged", "the input was not sent");
     assertThat(open.succeeds().err()).contains("line 1 has no line end and is sent as it is");
@@ -104,7 +104,7 @@ class IdempotentProduceTest {
 
     assertThat(half.exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
     assertThat(half.err()).contains("line 2 has no line end yet");
-    assertThat(whole.succeeds().err()).contains("1 record acknowledged, 1 left out");
+    assertThat(whole.succeeds().err()).contains("1 record acknowledged, 1 skipped");
     assertThat(values("objects")).containsExactly("a", "b");
   }
 
@@ -120,8 +120,8 @@ class IdempotentProduceTest {
     Cli.Run plain = run("e\nf", with(produce, "-p", "1"));
 
     assertThat(first.succeeds().err()).contains("3 records acknowledged");
-    assertThat(again.succeeds().err()).contains("0 records acknowledged, 3 left out");
-    other.refuses(ExitCode.FAILED, "3 records of producer 'x'", "not all of this input");
+    assertThat(again.succeeds().err()).contains("0 records acknowledged, 3 skipped");
+    other.refuses(ExitCode.FAILED, "3 records of producer 'x'", "does not match this input");
     apart.refuses(ExitCode.FAILED, "belongs to partition", "nothing was sent");
     big.refuses(ExitCode.FAILED, "--atomic", "above 3.0 MiB");
     assertThat(plain.succeeds().err()).contains("2 records acknowledged");
@@ -156,7 +156,8 @@ class IdempotentProduceTest {
     Cli.Run more = run("a\nb\nc", produce);
     Cli.Run atomic = run("a\nd", with(produce, "--atomic", "-p", "0"));
 
-    assertThat(more.succeeds().err()).contains("3 records acknowledged, 2 of them were there");
+    assertThat(more.succeeds().err())
+        .contains("3 records acknowledged, 2 of them were already stored");
     assertThat(atomic.succeeds().err()).contains("2 records acknowledged");
     assertThat(values("ids")).contains("a", "b", "c");
   }
@@ -178,7 +179,7 @@ class IdempotentProduceTest {
         .containsPattern("\\n~\\S{10,}");
     assertThat(writer.succeeds().out()).contains("LAST SEQUENCE").containsPattern("1 +1 +2 +1 +20");
     assertThat(json.succeeds().out()).contains("\"lastSequence\": \"2\"");
-    assertThat(fence.succeeds().err()).contains("fenced; epoch 2 is nobody's");
+    assertThat(fence.succeeds().err()).contains("fenced; epoch 2 belongs to no instance");
     assertThat(run("d", produce).succeeds().err()).contains("1 record acknowledged");
     run("", "producers", "fence", "known", "writer").refuses(ExitCode.USAGE, "needs --yes");
     run("", "producers", "describe", "known", "nobody")

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code produce} makes of files and of text on its command line. */
+/** Checks how {@code produce} reads files and text arguments. */
 @Timeout(60)
 class ProduceFilesTest {
   @TempDir private Path folder;
@@ -60,7 +60,7 @@ class ProduceFilesTest {
     Path file = Files.writeString(folder.resolve("home"), "other");
     run("v\n", "produce", "t", "-k", "@" + file, "-H", "tag=a", "-H", "tag=b=c").succeeds();
     assertThat(consumed("t", "%k %h")).isEqualTo("@" + file + " tag=a,tag=b=c");
-    run("", "produce", "t", "-H", "x").refuses(ExitCode.USAGE, "'x' is no header", "env=test");
+    run("", "produce", "t", "-H", "x").refuses(ExitCode.USAGE, "'x' is not a header", "env=test");
     run("", "produce", "t", "-k", "M\uFFFDller").refuses(ExitCode.USAGE, "LC_ALL=C.UTF-8");
   }
 

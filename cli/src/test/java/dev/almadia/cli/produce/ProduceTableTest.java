@@ -61,8 +61,8 @@ class ProduceTableTest {
 
     assertThat(late.exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
     assertThat(late.err())
-        .contains("line 20002 is no record: it has 3 columns", "20,000 records before it");
-    early.refuses(ExitCode.FAILED, "line 3 is no record", "nothing was sent");
+        .contains("line 20002 is not a valid record: it has 3 columns", "20,000 records before it");
+    early.refuses(ExitCode.FAILED, "line 3 is not a valid record", "nothing was sent");
   }
 
   @Test

@@ -12,7 +12,7 @@ import org.apache.logging.log4j.message.SimpleMessage;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.Element;
 
-/** What users send can neither forge lines of the log nor act on a terminal. */
+/** User input can neither forge log lines nor control a terminal. */
 class LogPatternTest {
   private static final String FORGED =
       "a\u001b[31m\u009b2J\u202eb\r\n2026-01-01T00:00:00Z INFO forged";

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The command as a process of its own, for what only the system can do to it. */
+/** Runs the command as a separate process, for tests of signals, pipes and devices. */
 public final class CommandProcess {
   private CommandProcess() {}
 

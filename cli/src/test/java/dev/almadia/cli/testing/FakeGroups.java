@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** GroupService over plain fields that a test sets; what is ordered is written down. */
+/** A GroupService that answers from fields set by the test, and records its requests. */
 public final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
   public final Map<String, Group> groups = new TreeMap<>();
   public final List<OffsetChange> changes = new ArrayList<>();

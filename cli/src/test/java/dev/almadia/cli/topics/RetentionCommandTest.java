@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Limits of retention and trims: what is shown before records go, and who is asked. */
+/** Checks the preview and the confirmation of retention changes and trims. */
 @Timeout(60)
 class RetentionCommandTest {
   private static final RetentionImpact SOME =
@@ -133,7 +133,7 @@ class RetentionCommandTest {
     assertThat(cluster.starts).containsOnlyKeys("orders/1").containsValue(40L);
     cli.run("topics trim orders/1 --before-offset 40").succeeds();
     cli.run("topics trim orders --before-offset 40")
-        .refuses(ExitCode.USAGE, "'orders' is no partition");
+        .refuses(ExitCode.USAGE, "'orders' is not a partition");
     assertThat(cli.run("topics trim orders/1").exitCode()).isEqualTo(ExitCode.USAGE);
   }
 

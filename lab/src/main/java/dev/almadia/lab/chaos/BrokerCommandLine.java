@@ -6,10 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * How this command starts brokers as processes of their own: with the Java and the code that it
- * runs with itself.
- */
+/** Builds the command line that starts a broker process with this process's Java and class path. */
 final class BrokerCommandLine {
   /** Several share a machine, so each has little, and one thread that clears up. */
   private static final List<String> MEMORY =

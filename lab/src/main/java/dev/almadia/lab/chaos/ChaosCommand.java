@@ -4,20 +4,20 @@ package dev.almadia.lab.chaos;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Real brokers under real faults. */
+/** The {@code chaos} commands, which inject faults into real brokers. */
 @Command(
     name = "chaos",
     description = {
-      "Run a cluster of brokers on this machine, each a process of its own, break things, and check"
-          + " every promise.",
-      "As root, brokers get networks and disks of their own, and more can be broken. Everything"
-          + " that was made is taken away in the end."
+      "Run a cluster of broker processes on this machine, inject faults, and check"
+          + " every guarantee.",
+      "As root, each broker gets its own network and disk, which allows more faults."
+          + " Everything is cleaned up at the end."
     },
     footerHeading = "Examples:%n",
     footer = {
       "  almadia chaos run   # two minutes: a kill and a partition",
       "  almadia chaos run mixed --minutes 20",
-      "  almadia chaos list  # what can be broken here, and how",
+      "  almadia chaos list  # faults available on this machine",
       ""
     },
     commandListHeading = "%nCommands:%n",

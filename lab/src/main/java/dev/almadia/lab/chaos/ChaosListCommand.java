@@ -26,10 +26,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Lists what chaos runs are made of. */
+/** Lists the plans, workloads and faults of chaos runs. */
 @Command(
     name = "list",
-    description = "List plans, workloads and faults, with what a fault lacks on this machine.",
+    description =
+        "List plans, workloads and faults, and any prerequisites that this machine lacks.",
     footerHeading = "Examples:%n",
     footer = {"  almadia chaos list", "  almadia chaos list -o json", ""})
 @SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
@@ -41,7 +42,7 @@ final class ChaosListCommand implements Callable<Integer> {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "table (text for people), json, jsonl or yaml")
+      description = "table (human-readable), json, jsonl or yaml")
   private GlobalOptions.Format format = GlobalOptions.Format.table;
 
   @Option(

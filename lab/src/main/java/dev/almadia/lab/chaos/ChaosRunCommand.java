@@ -39,14 +39,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Runs a plan. */
+/** Runs a chaos plan and writes its report. */
 @Command(
     name = "run",
     description = {
-      "Start brokers, use them in every way, break things as planned, heal them, and judge what all"
-          + " clients saw. Writes a report as HTML and JSON.",
-      "Exit code 0 if all promises were kept, 10 if one is broken (then histories, logs and data"
-          + " are kept), 11 if the run proves too little."
+      "Start brokers, run workloads, inject and heal the plan's faults, and check the"
+          + " history of all clients. Writes a report as HTML and JSON.",
+      "Exit code 0 if all guarantees held, 10 if one was violated (histories, logs"
+          + " and data are then kept), 11 if the run is inconclusive."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -71,16 +71,17 @@ final class ChaosRunCommand implements Callable<Integer> {
   @Option(
       names = "--seed",
       paramLabel = "N",
-      description = "Draw the same faults again; real brokers may still behave otherwise")
+      description =
+          "Repeat the faults of an earlier run; real brokers may still behave differently")
   private @Nullable Long seed;
 
   @Option(
       names = "--minutes",
       paramLabel = "M",
-      description = "Faults at random for so long (0: each of the plan's faults once)")
+      description = "Inject random faults for this long (0: each of the plan's faults once)")
   private @Nullable Double minutes;
 
-  @Option(names = "--brokers", paramLabel = "N", description = "Brokers of the cluster")
+  @Option(names = "--brokers", paramLabel = "N", description = "Number of brokers")
   private @Nullable Integer brokers;
 
   @Option(names = "--faults", split = ",", paramLabel = "NAME", description = "Only these faults")
@@ -90,7 +91,7 @@ final class ChaosRunCommand implements Callable<Integer> {
       names = "--workloads",
       split = ",",
       paramLabel = "NAME",
-      description = "Only these workloads, beside the steady one")
+      description = "Only these workloads, in addition to the steady one")
   private List<String> workloads = new ArrayList<>();
 
   @Option(
@@ -102,19 +103,19 @@ final class ChaosRunCommand implements Callable<Integer> {
   @Option(
       names = "--report",
       paramLabel = "DIR",
-      description = "Gets report.html and report.json (default chaos-report)")
+      description = "Directory for report.html and report.json (default chaos-report)")
   private Path reportDirectory = Path.of("chaos-report");
 
-  @Option(names = "--keep", description = "Keep logs and data although all is well")
+  @Option(names = "--keep", description = "Keep logs and data even if the run passes")
   private boolean keep;
 
-  @Option(names = "--keep-going", description = "Do not end at the first broken promise")
+  @Option(names = "--keep-going", description = "Do not stop at the first violation")
   private boolean keepGoing;
 
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "table (text for people), json, jsonl or yaml")
+      description = "table (human-readable), json, jsonl or yaml")
   private GlobalOptions.Format format = GlobalOptions.Format.table;
 
   @Option(
@@ -185,7 +186,7 @@ final class ChaosRunCommand implements Callable<Integer> {
     try {
       Evidence.keep(site, place);
     } catch (IOException e) {
-      console.say("almadia: not all data of the brokers are kept: " + Errors.whereAndWhy(e));
+      console.say("almadia: could not keep all broker data: " + Errors.whereAndWhy(e));
     }
   }
 

@@ -33,15 +33,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Runs simulated clusters with faults, each from a seed, and looks for broken promises. */
+/** Runs seeded simulations of clusters with faults, and reports violated guarantees. */
 @Command(
     name = "simulate",
     description = {
-      "Run whole clusters in one thread each, under virtual time, with faults, and check every"
-          + " promise. A seed decides everything; the same seed is the same run, byte for byte.",
-      "Exit code 0 if nothing was found, 10 if a promise is broken, 11 if the runs prove nothing"
-          + " (too little traffic, a fault that never was, a run that differs from itself or ends"
-          + " in a defect of the simulator)."
+      "Simulate whole clusters with faults under virtual time, one thread each, and"
+          + " check every guarantee. The same seed gives the same run, byte for byte.",
+      "Exit code 0 if nothing was found, 10 if a guarantee was violated, 11 if the"
+          + " runs are inconclusive (too little traffic, a fault that never occurred, a"
+          + " nondeterministic run, or a simulator defect)."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -67,14 +67,13 @@ final class SimulateCommand implements Callable<Integer> {
       names = "--seeds",
       paramLabel = "RANGE",
       description =
-          "42, 1..10000, or fresh:300 for ones that nobody has run (default fresh:100); the"
-              + " report says which they were")
+          "42, 1..10000, or fresh:300 for new seeds (default fresh:100); the report names them")
   private @Nullable String seeds;
 
   @Option(
       names = "--scenario",
       paramLabel = "NAME",
-      description = "What is simulated (default mix; see --list)")
+      description = "Scenario to simulate (default mix; see --list)")
   private String scenario = RunSpec.MIX;
 
   @Option(
@@ -90,7 +89,7 @@ final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--minutes",
       paramLabel = "M",
-      description = "Begin no more seeds after so long, such as 30 or 0.5")
+      description = "Start no new seeds after this many minutes, such as 30 or 0.5")
   private @Nullable Double minutes;
 
   @Option(
@@ -98,25 +97,25 @@ final class SimulateCommand implements Callable<Integer> {
       arity = "0..1",
       fallbackValue = "20",
       paramLabel = "N",
-      description = "Do not stop at the first failure but at the N-th (20 if not said)")
+      description = "Stop at the N-th failure instead of the first (20 without N)")
   private int failuresMax = 1;
 
   @Option(
       names = "--shrink-runs",
       paramLabel = "N",
-      description = "Most runs to find the shortest fault schedule (default 500)")
+      description = "Maximum runs spent on shrinking a fault schedule (default 500)")
   private int shrinkRuns = 500;
 
   @Option(
       names = "--trace-lines",
       paramLabel = "N",
-      description = "How many of the last events a report shows (default 40)")
+      description = "Number of final events in a report (default 40)")
   private int traceLines = 40;
 
   @Option(
       names = "--replay",
       paramLabel = "SEED",
-      description = "Run this one and print all its events, then the hash over them")
+      description = "Run this seed and print all its events, then their hash")
   private @Nullable Long replay;
 
   @Option(
@@ -128,7 +127,7 @@ final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--trace",
       paramLabel = "FILE",
-      description = "With --replay: write the events there instead of to standard output")
+      description = "With --replay: write the events to this file instead of standard output")
   private @Nullable Path traceFile;
 
   @Option(names = "--list", description = "List scenarios and kinds of fault")
@@ -137,12 +136,12 @@ final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "table (text for people), json, jsonl or yaml")
+      description = "table (human-readable), json, jsonl or yaml")
   private GlobalOptions.Format format = GlobalOptions.Format.table;
 
   @Option(
       names = {"-v", "--verbose"},
-      description = "With a defect, show where it is")
+      description = "On a defect, show the stack trace")
   private boolean verbose;
 
   @Option(names = "--color", paramLabel = "WHEN", description = "auto, always or never")
@@ -191,8 +190,8 @@ final class SimulateCommand implements Callable<Integer> {
     demand(minutes == null || minutes > 0, "--minutes must be more than 0");
     demand(replay == null || replay >= 0, "--replay takes a seed, which is not negative");
     demand(replay == null || seeds == null, "--replay runs one seed; leave --seeds out");
-    demand(replay != null || without == null, "--without belongs to --replay");
-    demand(replay != null || traceFile == null, "--trace belongs to --replay");
+    demand(replay != null || without == null, "--without needs --replay");
+    demand(replay != null || traceFile == null, "--trace needs --replay");
   }
 
   private static void demand(boolean isRight, String line) {

@@ -19,7 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What simulations came to, as JSON. 64-bit hashes are text. */
+/** Formats simulation results as JSON. 64-bit hashes are strings. */
 final class SimulateJson {
   private SimulateJson() {}
 

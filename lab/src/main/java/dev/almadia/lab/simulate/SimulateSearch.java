@@ -26,7 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Runs many seeds, shows how far it is, and reports. One thread. */
+/** Runs many seeds, shows progress, and prints the report. One thread. */
 final class SimulateSearch {
   /** Real time for one shortest schedule. */
   private static final long SHRINK_NANOS_MAX = TimeUnit.MINUTES.toNanos(3);

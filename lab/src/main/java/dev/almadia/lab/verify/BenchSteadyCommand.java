@@ -44,20 +44,20 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Produces and consumes at a steady rate, records every request and answer, and judges them at the
- * end: nothing acknowledged is lost, readers see no gap and nothing twice, offsets agree.
+ * Produces and consumes at a steady rate, and records every request and response. At the end it
+ * checks that nothing acknowledged is lost, readers saw no gap or duplicate, and offsets agree.
  *
- * <p>The load is open: a record is due every 1/rate seconds whether or not earlier ones were
- * answered, and its latency counts from when it was due. The client library may retry what is safe
- * to retry; what still fails is a failure. The history is kept in memory, about 1 KiB for each
- * record.
+ * <p>The load is open-loop: a record is due every 1/rate seconds, and its latency counts from then.
+ * The client library may retry where that is safe; any remaining error counts as a failure. The
+ * history takes about 1 KiB of memory per record.
  */
 @Command(
     name = "steady",
     description = {
-      "Produce and consume at a steady rate, check every answer, and report gaps. Needs an empty"
-          + " topic, which nobody else uses.",
-      "Exit code 0 if nothing failed and all is right, 7 if writes failed, 1 if something is wrong."
+      "Produce and consume at a steady rate, check every response, and report gaps."
+          + " Needs an empty topic that no other client uses.",
+      "Exit code 0 if all writes and checks succeeded, 7 if writes failed, 1 if a"
+          + " check failed."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -92,27 +92,34 @@ final class BenchSteadyCommand implements Callable<Integer> {
       names = "--duration",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "How long (default 30s), with --phases at most (default 1h)")
+      description = "Length of the run (default 30s); with --phases its maximum (default 1h)")
   private Duration duration;
 
-  @Option(names = "--producers", paramLabel = "N", description = "Streams (default 3)")
+  @Option(
+      names = "--producers",
+      paramLabel = "N",
+      description = "Number of producer streams (default 3)")
   private int producers = 3;
 
-  @Option(names = "--consumers", paramLabel = "N", description = "Subscriptions (default 3)")
+  @Option(
+      names = "--consumers",
+      paramLabel = "N",
+      description = "Number of subscriptions (default 3)")
   private int consumers = 3;
 
   @Option(
       names = "--probe-rate",
       paramLabel = "N",
       description =
-          "Besides, unary writes/s to each broker in --server, tried once and nowhere else"
-              + " (default 0)")
+          "Additional unary writes/s to each broker in --server, without retry or"
+              + " failover (default 0)")
   private int probeRate;
 
   @Option(
       names = "--phases",
       description =
-          "Read standard input: each line names a phase that begins, the end of input ends the run")
+          "Read phase names from standard input: each line starts a phase, and the end of"
+              + " input ends the run")
   private boolean phased;
 
   // Set by the thread that reads standard input.
@@ -179,7 +186,7 @@ final class BenchSteadyCommand implements Callable<Integer> {
       if (end.getOffset() != 0) {
         throw new CliException(
             ExitCode.PRECONDITION,
-            "topic '" + Errors.oneLine(topic) + "' is not empty; give one that was just created");
+            "topic '" + Errors.oneLine(topic) + "' is not empty; use a newly created topic");
       }
     }
   }
@@ -231,7 +238,7 @@ final class BenchSteadyCommand implements Callable<Integer> {
       problems.add("some writes were not answered within " + SETTLE.toSeconds() + " s");
     }
     if (!behind.isEmpty()) {
-      problems.add("readers did not come to the end of partitions " + behind);
+      problems.add("readers did not reach the end of partitions " + behind);
     }
     failures.forEach(failure -> problems.add("a reader gave up: " + failure.getMessage()));
     return problems;
@@ -284,7 +291,7 @@ final class BenchSteadyCommand implements Callable<Integer> {
             slowest,
             Units.count(counts.count(Produce.class).succeeded()),
             Units.count(failed),
-            problems.isEmpty() ? "all is right" : problems.size() + " problems"));
+            problems.isEmpty() ? "all checks passed" : problems.size() + " problems"));
     if (!problems.isEmpty()) {
       return ExitCode.FAILED;
     }

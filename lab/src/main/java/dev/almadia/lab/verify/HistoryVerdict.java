@@ -14,7 +14,7 @@ import dev.almadia.history.check.Vacuity;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Judges a history, prints what came out, and gives the exit code. */
+/** Checks a history, prints the result, and returns the exit code. */
 final class HistoryVerdict {
   /** With fewer a loss would be luck. */
   private static final long SUCCEEDED_MIN = 10;
@@ -84,7 +84,7 @@ final class HistoryVerdict {
     anomalies.forEach(anomaly -> text.append("broken: ").append(anomaly).append('\n'));
     tooLittle.forEach(reason -> text.append("proves too little: ").append(reason).append('\n'));
     if (anomalies.isEmpty() && tooLittle.isEmpty()) {
-      text.append("all is right: nothing lost, nothing twice, everything in order\n");
+      text.append("all checks passed: nothing lost, nothing twice, everything in order\n");
     }
     return text.toString();
   }

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a steady load saw in each of its phases: gaps between acknowledgements of any partition, and
- * latencies counted from when a record was due. A phase ends where the next begins. Any thread.
+ * Statistics for each phase of a steady load: gaps between acknowledgements of any partition, and
+ * latencies from the scheduled send time. A phase ends where the next begins. Any thread.
  */
 final class SteadyPhases implements SteadyWriters.Listener {
   /**

@@ -16,13 +16,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Judges a history that was written to a file. */
+/** Checks a history file. */
 @Command(
     name = "check",
     description = {
-      "Judge a history: what clients did and saw, one JSON object per line.",
-      "Exit code 0 if nothing is wrong with it, 10 if a promise is broken, 11 if it proves too"
-          + " little."
+      "Check a history of client requests and responses, one JSON object per line.",
+      "Exit code 0 if all guarantees held, 10 if one was violated, 11 if the history"
+          + " is inconclusive."
     },
     footerHeading = "Examples:%n",
     footer = {"  almadia verify check check.jsonl", ""})
@@ -38,7 +38,7 @@ final class VerifyCheckCommand implements Callable<Integer> {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "table (text for people), json, jsonl or yaml")
+      description = "table (human-readable), json, jsonl or yaml")
   private GlobalOptions.Format format = GlobalOptions.Format.table;
 
   @Option(

@@ -4,7 +4,7 @@ package dev.almadia.lab.verify;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Checks what a cluster answers. */
+/** The {@code verify} commands, which check a cluster's responses. */
 @Command(
     name = "verify",
     description = "Write known records into a cluster and check order, losses and duplicates.",

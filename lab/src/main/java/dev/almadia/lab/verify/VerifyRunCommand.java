@@ -23,18 +23,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * Writes known records into any cluster and judges what it answered. Touches nothing but a topic of
- * its own.
- */
+/** Writes known records to any cluster and checks the responses. It touches only its own topic. */
 @Command(
     name = "run",
     description = {
-      "Write known records at a low rate into a topic of its own, read them meanwhile and once more"
-          + " in the end, and check order, losses and duplicates. Safe in production: the topic"
-          + " must not exist, and is deleted in the end.",
-      "Exit code 0 if all is right, 10 if a promise is broken, 11 if too little was written to"
-          + " tell."
+      "Write known records to a new topic at a low rate, read them concurrently and"
+          + " again at the end, and check for reordering, loss and duplicates. Safe in"
+          + " production: the topic must not exist, and is deleted at the end.",
+      "Exit code 0 if all guarantees held, 10 if one was violated, 11 if too little"
+          + " was written to tell."
     },
     footerHeading = "Examples:%n",
     footer = {
@@ -61,26 +58,29 @@ final class VerifyRunCommand implements Callable<Integer> {
       names = "--topic",
       required = true,
       paramLabel = "TOPIC",
-      description = "A name that no topic has")
+      description = "Topic to create; it must not exist")
   private String topic;
 
   @Option(
       names = "--duration",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "How long (default 30s)")
+      description = "Length of the run (default 30s)")
   private Duration duration = Duration.ofSeconds(30);
 
   @Option(names = "--rate", paramLabel = "N", description = "Records/s (default 100)")
   private int rate = 100;
 
-  @Option(names = "--partitions", paramLabel = "N", description = "Of the topic (default 6)")
+  @Option(
+      names = "--partitions",
+      paramLabel = "N",
+      description = "Number of partitions (default 6)")
   private int partitions = 6;
 
   @Option(
       names = "--history",
       paramLabel = "FILE",
-      description = "Write down there what all clients did and saw")
+      description = "Save the history of all clients to this file")
   private @Nullable Path file;
 
   @Option(names = "--keep", description = "Do not delete the topic")

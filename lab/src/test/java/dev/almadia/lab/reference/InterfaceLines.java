@@ -20,8 +20,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * What scripts and configuration files rely on, a line for each promise: commands, their options
- * and defaults, exit codes, settings, and what the reasons of errors mean.
+ * Lists the stable interface, one line per item: commands, options, defaults, exit codes, settings
+ * and error reasons.
  */
 final class InterfaceLines {
   private static final String MUST = " must be given";

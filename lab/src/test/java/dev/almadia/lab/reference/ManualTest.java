@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** What the manual names is there: each link, and each command with its options. */
+/** Every link, command and option in the manual exists. */
 class ManualTest {
   private static final Path TOP = Path.of("..").toAbsolutePath().normalize();
 

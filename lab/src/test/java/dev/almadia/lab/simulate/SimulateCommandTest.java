@@ -262,8 +262,8 @@ class SimulateCommandTest {
     assertUsage("--keep-going", "--keep-going", "0");
     assertUsage("--trace-lines", "--trace-lines", "-1");
     assertUsage("leave --seeds out", "--replay", "1", "--seeds", "1");
-    assertUsage("--without belongs to --replay", "--seeds", "1", "--without", "3");
-    assertUsage("--trace belongs to --replay", "--trace", "x");
+    assertUsage("--without needs --replay", "--seeds", "1", "--without", "3");
+    assertUsage("--trace needs --replay", "--trace", "x");
     assertUsage("'3-4' names no faults", "--replay", "1", "--without", "3-4");
     assertUsage("did you mean '--seeds'?", "--seed", "1");
   }

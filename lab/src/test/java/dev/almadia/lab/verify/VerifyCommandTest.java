@@ -60,7 +60,7 @@ class VerifyCommandTest {
   void aLostRecordIsABrokenPromise() throws IOException {
     Cli.Run run = run("verify", "check", history(19).toString());
     assertThat(run.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
-    assertThat(run.out()).contains("broken: lost write (G1)").doesNotContain("all is right");
+    assertThat(run.out()).contains("broken: lost write (G1)").doesNotContain("all checks passed");
   }
 
   @Test
@@ -97,7 +97,9 @@ class VerifyCommandTest {
       Cli.Run kept = run(with(verify, "--keep"));
       Cli.Run taken = run(verify);
 
-      assertThat(first.succeeds().out()).contains("all is right").containsPattern("Produce +300 ");
+      assertThat(first.succeeds().out())
+          .contains("all checks passed")
+          .containsPattern("Produce +300 ");
       assertThat(judged.succeeds().out()).isEqualTo(first.out());
       kept.succeeds();
       assertThat(taken.exitCode()).isEqualTo(ExitCode.PRECONDITION);

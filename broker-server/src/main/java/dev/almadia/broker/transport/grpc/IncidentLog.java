@@ -39,11 +39,7 @@ final class IncidentLog {
     this.log = log;
   }
 
-  /**
-   * A call failed with what nobody expected.
-   *
-   * @return id of the incident, as it stands in the log
-   */
+  /** Fails the command if its output was cut short, whatever its own exit code. */
   String add(@Nullable String method, Throwable thrown) {
     String incident = UUID.randomUUID().toString().substring(0, 8);
     long since;
