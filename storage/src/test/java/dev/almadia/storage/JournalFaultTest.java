@@ -261,7 +261,7 @@ class JournalFaultTest {
     assertRefused(flipped, older + " at byte");
     Image cutAtRound = copy(image);
     Image.cut(cutAtRound.journals().get(0), 0);
-    assertRefused(cutAtRound, "round 1 is not there");
+    assertRefused(cutAtRound, "round 1 is missing");
     Image deleted = copy(image);
     Files.delete(deleted.journals().get(0));
     assertRefused(deleted, logs.get(1).getFileName() + " at byte 0: unexpected round");

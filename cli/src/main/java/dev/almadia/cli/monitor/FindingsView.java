@@ -144,7 +144,7 @@ public final class FindingsView {
       // The cluster has changed between two answers, or a replica is being filled.
       return partitions(count)
           + (count == 1 ? " has" : " have")
-          + " fewer full replicas than wanted";
+          + " fewer in-sync replicas than wanted";
     }
     List<String> parts = new ArrayList<>();
     byReplicas.forEach(

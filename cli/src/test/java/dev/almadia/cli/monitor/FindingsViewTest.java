@@ -57,14 +57,18 @@ class FindingsViewTest {
             "UNDER_REPLICATED",
             Severity.SEVERITY_WARNING,
             "topics/" + topic + "/partitions/" + (i < 16 ? i : i - 16),
-            "partition " + i + " of topic '" + topic + "' has fewer full replicas than it should");
+            "partition "
+                + i
+                + " of topic '"
+                + topic
+                + "' has fewer in-sync replicas than it should");
       }
     }
     find(
         "UNDER_REPLICATED",
         Severity.SEVERITY_WARNING,
         "topics",
-        "2 more partitions: each has fewer full replicas than it should");
+        "2 more partitions: each has fewer in-sync replicas than it should");
   }
 
   @Test
@@ -92,7 +96,7 @@ class FindingsViewTest {
   void whatTheClusterDoesNotTellIsNotMadeUp() {
     loseBroker();
     assertThat(new FindingsView(findings, List.of()).line())
-        .endsWith("; 22 partitions have fewer full replicas than wanted");
+        .endsWith("; 22 partitions have fewer in-sync replicas than wanted");
   }
 
   @Test

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
-import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.core.Decision;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -39,14 +37,6 @@ public final class Answers {
                 quietly(() -> observer.onError(statusOf(thrown)));
               }
             });
-  }
-
-  /** The value, or a {@link BrokerException} with the refusal. */
-  public static <T> T valueOf(Decision<T> decision) {
-    if (decision instanceof Decision.Accepted<T> accepted) {
-      return accepted.value();
-    }
-    throw new BrokerException(decision.error());
   }
 
   /** Runs a step on a call whose client may have disconnected. */
