@@ -3,9 +3,12 @@ package dev.almadia.cli.partitions;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import dev.almadia.cli.common.CliException;
@@ -18,12 +21,17 @@ import dev.almadia.cli.input.TextReader;
 import dev.almadia.cli.text.Json;
 import dev.almadia.v1.ReplicaMove;
 import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -38,13 +46,17 @@ final class PlanFile {
   private PlanFile() {}
 
   /**
-   * Reads it.
+   * Reads the moves, and prints warnings to the console.
    *
    * @param file path; {@code -} for standard input
    * @throws CliException with one line that says what is wrong where
    */
-  static List<ReplicaMove> read(Console console, String file) {
-    JsonArray array = listIn(file, parse(file, text(console, file)));
+  static List<ReplicaMove> read(Console console, String file, boolean isDryRun) {
+    JsonElement root = parse(file, text(console, file));
+    JsonArray array = listIn(file, root);
+    if (root.isJsonObject()) {
+      checkRequestFields(console, file, root.getAsJsonObject(), isDryRun);
+    }
     List<ReplicaMove> moves = new ArrayList<>();
     Set<PartitionName> seen = new HashSet<>();
     for (JsonElement element : array) {
@@ -57,20 +69,23 @@ final class PlanFile {
     if (moves.isEmpty()) {
       throw wrong(file, "has no moves");
     }
+    // Protobuf's JSON omits a partition 0, but a person may have meant the whole topic.
+    for (int i = 0; i < moves.size(); i++) {
+      if (!array.get(i).getAsJsonObject().has("partition")) {
+        console.say("almadia: warning: move " + (i + 1) + " names no partition, which means 0");
+      }
+    }
     return moves;
   }
 
   private static String text(Console console, String file) {
     try {
-      byte[] bytes;
       if (file.equals("-")) {
-        bytes = console.in().readNBytes(BYTES_MAX + 1);
-      } else if (Files.size(Path.of(file)) > BYTES_MAX) {
-        throw wrong(file, "is larger than 64 MiB");
-      } else {
-        bytes = Files.readAllBytes(Path.of(file));
+        return decode(file, console.in());
       }
-      return TextReader.all(new ByteArrayInputStream(bytes));
+      try (InputStream in = Files.newInputStream(Path.of(file))) {
+        return decode(file, in);
+      }
     } catch (BadInputException e) {
       throw wrong(file, "is not text, in line " + e.lineNumber() + ": " + e.problem());
     } catch (NoSuchFileException | InvalidPathException e) {
@@ -81,18 +96,54 @@ final class PlanFile {
     }
   }
 
+  private static String decode(String file, InputStream in) throws IOException {
+    // The wrapper hides FileInputStream.readNBytes, which seeks on JDK 17 and so fails on a pipe.
+    byte[] bytes = new DataInputStream(in).readNBytes(BYTES_MAX + 1);
+    if (bytes.length > BYTES_MAX) {
+      throw wrong(file, "is larger than 64 MiB");
+    }
+    return TextReader.all(new ByteArrayInputStream(bytes));
+  }
+
   private static JsonElement parse(String file, String text) {
-    try {
-      return JsonParser.parseString(text);
-    } catch (JsonParseException e) {
+    if (text.isBlank()) {
+      throw wrong(file, "is empty");
+    }
+    if (text.stripLeading().startsWith("```")) {
+      throw wrong(file, "is in a Markdown code fence; delete the lines with ```");
+    }
+    try (JsonReader reader = new UniqueKeyReader(file, text)) {
+      JsonElement root = JsonParser.parseReader(reader);
+      if (reader.peek() != JsonToken.END_DOCUMENT) {
+        throw wrong(file, "has text after its end");
+      }
+      return root;
+    } catch (JsonParseException | IOException e) {
       throw wrong(file, "is not JSON: " + problem(e));
     }
   }
 
+  /**
+   * Only the moves of a MoveReplicas request are used, so its other fields must not go unnoticed.
+   */
+  private static void checkRequestFields(
+      Console console, String file, JsonObject request, boolean isDryRun) {
+    for (String name : request.keySet()) {
+      if (name.matches("validate(O|_o)nly")
+          && !isDryRun
+          && request.get(name).toString().contains("true")) {
+        throw wrong(file, "sets " + name + "; add --dry-run, or delete the field to move replicas");
+      }
+      if (name.startsWith("throttle")) {
+        console.say("almadia: warning: the plan's throttle is ignored; use --throttle");
+      }
+    }
+  }
+
   /** The parser's text without the names of its classes and its link. */
-  private static String problem(JsonParseException e) {
+  private static String problem(Exception e) {
     String text = String.valueOf(e.getMessage()).replaceAll("(?s)\\n.*", "");
-    return Errors.oneLine(text.replaceAll("[a-zA-Z.]+Exception: ", ""));
+    return Errors.oneLine(text.replaceAll("[a-zA-Z.]+Exception: |Use JsonReader.* to accept ", ""));
   }
 
   private static JsonArray listIn(String file, JsonElement root) {
@@ -101,6 +152,9 @@ final class PlanFile {
     }
     if (root.isJsonObject()) {
       JsonObject object = root.getAsJsonObject();
+      if (object.has("plan") && object.has("moves")) {
+        throw wrong(file, "has both 'plan' and 'moves'; keep one");
+      }
       for (String name : List.of("plan", "moves")) {
         if (object.has(name) && object.get(name).isJsonArray()) {
           return object.getAsJsonArray(name);
@@ -120,10 +174,45 @@ final class PlanFile {
     if (move.getTopic().isEmpty() || move.getBrokerIdsCount() == 0) {
       throw wrong(file, "move " + number + " needs topic, partition and brokerIds");
     }
+    if (element.getAsJsonObject().get("partition") instanceof JsonNull) {
+      throw wrong(file, "move " + number + ": partition is null; write its number");
+    }
     return move.build();
   }
 
   private static CliException wrong(String file, String problem) {
     return CliException.usage("plan '" + file + "' " + problem);
+  }
+
+  /** Refuses a key that an object has twice. The parser would silently keep the last value. */
+  private static final class UniqueKeyReader extends JsonReader {
+    private final String file;
+    private final Deque<Set<String>> keysOfOpenObjects = new ArrayDeque<>();
+
+    UniqueKeyReader(String file, String text) {
+      super(new StringReader(text));
+      this.file = file;
+    }
+
+    @Override
+    public void beginObject() throws IOException {
+      super.beginObject();
+      keysOfOpenObjects.push(new HashSet<>());
+    }
+
+    @Override
+    public void endObject() throws IOException {
+      super.endObject();
+      keysOfOpenObjects.pop();
+    }
+
+    @Override
+    public String nextName() throws IOException {
+      String name = super.nextName();
+      if (!keysOfOpenObjects.getFirst().add(name)) {
+        throw wrong(file, "has " + getPath() + " twice");
+      }
+      return name;
+    }
   }
 }

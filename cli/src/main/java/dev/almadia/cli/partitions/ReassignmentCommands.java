@@ -139,7 +139,7 @@ final class ReassignmentCommands {
       if (!partitions.isEmpty() || !to.isEmpty()) {
         throw CliException.usage("--plan has the partitions; leave out those on the command line");
       }
-      return PlanFile.read(console, from);
+      return PlanFile.read(console, from, planned.dryRun);
     }
   }
 
