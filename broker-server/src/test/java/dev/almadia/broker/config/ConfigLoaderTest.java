@@ -274,7 +274,7 @@ class ConfigLoaderTest {
           """
           broker-id           | 0            | is not between 1 and 65535
           broker-id           | 65536        | is not between 1 and 65535
-          broker-id           | one          | is no whole number
+          broker-id           | one          | is not a whole number
           listen              | 9400         | is wrong: not of the form host:port
           listen              | h:99999      | the port is not between 0 and 65535
           listen              | 0.0.0.0:9400 | set advertise to one that others can reach
@@ -285,7 +285,7 @@ class ConfigLoaderTest {
           zone                | a b          | is not 1 to 64 of letters, digits, point, hyphen and underscore
           heartbeat-ms        | 20           | is below tick-ms (50)
           election-timeout-ms | 400          | is below 5 times heartbeat-ms (100)
-          tail-cache-bytes    | lots         | is no size such as 64MiB
+          tail-cache-bytes    | lots         | is not a size such as 64MiB
           log-format          | xml          | is neither text nor json
           catch-up-rate       | 1KiB         | is below 65536 bytes (0 is no limit)
           """)
