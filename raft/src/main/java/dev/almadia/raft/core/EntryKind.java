@@ -15,7 +15,9 @@ public enum EntryKind {
    * State machine data other than records, such as a partition's producers; consumes no record
    * offset.
    */
-  CONTROL(5);
+  CONTROL(5),
+  /** Records of a transaction. They take no offsets; a later data entry may name them. */
+  STAGED(6);
 
   private final int number;
 
@@ -41,6 +43,7 @@ public enum EntryKind {
       case 3 -> CONFIG;
       case 4 -> LOG_START;
       case 5 -> CONTROL;
+      case 6 -> STAGED;
       default -> {
         if (number < 1) {
           throw new IllegalArgumentException("entry kind " + number);
@@ -48,5 +51,10 @@ public enum EntryKind {
         throw new NewerVersionException("an entry of kind " + number);
       }
     };
+  }
+
+  /** Whether the entry brings records, and so waits while disks are nearly full. */
+  public boolean hasRecords() {
+    return this == DATA || this == STAGED;
   }
 }

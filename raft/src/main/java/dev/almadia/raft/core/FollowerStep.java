@@ -86,7 +86,7 @@ final class FollowerStep {
   }
 
   private boolean isNewRecord(Entry entry) {
-    return entry.kind() == EntryKind.DATA
+    return entry.kind().hasRecords()
         && entry.index() > state.log.commitIndex()
         && state.log.termAt(entry.index()) != entry.term();
   }

@@ -376,7 +376,7 @@ final class LeaderStep {
   private boolean hasDisksFor(List<EntryDraft> drafts) {
     boolean isRoomy = !state.isFull && state.quorum.isQuorum(hasRoom);
     for (int i = 0; i < drafts.size() && !isRoomy; i++) {
-      if (drafts.get(i).kind() == EntryKind.DATA) {
+      if (drafts.get(i).kind().hasRecords()) {
         return false;
       }
     }
@@ -401,6 +401,11 @@ final class LeaderStep {
       Invariant.check(
           draft.kind() != EntryKind.CONTROL || draft.nextOffset() == offset,
           "a control entry takes the offsets from {} to {}",
+          offset,
+          draft.nextOffset());
+      Invariant.check(
+          draft.kind() != EntryKind.STAGED || draft.nextOffset() == offset,
+          "a staged entry takes the offsets from {} to {}",
           offset,
           draft.nextOffset());
       offset = draft.nextOffset();

@@ -156,7 +156,7 @@ final class Replication {
    */
   private static List<Entry> upToRecords(List<Entry> entries) {
     int taken = 0;
-    while (taken < entries.size() && entries.get(taken).kind() != EntryKind.DATA) {
+    while (taken < entries.size() && !entries.get(taken).kind().hasRecords()) {
       taken++;
     }
     return entries.subList(0, taken);

@@ -74,7 +74,8 @@ final class SlotView {
         core.groupConfig(),
         core.configIndex(),
         core.logStart().index() + 1,
-        core.logStartOffset(),
+        // After a reset the machine may be ahead of the log.
+        Math.max(core.logStartOffset(), Math.min(machine.readFrom(), core.commitNextOffset())),
         core.last().index(),
         core.last().term(),
         core.durableIndex(),

@@ -48,4 +48,11 @@ public interface StateMachine {
    * The group's view changed in this turn (role, leader, commit, log start). Called once a turn.
    */
   void viewChanged(GroupView view);
+
+  /**
+   * The first offset that may be read by what is applied, if that is above the start of the log.
+   */
+  default long readFrom() {
+    return 0;
+  }
 }
