@@ -107,6 +107,10 @@ initial-brokers: 1=127.0.0.1:9401
 # the limit, a partition refuses new ids until the oldest leave the window. At most 300000.
 # max-record-ids-per-partition: 200000
 
+# Longest timeout that a transaction may ask for. An open transaction keeps the logs of its partitions on disk, whatever
+# their retention says. At most 86400000.
+# transaction-timeout-max-ms: 900000
+
 # Maximum number of concurrent calls on one connection.
 # max-calls-per-connection: 1000
 

@@ -14,6 +14,7 @@ import dev.almadia.v1.ConsumeProto;
 import dev.almadia.v1.ConsumerServiceProto;
 import dev.almadia.v1.ProducerServiceProto;
 import dev.almadia.v1.RecordProto;
+import dev.almadia.v1.TransactionServiceProto;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -81,7 +82,8 @@ class OpaqueTwinsTest {
             RecordProto.getDescriptor(),
             ProducerServiceProto.getDescriptor(),
             ConsumerServiceProto.getDescriptor(),
-            ConsumeProto.getDescriptor())
+            ConsumeProto.getDescriptor(),
+            TransactionServiceProto.getDescriptor())
         .map(file -> file.findMessageTypeByName(name))
         .filter(Objects::nonNull)
         .findFirst()

@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.retention.PartitionLog;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
+import dev.almadia.broker.partition.retention.LogTrims;
 import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
@@ -48,12 +49,14 @@ final class PartitionTrims {
   private final Router router;
   private final Forwarder forwarder;
   private final PartitionLogs logs;
+  private final LogTrims trimmer;
 
   PartitionTrims(ControlParts parts) {
     this.context = parts.context();
     this.router = parts.router();
     this.forwarder = parts.forwarder();
     this.logs = parts.logs();
+    this.trimmer = new LogTrims(parts.context());
   }
 
   /** Starts it; to be called on the thread of the call's handler. */
@@ -186,14 +189,14 @@ final class PartitionTrims {
 
     private CompletableFuture<TrimPartitionResponse> advance(long groupId, TrimPoint cut) {
       GroupView view = context.groups().view(groupId);
-      if (view != null && view.firstIndex() > cut.index()) {
+      if (view != null && view.logStartOffset() >= cut.startOffset()) {
         return CompletableFuture.completedFuture(answer(asked == null ? cut : asked));
       }
       long pauseMs = view == null || view.role() != Role.LEADER ? -1 : budget.nextPauseMs();
       if (pauseMs < 0) {
         return Later.refused(notNow());
       }
-      context.groups().advanceLogStart(groupId, cut.index());
+      trimmer.trim(groupId, cut);
       return Later.pause(context, pauseMs).thenCompose(unused -> advance(groupId, cut));
     }
 

@@ -116,6 +116,7 @@ public record BrokerConfig(
    * @param maxProducersPerPartition producers that each partition remembers; all of them together,
    *     with the record ids, have to fit into one message between brokers
    * @param maxRecordIdsPerPartition record ids that each partition remembers
+   * @param transactionTimeoutMaxMs longest timeout of a transaction
    */
   public record Limits(
       int maxPartitions,
@@ -125,7 +126,8 @@ public record BrokerConfig(
       long diskReserveBytes,
       long catchUpBytesPerSecond,
       int maxProducersPerPartition,
-      int maxRecordIdsPerPartition) {
+      int maxRecordIdsPerPartition,
+      int transactionTimeoutMaxMs) {
     /** The reserve follows from what is stored. */
     public static final long DISK_RESERVE_AUTO = -1;
   }

@@ -48,6 +48,8 @@ public enum Setting {
       "max-record-ids-per-partition",
       "200000",
       "record ids that each partition remembers, on topics with dedup.window"),
+  TRANSACTION_TIMEOUT_MAX_MS(
+      "transaction-timeout-max-ms", "900000", "longest timeout that a transaction may ask for"),
   MAX_CALLS_PER_CONNECTION(
       "max-calls-per-connection",
       "1000",

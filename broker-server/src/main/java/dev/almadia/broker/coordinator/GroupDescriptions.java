@@ -29,7 +29,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the API's description of a group from its state and its members' reports. Stateless. */
-final class GroupDescriptions {
+public final class GroupDescriptions {
   /** The last millisecond that a Timestamp can say, at the end of 9999. Later is for ever. */
   private static final long TIMESTAMP_MS_MAX = 253_402_300_799_999L;
 
@@ -76,7 +76,7 @@ final class GroupDescriptions {
   }
 
   /** A partition as groups name it. */
-  static GroupSource sourceOf(PartitionOfTopic partition) {
+  public static GroupSource sourceOf(PartitionOfTopic partition) {
     return GroupSource.newBuilder()
         .setTopicId(partition.topic().topicId())
         .setTopic(partition.topic().name())

@@ -3,7 +3,16 @@ package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.coordinator.core.GroupListener;
 import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.TransactionTable;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ReplicatedCommands;
+import dev.almadia.internal.v1.DecisionPart;
+import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.shard.GroupView;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -23,11 +32,24 @@ public final class GroupMachines {
     void viewChanged(GroupView view);
   }
 
+  /** Hears of transactions, on the thread of the coordinator's shard. */
+  public interface DecisionEvents {
+    /** The view of a coordinator's replica changed. */
+    void viewChanged(GroupView view, TransactionTable transactions);
+
+    /** A decision was applied. */
+    void decided(long coordinator, List<DecisionPart> parts);
+
+    /** The replica was closed. Any thread. */
+    void closed(long coordinator);
+  }
+
   private final Consumer<GroupView> views;
   private final Map<Long, GroupMachine> machines = new ConcurrentHashMap<>();
 
   // Set once, before the first group is opened; read by shards.
   private volatile @Nullable Events events;
+  private volatile @Nullable DecisionEvents decisions;
 
   public GroupMachines(Consumer<GroupView> views) {
     this.views = views;
@@ -36,6 +58,24 @@ public final class GroupMachines {
   /** Says who hears of changes; before the broker starts. */
   public void listen(Events listener) {
     events = listener;
+  }
+
+  /** Sets who hears of transactions; before the broker starts. */
+  public void listenToDecisions(DecisionEvents listener) {
+    decisions = listener;
+  }
+
+  /** The way to append commands to the coordinators that this broker leads. */
+  public static ReplicatedCommands<GroupMachine, GroupResult> commands(BrokerContext broker) {
+    return new ReplicatedCommands<>(
+        broker.brokerId(),
+        broker.groups(),
+        new ReplicatedCommands.Target<>(
+            GroupMachine.class,
+            EntryKind.CONTROL,
+            TopicNames.GROUPS,
+            MetadataImage.FIRST_COORDINATOR_GROUP,
+            GroupMachine::resultOf));
   }
 
   /** The state of a coordinator, null if this broker has no replica of it. */
@@ -48,6 +88,16 @@ public final class GroupMachines {
     GroupMachine machine =
         new GroupMachine(
             new GroupListener() {
+              @Override
+              public void decided(List<DecisionPart> parts) {
+                tell(hearing -> hearing.decided(coordinator, parts));
+              }
+
+              @Override
+              public void transactionsAt(GroupView view, TransactionTable transactions) {
+                tell(hearing -> hearing.viewChanged(view, transactions));
+              }
+
               @Override
               public void groupChanged(String group) {
                 Events hearing = events;
@@ -71,5 +121,13 @@ public final class GroupMachines {
 
   public void closed(long coordinator) {
     machines.remove(coordinator);
+    tell(hearing -> hearing.closed(coordinator));
+  }
+
+  private void tell(Consumer<DecisionEvents> event) {
+    DecisionEvents hearing = decisions;
+    if (hearing != null) {
+      event.accept(hearing);
+    }
   }
 }

@@ -19,7 +19,6 @@ import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.internal.v1.WatchMemberRequest;
 import dev.almadia.internal.v1.WatchMemberResponse;
 import dev.almadia.raft.core.EntryDraft;
-import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.Proposal;
@@ -66,16 +65,7 @@ final class LocalCoordinators implements GroupMachines.Events {
   LocalCoordinators(BrokerContext broker, GroupMachines machines) {
     this.broker = broker;
     this.machines = machines;
-    this.commands =
-        new ReplicatedCommands<>(
-            broker.brokerId(),
-            broker.groups(),
-            new ReplicatedCommands.Target<>(
-                GroupMachine.class,
-                EntryKind.CONTROL,
-                TopicNames.GROUPS,
-                MetadataImage.FIRST_COORDINATOR_GROUP,
-                GroupMachine::resultOf));
+    this.commands = GroupMachines.commands(broker);
   }
 
   /** Starts reconciling, until the broker's timers stop. */

@@ -20,13 +20,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Finds the partitions that requests name. Any thread; nothing blocks. */
-final class NamedPartitions {
+public final class NamedPartitions {
   /** Most that one request may name. */
   static final int PARTITIONS_MAX = 10_000;
 
   private final OffsetLookup places;
 
-  NamedPartitions(OffsetLookup places) {
+  public NamedPartitions(OffsetLookup places) {
     this.places = places;
   }
 
@@ -35,7 +35,7 @@ final class NamedPartitions {
    *
    * @param field its name in the request
    */
-  static void check(String field, List<TopicPartition> named) {
+  public static void check(String field, List<TopicPartition> named) {
     if (named.size() > PARTITIONS_MAX) {
       throw new BrokerException(
           Errors.invalid(field, named.size() + " partitions", "must be at most " + PARTITIONS_MAX));
@@ -53,7 +53,7 @@ final class NamedPartitions {
   }
 
   /** One answer for each, in their order: the partition, or why there is none. Never fails. */
-  CompletableFuture<List<Decision<PartitionOfTopic>>> find(List<TopicPartition> named) {
+  public CompletableFuture<List<Decision<PartitionOfTopic>>> find(List<TopicPartition> named) {
     Map<String, CompletableFuture<Decision<TopicImage>>> topics = new HashMap<>();
     List<CompletableFuture<Decision<PartitionOfTopic>>> found = new ArrayList<>();
     for (TopicPartition one : named) {

@@ -156,4 +156,10 @@ public final class Failures {
     }
     return infos;
   }
+
+  /** Converts a failure inside a message to an error. */
+  public static BrokerError errorOf(Failure failure) {
+    return received(
+        failure.getReason(), failure.getCode(), failure.getMessage(), failure.getMetadataMap(), 0);
+  }
 }

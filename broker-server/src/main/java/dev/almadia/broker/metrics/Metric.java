@@ -236,6 +236,36 @@ public enum Metric {
       "records",
       "Records sent to members of consumer groups"),
 
+  TRANSACTION_STAGED_ENTRIES(
+      Kind.GAUGE,
+      "almadia.transaction.staged.entries",
+      "entries",
+      "Batches that are staged in partitions led here"),
+  TRANSACTION_STAGED_BYTES(
+      Kind.GAUGE,
+      "almadia.transaction.staged.bytes",
+      "bytes",
+      "Size of the batches that are staged in partitions led here"),
+  TRANSACTION_OLDEST_STAGED(
+      Kind.GAUGE,
+      "almadia.transaction.oldest.staged.seconds",
+      "seconds",
+      "Longest time for which this leader has seen one transaction staged"),
+  TRANSACTION_UNDELIVERED(
+      Kind.GAUGE,
+      "almadia.transaction.undelivered",
+      "transactions",
+      "Committed transactions of coordinators led here that wait for a partition"),
+  TRANSACTION_EXPIRED(
+      Kind.COUNTER,
+      "almadia.transaction.expired",
+      "transactions",
+      "Transactions found past their deadline, counted in each partition led here"),
+  TRANSACTION_LOST_RECORDS(
+      Kind.COUNTER,
+      "almadia.transaction.lost.records",
+      "records",
+      "Committed records that a partition had lost before their release"),
   RETENTION_CUTS(
       Kind.COUNTER,
       "almadia.retention.cuts",

@@ -31,18 +31,15 @@ import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.internal.v1.OpeningServiceGrpc;
 import dev.almadia.internal.v1.PlaceServiceGrpc;
 import dev.almadia.v1.ProduceStreamResponse;
-import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 
 /**
  * Wires ProducerService and ConsumerService, which a broker serves on its public and internal
@@ -115,14 +112,15 @@ public final class DataServices implements AutoCloseable {
         ServerServiceDefinition.builder(PlaceServiceGrpc.getServiceDescriptor())
             .addMethod(
                 PlaceServiceGrpc.getFindPlacesMethod(),
-                unary((request, call) -> offsetLookup.findHere(request)))
+                Answers.unary((request, call) -> offsetLookup.findHere(request)))
             .build());
   }
 
   private ServerServiceDefinition opening() {
     return ServerServiceDefinition.builder(OpeningServiceGrpc.getServiceDescriptor())
-        .addMethod(OpeningServiceGrpc.getOpenInPartitionsMethod(), unary(openings::openHere))
-        .addMethod(OpeningServiceGrpc.getReadProducersMethod(), unary(queries::readHere))
+        .addMethod(
+            OpeningServiceGrpc.getOpenInPartitionsMethod(), Answers.unary(openings::openHere))
+        .addMethod(OpeningServiceGrpc.getReadProducersMethod(), Answers.unary(queries::readHere))
         .build();
   }
 
@@ -140,21 +138,19 @@ public final class DataServices implements AutoCloseable {
 
   private ServerServiceDefinition producer() {
     return ServerServiceDefinition.builder(DataMethods.producerService())
-        .addMethod(DataMethods.PRODUCE, unary(producing::produce))
+        .addMethod(DataMethods.PRODUCE, Answers.unary(producing::produce))
         .addMethod(
             DataMethods.PRODUCE_STREAM, ServerCalls.asyncBidiStreamingCall(this::produceStream))
-        .addMethod(DataMethods.OPEN_PRODUCER, unary(openings::open))
-        .addMethod(DataMethods.FENCE_PRODUCER, unary(openings::fence))
-        .addMethod(DataMethods.GET_PRODUCER, unary(queries::get))
-        .addMethod(DataMethods.LIST_PRODUCERS, unary(queries::list))
+        .addMethod(DataMethods.OPEN_PRODUCER, Answers.unary(openings::open))
+        .addMethod(DataMethods.FENCE_PRODUCER, Answers.unary(openings::fence))
+        .addMethod(DataMethods.GET_PRODUCER, Answers.unary(queries::get))
+        .addMethod(DataMethods.LIST_PRODUCERS, Answers.unary(queries::list))
         .build();
   }
 
-  private static <Q, R> ServerCallHandler<Q, R> unary(
-      BiFunction<Q, CallContext, CompletableFuture<R>> method) {
-    return ServerCalls.asyncUnaryCall(
-        (request, observer) ->
-            Answers.sendWhenDone(observer, method.apply(request, CallContext.current())));
+  /** Produce, for the service that stages and commits in one call. */
+  public ProduceHandler produceHandler() {
+    return producing;
   }
 
   private StreamObserver<OpaqueProduceStreamRequest> produceStream(
@@ -173,7 +169,7 @@ public final class DataServices implements AutoCloseable {
 
   private ServerServiceDefinition consumer(ConsumeHandler consumes) {
     return ServerServiceDefinition.builder(DataMethods.consumerService())
-        .addMethod(DataMethods.FETCH, unary(fetches::fetch))
+        .addMethod(DataMethods.FETCH, Answers.unary(fetches::fetch))
         .addMethod(
             DataMethods.SUBSCRIBE,
             ServerCalls.asyncServerStreamingCall(
@@ -189,7 +185,7 @@ public final class DataServices implements AutoCloseable {
                     consumes.consume(
                         CallContext.current(),
                         (ServerCallStreamObserver<OpaqueConsumeResponse>) out)))
-        .addMethod(DataMethods.RESOLVE, unary(reads.offsets()::resolve))
+        .addMethod(DataMethods.RESOLVE, Answers.unary(reads.offsets()::resolve))
         .build();
   }
 }

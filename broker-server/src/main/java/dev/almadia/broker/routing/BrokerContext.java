@@ -13,6 +13,7 @@ import dev.almadia.internal.v1.DiskRuns;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.RaftGroups;
+import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.store.LogStore;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
@@ -186,5 +187,13 @@ public interface BrokerContext {
   default boolean isLeaving() {
     BrokerImage known = image().brokers().get(brokerId());
     return isShuttingDown() || (known != null && !known.isActive());
+  }
+
+  /**
+   * The state of a partition's or a coordinator's replica here; null if there is none. It belongs
+   * to its shard's thread, except for the methods that say otherwise.
+   */
+  default @Nullable StateMachine machineOf(long groupId) {
+    return null;
   }
 }

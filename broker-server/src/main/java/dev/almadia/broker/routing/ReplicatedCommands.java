@@ -12,6 +12,7 @@ import dev.almadia.raft.shard.RaftGroups;
 import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.v1.ErrorReason;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +75,14 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
    * @return completed on the shard thread; fails with a {@link BrokerException}
    */
   public CompletableFuture<R> propose(long groupId, int bytes, LongFunction<byte[]> command) {
+    return propose(groupId, bytes, (machine, nowMs) -> command.apply(nowMs));
+  }
+
+  /**
+   * Appends a command that is encoded on the shard's thread, from the state machine and the time.
+   */
+  public CompletableFuture<R> propose(
+      long groupId, int bytes, BiFunction<M, Long, byte[]> command) {
     CompletableFuture<R> result = new CompletableFuture<>();
     groups.propose(
         groupId,
@@ -92,7 +101,7 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
                 target.kind(),
                 place.nextOffset(),
                 place.lastMaxTimestampMs(),
-                command.apply(place.nowMs()));
+                command.apply(machine, place.nowMs()));
           }
 
           @Override
@@ -113,20 +122,23 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
   }
 
   private BrokerError errorOf(long groupId, ProposalFailure failure) {
-    int partition = (int) (groupId - target.firstGroupId());
+    return errorOf(self, target.topic(), (int) (groupId - target.firstGroupId()), failure);
+  }
+
+  static BrokerError errorOf(int self, String topic, int partition, ProposalFailure failure) {
     return switch (failure) {
-      case NOT_LEADER, NOT_READY, NO_SUCH_GROUP -> Errors.noLeader(target.topic(), partition);
+      case NOT_LEADER, NOT_READY, NO_SUCH_GROUP -> Errors.noLeader(topic, partition);
       // They are written as long as there is any room, so nobody refuses them for want of it.
-      case OVERLOADED, FULL -> Errors.throttled("queue of " + target.topic(), 0);
+      case OVERLOADED, FULL -> Errors.throttled("queue of " + topic, 0);
       case STOPPING -> Errors.stopping(self);
       case OUTCOME_UNKNOWN ->
           BrokerError.of(
               ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
               "The leader of "
-                  + target.topic()
+                  + topic
                   + " changed; the change may have been applied, so check before retrying",
               "topic",
-              target.topic(),
+              topic,
               "partition",
               partition);
     };

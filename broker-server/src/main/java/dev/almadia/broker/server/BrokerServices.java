@@ -9,6 +9,7 @@ import dev.almadia.broker.config.Version;
 import dev.almadia.broker.coordinator.GroupServiceImpl;
 import dev.almadia.broker.coordinator.GroupServices;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
+import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.partition.DataServices;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.partition.produce.DataLimits;
@@ -32,23 +33,28 @@ public final class BrokerServices implements AutoCloseable {
   public BrokerServices(BrokerConfig config, RunningBroker running) {
     DataLimits usual = DataLimits.DEFAULT;
     long inflightBytes = config.memory().inflightBytes();
+    Leaders leaders = new Leaders(running, running.router(), running.forwarder(), usual.retryMs());
     data =
         new DataServices(
-            new Leaders(running, running.router(), running.forwarder(), usual.retryMs()),
+            leaders,
             new DataLimits(
                 inflightBytes,
                 Math.min(usual.streamBytesMax(), inflightBytes / 2),
                 usual.streamBatchesMax(),
                 usual.retryMs()));
     ControlParts parts = controlParts(config, running);
+    CoordinatorTopic coordinators = new CoordinatorTopic(parts);
     GroupServices groups =
         new GroupServices(
-            running,
+            running, running.groupMachines(), running.router(), running.forwarder(), coordinators);
+    TransactionServices transactions =
+        new TransactionServices(
+            leaders,
+            data,
             running.groupMachines(),
-            running.router(),
-            running.forwarder(),
-            new CoordinatorTopic(parts));
-    consuming = new ConsumeSessions(running, data.reads(), groups.calls());
+            coordinators,
+            config.limits().transactionTimeoutMaxMs());
+    consuming = new ConsumeSessions(running, data.reads(), groups.calls(), transactions.calls());
     new RetentionLoop(running, parts.logs(), name -> groups.calls().read(name, null)).start();
     List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming));
     for (BindableService service : ControlServices.forClients(parts)) {
@@ -57,7 +63,9 @@ public final class BrokerServices implements AutoCloseable {
     open.add(
         new GroupServiceImpl(running, running.waits()::until, groups.calls(), data.offsetLookup())
             .bindService());
+    open.add(transactions.forClients());
     List<ServerServiceDefinition> internal = new ArrayList<>(open);
+    internal.add(transactions.forBrokers());
     internal.addAll(data.forBrokers());
     internal.add(groups.forBrokers().bindService());
     internal.add(ControlServices.forBrokers(parts).bindService());

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the state machines of this broker's replicas and sums their counts for metrics. Any
@@ -57,5 +58,12 @@ final class PartitionMachines {
   /** How many record ids all of them remember. */
   long recordIds() {
     return machines.values().stream().mapToLong(PartitionMachine::recordIdCount).sum();
+  }
+
+  /** The state of a replica; null if it is not here. */
+  @Nullable StateMachine machineOf(long groupId) {
+    return MetadataImage.isCoordinator(groupId)
+        ? coordinators.machineOf(groupId)
+        : machines.get(groupId);
   }
 }

@@ -38,6 +38,7 @@ import dev.almadia.raft.shard.RaftGroups;
 import dev.almadia.raft.shard.RaftNode;
 import dev.almadia.raft.shard.RaftNodeServices;
 import dev.almadia.raft.shard.RaftShard;
+import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.RestoredGroup;
 import io.grpc.Deadline;
@@ -454,6 +455,11 @@ public final class RunningBroker implements BrokerContext {
   @Override
   public long loggedBytes(long groupId) {
     return machines.loggedBytes(groupId);
+  }
+
+  @Override
+  public @Nullable StateMachine machineOf(long groupId) {
+    return machines.machineOf(groupId);
   }
 
   @Override

@@ -126,7 +126,7 @@ final class LiveBroker implements BrokerContext {
     Router router = new Router(brokerId, this::image, leaders(), node::view);
     Forwarder forwarder = new Forwarder(brokerId, ticker(), this::channelTo);
     services = new DataServices(new Leaders(this, router, forwarder, limits.retryMs()), limits);
-    consuming = groups == null ? null : new ConsumeSessions(this, services.reads(), groups);
+    consuming = groups == null ? null : new ConsumeSessions(this, services.reads(), groups, null);
     server =
         new GrpcServers(meters, method -> Decision.ok(), 10_000)
             .startInternal(new Endpoint("127.0.0.1", 0), services.definitions(this::consume));

@@ -120,6 +120,7 @@ class ImportRulesTest {
     return (file.getParent().endsWith(Path.of("metadata", "core")) && name.endsWith(".java"))
         || file.getParent().endsWith("frozen")
         || Set.of("GroupMachine.java", "GroupTable.java", "ConsumerGroup.java").contains(name)
+        || Set.of("TransactionTable.java", "Outcomes.java", "StagedTable.java").contains(name)
         || Set.of("PartitionMachine.java", "ProducerTable.java", "RecordIdIndex.java")
             .contains(name);
   }

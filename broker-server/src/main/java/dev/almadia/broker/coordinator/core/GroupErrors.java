@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator.core;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.internal.v1.GroupSource;
+import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.v1.ErrorReason;
 
 /** Errors of consumer group operations. */
@@ -124,5 +125,24 @@ public final class GroupErrors {
         resource,
         "limit",
         limit);
+  }
+
+  /** The committed offset is not the one from which a transaction has read; -1 stands for none. */
+  static BrokerError offsetMoved(String group, OffsetToCommit offset, long committed) {
+    GroupSource source = offset.getSource();
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_COMMIT_STALE,
+        ("Group '" + SafeText.of(group) + "' has offset " + committed)
+            + (" in " + SafeText.of(source.getTopic()) + "/" + source.getPartition())
+            + (", not " + offset.getFromOffset())
+            + ". The transaction is aborted; read again from the committed offset",
+        "group",
+        SafeText.of(group),
+        "topic",
+        SafeText.of(source.getTopic()),
+        "partition",
+        source.getPartition(),
+        "committed_offset",
+        committed);
   }
 }

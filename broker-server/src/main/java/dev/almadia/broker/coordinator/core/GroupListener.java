@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.raft.shard.GroupView;
+import java.util.List;
 
 /** Receives the changes of a coordinator's groups. Runs on the shard thread and must not block. */
 public interface GroupListener {
@@ -13,4 +15,10 @@ public interface GroupListener {
 
   /** Role, leader or commit of the coordinator changed. */
   void viewChanged(GroupView view);
+
+  /** A transaction was committed, and these parts wait for their release. */
+  default void decided(List<DecisionPart> parts) {}
+
+  /** Follows {@link #viewChanged}, with the transactions as they are in that view. */
+  default void transactionsAt(GroupView view, TransactionTable transactions) {}
 }

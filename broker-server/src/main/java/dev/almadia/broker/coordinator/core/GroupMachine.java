@@ -12,6 +12,7 @@ import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.GroupsState;
 import dev.almadia.internal.v1.MemberPartition;
 import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.internal.v1.TransactionsState;
 import dev.almadia.internal.v1.WatchMemberResponse;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
@@ -53,9 +54,18 @@ public final class GroupMachine implements StateMachine {
   /** The replicated state; replaced by a restore. */
   private GroupTable table = new GroupTable();
 
+  private TransactionTable transactions;
+
   /** Creates a machine without groups. */
   public GroupMachine(GroupListener listener) {
     this.listener = listener;
+    this.transactions =
+        new TransactionTable(TransactionsState.getDefaultInstance(), listener::decided);
+  }
+
+  /** The transactions that this coordinator decides. */
+  public TransactionTable transactions() {
+    return transactions;
   }
 
   /**
@@ -152,9 +162,16 @@ public final class GroupMachine implements StateMachine {
           GroupTable.refused(Errors.invalid("command", "", "must be a serialized GroupCommand")));
       return;
     }
-    String group = command.getGroup();
+    String group =
+        command.hasCommitTransaction()
+            ? command.getCommitTransaction().getHandle().getGroup()
+            : command.getGroup();
     long before = revisionOf(group);
-    keep(entry.index(), table.change(entry.index(), command));
+    keep(
+        entry.index(),
+        TransactionTable.takes(command)
+            ? transactions.apply(entry, command, table)
+            : table.change(entry.index(), command));
     if (revisionOf(group) != before) {
       listener.groupChanged(group);
     }
@@ -191,7 +208,7 @@ public final class GroupMachine implements StateMachine {
 
   @Override
   public byte[] checkpoint() {
-    return table.state().toByteArray();
+    return transactions.addTo(table.state()).toByteArray();
   }
 
   @Override
@@ -206,12 +223,14 @@ public final class GroupMachine implements StateMachine {
       throw new IllegalStateException("no state of groups in " + state.length + " bytes");
     }
     table = new GroupTable(kept);
+    transactions = new TransactionTable(kept.getTransactions(), listener::decided);
   }
 
   private static @Nullable GroupsState stateOf(byte[] state) {
     try {
       GroupsState kept = GroupsState.parseFrom(state);
-      if (GroupTable.isSound(kept)) {
+      if (GroupTable.isSound(kept.toBuilder().clearTransactions().build())
+          && !NewerFields.hasAny(kept.getTransactions())) {
         return kept;
       }
       if (NewerFields.hasAny(kept)) {
@@ -226,5 +245,6 @@ public final class GroupMachine implements StateMachine {
   @Override
   public void viewChanged(GroupView view) {
     listener.viewChanged(view);
+    listener.transactionsAt(view, transactions);
   }
 }

@@ -123,7 +123,7 @@ final class GroupTable {
           group == null
               ? GroupResult.getDefaultInstance()
               : applyUnlessStale(group, index, command);
-      case COMMAND_NOT_SET ->
+      case COMMAND_NOT_SET, COMMIT_TRANSACTION, CLOSE, DELIVERED, TAKE_OVER ->
           refused(Errors.invalid("command", "", "must be one that this version knows"));
     };
   }
@@ -220,23 +220,72 @@ final class GroupTable {
     return GroupResult.getDefaultInstance();
   }
 
-  private GroupResult commit(long index, GroupCommand command) {
+  /**
+   * The group that a commit goes to, unless the membership is over or there are too many groups.
+   */
+  private Decision<ConsumerGroup> committingGroup(long index, GroupCommand command) {
     CommitGroupOffsets commit = command.getCommit();
     if (!commit.getMemberId().isEmpty()) {
       String cause =
           fencingCause(command.getGroup(), commit.getMemberId(), commit.getMemberEpoch());
       if (cause != null) {
-        return refused(GroupErrors.memberFenced(command.getGroup(), commit.getMemberId(), cause));
+        return Decision.refuse(
+            GroupErrors.memberFenced(command.getGroup(), commit.getMemberId(), cause));
       }
     }
     ConsumerGroup group = findOrCreate(index, command, commit.getMetadataRevision());
-    if (group == null) {
-      return refused(
-          GroupErrors.limit(
-              command.getGroup(),
-              "groups of a coordinator",
-              FrozenLimits.GROUPS_OF_COORDINATOR_MAX));
+    return group == null
+        ? Decision.refuse(
+            GroupErrors.limit(
+                command.getGroup(),
+                "groups of a coordinator",
+                FrozenLimits.GROUPS_OF_COORDINATOR_MAX))
+        : Decision.accept(group);
+  }
+
+  /** Sets all offsets of a transaction, or none. Each must continue from what is committed. */
+  Decision<Ok> compareAndCommit(long index, GroupCommand command) {
+    CommitGroupOffsets commit = command.getCommit();
+    if (commit.getOffsetsCount() == 0) {
+      return Decision.ok();
     }
+    Decision<ConsumerGroup> found = committingGroup(index, command);
+    Decision<Ok> verdict = found.then(group -> compare(group, commit));
+    if (!verdict.isRefused()) {
+      commit.getOffsetsList().forEach(offset -> found.value().commit(offset, command.getTimeMs()));
+      keepUnlessEmpty(found.value());
+    }
+    return verdict;
+  }
+
+  private static Decision<Ok> compare(ConsumerGroup group, CommitGroupOffsets commit) {
+    int partitions = group.partitionCount();
+    for (OffsetToCommit offset : commit.getOffsetsList()) {
+      Decision<Ok> owned = checkCommit(group, commit.getMemberId(), offset);
+      if (owned.isRefused()) {
+        return owned;
+      }
+      PartitionRecord known = group.partition(PartitionKey.of(offset.getSource()));
+      long committed =
+          known != null && known.hasCommittedOffset() ? known.getCommittedOffset() : -1;
+      if (committed != offset.getFromOffset()) {
+        return Decision.refuse(GroupErrors.offsetMoved(group.name(), offset, committed));
+      }
+      if (known == null && ++partitions > FrozenLimits.PARTITIONS_OF_GROUP_MAX) {
+        return Decision.refuse(
+            GroupErrors.limit(group.name(), "partitions", FrozenLimits.PARTITIONS_OF_GROUP_MAX));
+      }
+    }
+    return Decision.ok();
+  }
+
+  private GroupResult commit(long index, GroupCommand command) {
+    CommitGroupOffsets commit = command.getCommit();
+    Decision<ConsumerGroup> found = committingGroup(index, command);
+    if (found.isRefused()) {
+      return refused(found.error());
+    }
+    ConsumerGroup group = found.value();
     GroupResult.Builder result = GroupResult.newBuilder();
     for (OffsetToCommit offset : commit.getOffsetsList()) {
       Decision<Ok> allowed = checkCommit(group, commit.getMemberId(), offset);

@@ -42,6 +42,8 @@ public final class MemberCommands {
 
   private record Release(long sessionId, Consumer<GroupResult> answer) implements Request {}
 
+  private record Transaction(Runnable start) implements Request {}
+
   private final String group;
   private final String memberId;
   private final long memberEpoch;
@@ -66,6 +68,14 @@ public final class MemberCommands {
     waiting.add(new Commit(offsets, answer));
   }
 
+  /**
+   * Queues a transaction, which is never merged. {@link #next} runs its start when its turn has
+   * come, and nothing else leaves until {@link #done}.
+   */
+  public void transaction(Runnable start) {
+    waiting.add(new Transaction(start));
+  }
+
   /** Lets a partition go, behind all commits that were asked for before. */
   public void letGo(long sessionId, Consumer<GroupResult> answer) {
     waiting.add(new Release(sessionId, answer));
@@ -82,6 +92,11 @@ public final class MemberCommands {
       return null;
     }
     inFlight = new ArrayList<>();
+    if (waiting.element() instanceof Transaction transaction) {
+      inFlight.add(waiting.remove());
+      transaction.start().run();
+      return null;
+    }
     GroupCommand.Builder command = GroupCommand.newBuilder().setGroup(group);
     return waiting.element() instanceof Commit
         ? command.setCommit(takeCommits()).build()

@@ -149,7 +149,7 @@ public final class MemberOptions {
           Errors.invalid(
               "open.delivery",
               String.valueOf(open.getDeliveryValue()),
-              "must be DELIVERY_MODE_AT_MOST_ONCE or DELIVERY_MODE_AT_LEAST_ONCE"));
+              "must be DELIVERY_MODE_AT_MOST_ONCE, _AT_LEAST_ONCE or _EXACTLY_ONCE"));
     }
     return open.getOnDataLoss() == OnDataLoss.UNRECOGNIZED
         ? Decision.refuse(

@@ -54,7 +54,13 @@ final class CommitHandler {
   }
 
   /** Checks the size of a commit. Its offsets are checked one by one later. */
-  static Decision<Ok> check(ConsumeCommit commit) {
+  Decision<Ok> check(ConsumeCommit commit) {
+    if (!context.isExactlyOnce()
+        && (!commit.getTransaction().isEmpty() || commit.getReceiptsCount() > 0)) {
+      return Decision.refuse(
+          Errors.invalid(
+              "commit.transaction", "set", "needs a stream with DELIVERY_MODE_EXACTLY_ONCE"));
+    }
     int count = commit.getOffsetsCount();
     return count >= 1 && count <= OFFSETS_MAX
         ? Decision.ok()
@@ -73,24 +79,13 @@ final class CommitHandler {
       long sessionId = offset.getPartitionSessionId();
       CommitResult.Builder result = CommitResult.newBuilder().setPartitionSessionId(sessionId);
       results.add(result);
-      OwnedPartition partition = assignment.find(sessionId);
-      if (partition == null || partition.is(Phase.STARTING) || partition.is(Phase.RELEASED)) {
-        result.setFailure(Statuses.toFailure(stale(sessionId)));
-        continue;
-      }
-      Decision<Ok> valid = check(offset, partition, named.add(sessionId));
+      Decision<OffsetToCommit> valid = offsetOf(offset, named.add(sessionId));
       if (valid.isRefused()) {
         result.setFailure(Statuses.toFailure(valid.error()));
         continue;
       }
       open.add(result);
-      accepted.add(
-          OffsetToCommit.newBuilder()
-              .setSource(partition.source())
-              .setPartitionSessionId(sessionId)
-              .setOffset(partition.toCommit(offset.getNextOffset()))
-              .setNote(offset.getNote())
-              .build());
+      accepted.add(valid.value());
     }
     if (accepted.isEmpty()) {
       answer(commit.getCommitId(), results);
@@ -135,6 +130,24 @@ final class CommitHandler {
           }
         });
     membership.flush();
+  }
+
+  /** Checks one offset of a client's commit, and converts it for the coordinator. */
+  Decision<OffsetToCommit> offsetOf(SessionOffset offset, boolean isFirst) {
+    long sessionId = offset.getPartitionSessionId();
+    OwnedPartition partition = assignment.find(sessionId);
+    if (partition == null || partition.is(Phase.STARTING) || partition.is(Phase.RELEASED)) {
+      return Decision.refuse(stale(sessionId));
+    }
+    return check(offset, partition, isFirst)
+        .map(
+            ok ->
+                OffsetToCommit.newBuilder()
+                    .setSource(partition.source())
+                    .setPartitionSessionId(sessionId)
+                    .setOffset(partition.toCommit(offset.getNextOffset()))
+                    .setNote(offset.getNote())
+                    .build());
   }
 
   private static OffsetToCommit skippedOffset(OwnedPartition partition) {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.session;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.core.MemberOptions;
+import dev.almadia.broker.coordinator.transaction.DecisionCalls;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -59,7 +61,11 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
    * @param delivered counts records that were sent
    */
   record Services(
-      BrokerContext broker, PartitionReads reads, GroupCalls calls, Counter delivered) {}
+      BrokerContext broker,
+      PartitionReads reads,
+      GroupCalls calls,
+      DecisionCalls decisions,
+      Counter delivered) {}
 
   private final Services services;
   private final BrokerContext broker;
@@ -190,8 +196,24 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
     boolean isNamed = !options.getMemberId().isEmpty();
     ConsumeOpen named = isNamed ? options : options.toBuilder().setMemberId(newMemberId()).build();
     SessionContext context =
-        new SessionContext(broker, services.reads(), call, named, outbox, executor);
+        new SessionContext(
+            broker, services.reads(), services.decisions(), call, named, outbox, executor);
     state = State.JOINING;
+    if (context.isExactlyOnce()) {
+      Later.whenDone(
+          services.decisions().begin(named.getGroup(), call),
+          handle -> executor.handOff(() -> join(context, isNamed, handle)),
+          error -> executor.handOff(() -> fail(error)));
+    } else {
+      join(context, isNamed, ByteString.EMPTY);
+    }
+  }
+
+  private void join(SessionContext context, boolean isNamed, ByteString transaction) {
+    if (state == State.ENDED) {
+      return;
+    }
+    ConsumeOpen named = context.options();
     long beganNanos = broker.nanoTime();
     GroupCommand join =
         GroupCommand.newBuilder()
@@ -209,7 +231,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
                     state == State.JOINING
                         && !broker.isCutOff()
                         && broker.nanoTime() - beganNanos < JOIN_NANOS),
-        result -> executor.handOff(() -> joined(context, isNamed, result)),
+        result -> executor.handOff(() -> joined(context, isNamed, result, transaction)),
         error -> executor.handOff(() -> fail(error)));
   }
 
@@ -221,7 +243,8 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
         broker.random(Integer.MAX_VALUE));
   }
 
-  private void joined(SessionContext context, boolean isNamed, GroupResult result) {
+  private void joined(
+      SessionContext context, boolean isNamed, GroupResult result, ByteString transaction) {
     if (result.hasFailure()) {
       fail(Statuses.errorOf(result.getFailure()));
       return;
@@ -240,6 +263,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
                 ConsumeOpened.newBuilder()
                     .setMemberId(context.options().getMemberId())
                     .setMemberEpoch(result.getMemberEpoch())
+                    .setTransaction(transaction)
                     .setResumeWindowMs(context.options().getResumeWindowMs()))
             .build());
     joined.begin();

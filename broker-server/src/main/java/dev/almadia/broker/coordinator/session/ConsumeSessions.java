@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator.session;
 
 import dev.almadia.broker.coordinator.GroupCalls;
+import dev.almadia.broker.coordinator.transaction.DecisionCalls;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.ConsumeHandler;
 import dev.almadia.broker.partition.read.PartitionReads;
@@ -29,9 +30,10 @@ public final class ConsumeSessions implements ConsumeHandler, AutoCloseable {
   private final Future<?> ticker;
 
   /** Sessions of this broker. */
-  public ConsumeSessions(BrokerContext broker, PartitionReads reads, GroupCalls calls) {
+  public ConsumeSessions(
+      BrokerContext broker, PartitionReads reads, GroupCalls calls, DecisionCalls decisions) {
     Counter delivered = Metric.GROUP_DELIVERED_RECORDS.counter(broker.meters());
-    services = new ConsumeSession.Services(broker, reads, calls, delivered);
+    services = new ConsumeSession.Services(broker, reads, calls, decisions, delivered);
     ticker =
         broker.timers().scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
     Metric.GROUP_SESSIONS.read(broker.meters(), sessions, Queue::size);

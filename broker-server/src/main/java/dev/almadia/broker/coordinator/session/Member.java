@@ -43,6 +43,7 @@ final class Member implements Membership.Listener, RecordSender.Session {
   private final RecordSender sender;
   private final MemberAssignment assignment;
   private final CommitHandler commits;
+  private final TransactionCommits transactions;
   private final ProgressReporter progress;
   private boolean leaving;
   private long leaveUntilNanos;
@@ -58,6 +59,7 @@ final class Member implements Membership.Listener, RecordSender.Session {
     this.sender = new RecordSender(context, membership, this, services.delivered());
     this.assignment = new MemberAssignment(context, membership, sender, joined);
     this.commits = new CommitHandler(context, membership, assignment);
+    this.transactions = new TransactionCommits(context, membership, assignment, commits, stream);
     this.progress = new ProgressReporter(context, sender, assignment.partitions());
   }
 
@@ -102,9 +104,11 @@ final class Member implements Membership.Listener, RecordSender.Session {
   }
 
   private void commit(ConsumeCommit commit) {
-    Decision<Ok> valid = CommitHandler.check(commit);
+    Decision<Ok> valid = commits.check(commit);
     if (valid.isRefused()) {
       stream.fail(valid.error());
+    } else if (context.isExactlyOnce()) {
+      transactions.handle(commit);
     } else {
       commits.handle(commit);
     }
@@ -187,7 +191,8 @@ final class Member implements Membership.Listener, RecordSender.Session {
   }
 
   private void leaveIfSettled() {
-    boolean isSettled = membership.isSettled() && !sender.hasPromised();
+    boolean isSettled =
+        membership.isSettled() && transactions.waitingBytes() == 0 && !sender.hasPromised();
     if (leaving && !removed && (isSettled || context.nanoTime() - leaveUntilNanos >= 0)) {
       removed = true;
       membership.remove(
@@ -247,7 +252,7 @@ final class Member implements Membership.Listener, RecordSender.Session {
 
   /** Bytes of the client's unanswered commits. */
   long unansweredBytes() {
-    return commits.waitingBytes();
+    return commits.waitingBytes() + transactions.waitingBytes();
   }
 
   @Override

@@ -162,6 +162,21 @@ final class Membership {
     commands.commit(offsets, answer);
   }
 
+  /** Queues a transaction; see {@link MemberCommands#transaction}. */
+  void transaction(Runnable start) {
+    commands.transaction(start);
+    flush();
+  }
+
+  /** The transaction in flight is committed, so the next command may leave. */
+  void transactionCommitted() {
+    commandAnswered(() -> commands.done(GroupResult.getDefaultInstance()));
+  }
+
+  long epoch() {
+    return epoch;
+  }
+
   /** Queues the release of a partition for {@link #flush}. */
   void release(long sessionId, Consumer<GroupResult> answer) {
     commands.letGo(sessionId, answer);

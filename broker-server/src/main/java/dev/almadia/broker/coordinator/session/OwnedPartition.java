@@ -45,6 +45,7 @@ final class OwnedPartition {
   private long commitMax; // highest nextOffset so far, by delivery or seek
   private long committedOffset; // highest commit that the coordinator confirmed
   private long deliveredOffset; // highest end of a sent piece; at most commitMax
+  private long rereadFrom = Long.MAX_VALUE; // target of a seek since the last transaction
   private long uncommittedSinceNanos; // when deliveredOffset last rose above committedOffset
   private final FilteredGaps gaps = new FilteredGaps();
 
@@ -222,6 +223,17 @@ final class OwnedPartition {
     return gaps.committed(offset);
   }
 
+  /** The target of a seek since this was last asked; {@link Long#MAX_VALUE} if there was none. */
+  long takeSeekTarget() {
+    long target = rereadFrom;
+    rereadFrom = Long.MAX_VALUE;
+    return target;
+  }
+
+  long committedOffset() {
+    return committedOffset;
+  }
+
   void committed(long offset) {
     committedOffset = Math.max(committedOffset, offset);
   }
@@ -325,6 +337,7 @@ final class OwnedPartition {
     }
     moveTo(seekOffset);
     gaps.forget();
+    rereadFrom = nextOffset;
     seekOffset = NONE;
     seeking = false;
     return true;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.session;
 
+import dev.almadia.broker.coordinator.transaction.DecisionCalls;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.BrokerContext;
@@ -16,6 +17,7 @@ import dev.almadia.v1.DeliveryMode;
 record SessionContext(
     BrokerContext broker,
     PartitionReads reads,
+    DecisionCalls decisions,
     CallContext call,
     ConsumeOpen options,
     Outbox outbox,
@@ -27,5 +29,10 @@ record SessionContext(
   /** Whether records are committed before they are sent. */
   boolean isAtMostOnce() {
     return options.getDelivery() == DeliveryMode.DELIVERY_MODE_AT_MOST_ONCE;
+  }
+
+  /** Whether each commit is a transaction. */
+  boolean isExactlyOnce() {
+    return options.getDelivery() == DeliveryMode.DELIVERY_MODE_EXACTLY_ONCE;
   }
 }

@@ -120,4 +120,11 @@ public record MetadataImage(
   public List<OperationImage> runningOperations() {
     return operations.values().stream().filter(OperationImage::isRunning).toList();
   }
+
+  /** Whether this Raft group was a partition of a deleted topic. Its id is never used again. */
+  public boolean isDeleted(long groupId) {
+    return groupId >= FIRST_PARTITION_GROUP
+        && groupId < nextGroupId
+        && partitionOf(groupId) == null;
+  }
 }

@@ -1,10 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
+import dev.almadia.broker.partition.core.transaction.DecisionParts;
+import dev.almadia.broker.partition.core.transaction.Handles;
+import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.internal.v1.TransactionHandle;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,13 +19,58 @@ import org.jspecify.annotations.Nullable;
  *
  * @param producer the producer and its sequences; null for an anonymous producer
  * @param expectedNextOffset the offset that the first record must get, or {@link #ANY}
+ * @param transaction the transaction that stages the batch; null for a plain write
  */
-record AppendConditions(@Nullable ProducerWrite producer, long expectedNextOffset) {
+record AppendConditions(
+    @Nullable ProducerWrite producer,
+    long expectedNextOffset,
+    @Nullable TransactionHandle transaction) {
   /** No offset is expected. */
   static final long ANY = -1;
 
   /** No conditions. */
   static final AppendConditions NONE = new AppendConditions(null, ANY);
+
+  /** The conditions of a plain write. */
+  AppendConditions(@Nullable ProducerWrite producer, long expectedNextOffset) {
+    this(producer, expectedNextOffset, null);
+  }
+
+  /**
+   * Checks the handle of a write, and returns the conditions that stage it.
+   *
+   * @param hasOthers whether the write also names a producer or expects an offset
+   */
+  static Decision<AppendConditions> staging(
+      ByteString bytes, boolean hasOthers, TopicImage topic, List<BatchParts.Part> parts) {
+    if (hasOthers) {
+      return Decision.refuse(
+          Errors.invalid(
+              "transaction",
+              "set",
+              "excludes producer_id and expected_next_offset; receipts make resends safe"));
+    }
+    return Handles.decode(bytes).then(handle -> staging(handle, topic, parts));
+  }
+
+  private static Decision<AppendConditions> staging(
+      TransactionHandle handle, TopicImage topic, List<BatchParts.Part> parts) {
+    TransactionId id = TransactionId.of(handle.getId());
+    for (BatchParts.Part part : parts) {
+      if (!DecisionParts.mayWrite(id, topic.partitions().get(part.partition()).groupId())) {
+        return Decision.refuse(
+            Errors.invalid(
+                "partition",
+                topic.name() + "/" + part.partition(),
+                "must be the only partition that the transaction was begun for"));
+      }
+    }
+    return Decision.accept(new AppendConditions(null, ANY, handle));
+  }
+
+  boolean isStaged() {
+    return transaction != null;
+  }
 
   /** Checks that an expected offset is not negative and comes with a partition. */
   static Decision<Ok> checkExpectedOffset(boolean isExpected, long offset, boolean hasPartition) {

@@ -18,6 +18,7 @@ import dev.almadia.broker.partition.core.recordid.Originals;
 import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
 import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
 import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.raft.shard.Proposal;
 import dev.almadia.raft.shard.ProposalFailure;
 import dev.almadia.raft.shard.StateMachine;
@@ -81,8 +82,14 @@ final class AppendValidator {
   boolean mayAppend(Proposal.Place at, StateMachine machine) {
     term = at.term();
     PartitionMachine partition = (PartitionMachine) machine;
-    if (!passesSequences(partition.producers()) || !passesRecordIds(at, partition.recordIds())) {
+    if (!passesSequences(partition.producers()) || !passesRecordIds(at, partition)) {
       return false;
+    }
+    TransactionHandle transaction = part.conditions().transaction();
+    if (transaction != null) {
+      decision =
+          partition.pendingStaging().checkRoom(transaction.getId(), part.batch().ids().size());
+      return !decision.isRefused();
     }
     long expected = part.conditions().expectedNextOffset();
     if (expected != AppendConditions.ANY && expected != at.nextOffset()) {
@@ -114,15 +121,18 @@ final class AppendValidator {
     return false;
   }
 
-  private boolean passesRecordIds(Proposal.Place at, PartitionRecordIds index) {
+  private boolean passesRecordIds(Proposal.Place at, PartitionMachine partition) {
+    PartitionRecordIds index = partition.recordIds();
+    // A release is never refused, so staged ids have their room already.
+    int idsMax = limits.idsMax() - partition.pendingStaging().recordIds();
     recordIds = index;
     ProducedBatch batch = batch();
-    boolean isDeduplicated = part.conditions().producer() == null;
+    boolean isDeduplicated = part.conditions().producer() == null && !part.conditions().isStaged();
     IdVerdict verdict =
         index.validate(
             term,
             new PartitionRecordIds.Batch(batch.ids(), batch.count(), isDeduplicated),
-            new PartitionRecordIds.Limits(limits.dedup(), at.nowMs(), limits.idsMax()));
+            new PartitionRecordIds.Limits(limits.dedup(), at.nowMs(), idsMax));
     if (verdict instanceof IdVerdict.Append) {
       return true;
     }
@@ -157,6 +167,14 @@ final class AppendValidator {
   /** Records the write as pending, and returns the stamps of its entry. */
   Stamps append(Proposal.Place at) {
     return new Stamps(appendProducer(at), appendIds(at));
+  }
+
+  /** The record ids for a staged entry. The partition remembers them from the release on. */
+  ByteSlice stagedIds() {
+    ProducedBatch batch = part.batch();
+    return batch.ids().size() == 0
+        ? ByteSlice.EMPTY
+        : new RecordIdStamp(limits.dedup(), batch.ids()).encode(batch.count());
   }
 
   private ByteSlice appendProducer(Proposal.Place at) {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.partition.core.producer.Segment;
+import dev.almadia.broker.partition.core.transaction.Receipt;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.WriteOutcome;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ final class AppliedParts {
   private final AppendResult.Applied applied;
   private int place;
   private long nextOffset;
+  private int stagedRecords;
 
   private AppliedParts(AppendResult.Applied applied) {
     this.applied = applied;
@@ -55,6 +57,10 @@ final class AppliedParts {
           .setOutcome(WriteOutcome.WRITE_OUTCOME_DUPLICATE)
           .setFirstOffset(applied.duplicateOffsets().get(place))
           .setAppendTimeMs(0);
+    } else if (result.getOutcome() == WriteOutcome.WRITE_OUTCOME_STAGED) {
+      Receipt whole = Receipt.decode(result.getReceipt()).value();
+      result.setReceipt(whole.part(stagedRecords, batch.count()).encode());
+      stagedRecords += batch.count();
     } else {
       result.setFirstOffset(nextOffset);
       nextOffset += batch.count();

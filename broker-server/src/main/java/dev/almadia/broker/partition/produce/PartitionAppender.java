@@ -7,15 +7,23 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.record.TransactionFields;
 import dev.almadia.broker.partition.core.recordid.DedupSetting;
 import dev.almadia.broker.partition.core.recordid.Originals;
 import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
 import dev.almadia.broker.partition.core.retention.LogGrowth;
+import dev.almadia.broker.partition.core.transaction.Handles;
+import dev.almadia.broker.partition.core.transaction.PendingStaging;
+import dev.almadia.broker.partition.core.transaction.Receipt;
+import dev.almadia.broker.partition.core.transaction.TransactionErrors;
+import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
@@ -23,11 +31,14 @@ import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.OpaqueProduceRequest;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
+import dev.almadia.internal.v1.StagedRange;
+import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.raft.core.EntryDraft;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.shard.GroupView;
@@ -101,6 +112,11 @@ public final class PartitionAppender {
 
     @Override
     public Route route() {
+      if (part.conditions().isStaged() && !Features.isUsed(Feature.TRANSACTIONS, broker.image())) {
+        // This broker may hear of the finished upgrade in a moment. An older leader would ignore
+        // the handle.
+        return new Route.NoLeader(TransactionErrors.unknownLog());
+      }
       Route route = leaders.route(part.topic(), part.partition(), part.call().hop());
       Decision<Ok> writable = route instanceof Route.Local ? broker.checkWritable() : Decision.ok();
       return writable.isRefused() ? new Route.Refused(writable.error()) : route;
@@ -113,6 +129,11 @@ public final class PartitionAppender {
 
     @Override
     public boolean isRetryable(BrokerError error, boolean isOfOther) {
+      if (part.conditions().isStaged()
+          && error.reason() == ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN) {
+        // A staged copy counts only by its receipt, and nobody has one.
+        return true;
+      }
       return Retryable.isOverload(error)
           ? part.waitsWhenOverloaded()
           : LeaderCall.Steps.super.isRetryable(error, isOfOther);
@@ -120,6 +141,7 @@ public final class PartitionAppender {
 
     @Override
     public CompletableFuture<AppendResult> here(Route.Local local) {
+
       TopicImage now = broker.image().topic(part.topic().name());
       BatchProposal proposal =
           new BatchProposal(part, now == null ? part.topic() : now, local.groupId());
@@ -294,6 +316,10 @@ public final class PartitionAppender {
     if (write != null) {
       request.setForwarded(SequencesForward.of(write));
     }
+    TransactionHandle transaction = part.conditions().transaction();
+    if (transaction != null) {
+      request.setTransaction(Handles.encode(transaction));
+    }
     long expected = part.conditions().expectedNextOffset();
     if (expected != AppendConditions.ANY) {
       request.setExpectedNextOffset(expected);
@@ -320,6 +346,8 @@ public final class PartitionAppender {
     private final AppendValidator validator;
     private long firstOffset;
     private long appendTimeMs;
+    private Runnable unregisterStaged = () -> {};
+    private Runnable uncountBytes = () -> {};
     private long term;
 
     private BatchProposal(PartitionAppend part, TopicImage topic, long groupId) {
@@ -343,13 +371,15 @@ public final class PartitionAppender {
           + StoredBatches.OVERHEAD_BYTES_MAX
           + RecordIdStamp.BYTES_MAX
           + part.batch().ids().size() * RecordIdStamp.ID_BYTES_MAX
-          + producerBytes;
+          + producerBytes
+          + (part.conditions().isStaged() ? Handles.BYTES_MAX : 0);
     }
 
     @Override
     public @Nullable EntryDraft draft(Place offered, StateMachine machine) {
       term = offered.term();
       LogGrowth growth = ((PartitionMachine) machine).growth();
+      PendingStaging staging = ((PartitionMachine) machine).pendingStaging();
       // The log's clock never goes back, whoever leads.
       Place place =
           new Place(
@@ -361,6 +391,11 @@ public final class PartitionAppender {
         return null;
       }
       ProducedBatch batch = validator.batch();
+      TransactionHandle transaction = part.conditions().transaction();
+      if (transaction != null) {
+        unregisterStaged = staging.stage(batch.ids().size());
+        return staged(place, transaction, batch);
+      }
       firstOffset = place.nextOffset();
       appendTimeMs = place.nowMs();
       AppendValidator.Stamps stamps = validator.append(place);
@@ -376,8 +411,11 @@ public final class PartitionAppender {
                   batch.compressed(),
                   stamps.producer(),
                   stamps.recordIds(),
-                  growth.bytes(term)));
+                  growth.bytes(term),
+                  TransactionFields.ofPlain(staging.keptFrom())));
       growth.appended(term, appendTimeMs, payload.length);
+      int payloadBytes = payload.length;
+      uncountBytes = () -> growth.rollBack(term, payloadBytes);
       return new EntryDraft(
           EntryKind.DATA,
           firstOffset + batch.count(),
@@ -385,8 +423,43 @@ public final class PartitionAppender {
           payload);
     }
 
+    private EntryDraft staged(Place place, TransactionHandle transaction, ProducedBatch batch) {
+      byte[] payload =
+          StoredBatches.write(
+              new StoredBatches.Stored(
+                  0,
+                  0,
+                  0,
+                  batch.records(),
+                  batch.crc32c(),
+                  batch.count(),
+                  batch.compressed(),
+                  ByteSlice.EMPTY,
+                  validator.stagedIds(),
+                  0,
+                  TransactionFields.ofStaged(transaction, batch)));
+      return new EntryDraft(
+          EntryKind.STAGED, place.nextOffset(), place.lastMaxTimestampMs(), payload);
+    }
+
     @Override
     public void onCommitted(long index, long committedTerm) {
+      TransactionHandle transaction = part.conditions().transaction();
+      if (transaction != null) {
+        unregisterStaged.run();
+        StagedRange all =
+            StagedRange.newBuilder()
+                .setIndex(index)
+                .setTerm(committedTerm)
+                .setRecordCount(part.batch().count())
+                .build();
+        Receipt receipt = new Receipt(TransactionId.of(transaction.getId()).low(), groupId, all);
+        applied(
+            result(WriteOutcome.WRITE_OUTCOME_STAGED)
+                .setFirstOffset(-1)
+                .setReceipt(receipt.encode()));
+        return;
+      }
       meters.duplicates(part.batch().count() - validator.batch().count());
       applied(
           result(WriteOutcome.WRITE_OUTCOME_APPLIED)
@@ -460,6 +533,8 @@ public final class PartitionAppender {
 
     @Override
     public void onFailed(ProposalFailure failure) {
+      unregisterStaged.run();
+      uncountBytes.run();
       validator.failed(failure);
       fail(failure);
     }

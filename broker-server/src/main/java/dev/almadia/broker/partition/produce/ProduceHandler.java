@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
@@ -30,6 +31,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Handles the unary Produce call: checks the batch, appends its parts and collects their results.
@@ -60,16 +62,33 @@ public final class ProduceHandler {
   /** Appends the batch of the request. */
   public CompletableFuture<ProduceResponse> produce(
       OpaqueProduceRequest request, CallContext call) {
-    long bytes = request.getSerializedSize();
+    return holding(request.getSerializedSize(), call, () -> findAndProduce(request, call));
+  }
+
+  /** Appends the batches of one call. They take their share of the buffer together. */
+  public CompletableFuture<List<ProduceResponse>> produceAll(
+      List<OpaqueProduceRequest> requests, CallContext call) {
+    return holding(
+        requests.stream().mapToLong(OpaqueProduceRequest::getSerializedSize).sum(),
+        call,
+        () -> Later.all(requests.stream().map(request -> findAndProduce(request, call)).toList()));
+  }
+
+  private CompletableFuture<ProduceResponse> findAndProduce(
+      OpaqueProduceRequest request, CallContext call) {
+    return topics
+        .find(request.getTopic(), call)
+        .thenCompose(topic -> produce(topic, request, call));
+  }
+
+  private <R> CompletableFuture<R> holding(
+      long bytes, CallContext call, Supplier<CompletableFuture<R>> work) {
     if (!budget.tryTake(call.caller(), bytes)) {
       BrokerError full = Errors.throttled("produce buffer", budget.bytesMax());
       meters.refused(full);
       return Later.refused(full);
     }
-    return topics
-        .find(request.getTopic(), call)
-        .thenCompose(topic -> produce(topic, request, call))
-        .whenComplete((answer, thrown) -> budget.giveBack(call.caller(), bytes));
+    return work.get().whenComplete((answer, thrown) -> budget.giveBack(call.caller(), bytes));
   }
 
   private CompletableFuture<ProduceResponse> produce(
@@ -83,7 +102,9 @@ public final class ProduceHandler {
             broker,
             topic,
             request.hasPartition() ? request.getPartition() : null,
-            claim.isNamed() ? keyless(claim.producerId(), partitions) : broker.random(partitions),
+            claim.isNamed()
+                ? keyless(claim.producerId(), partitions)
+                : keyless(request.getTransaction(), partitions),
             request.getBatch())
         .trusting(
             ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config()))
@@ -123,8 +144,8 @@ public final class ProduceHandler {
       return;
     }
     List<BatchParts.Part> parts = decision.value();
-    int count = parts.stream().mapToInt(part -> part.batch().count()).sum();
-    Decision<Function<BatchParts.Part, AppendConditions>> known = conditions(incoming, count);
+
+    Decision<Function<BatchParts.Part, AppendConditions>> known = conditions(incoming, parts);
     if (known.isRefused()) {
       reply.completeExceptionally(new BrokerException(known.error()));
       return;
@@ -168,9 +189,17 @@ public final class ProduceHandler {
     return Murmur2.partition(id, 0, id.length, partitions);
   }
 
+  /** A repeated ProduceAtomic must name the partitions of the first call in its answer. */
+  private int keyless(ByteString transaction, int partitions) {
+    return transaction.isEmpty()
+        ? broker.random(partitions)
+        : Murmur2.partition(transaction.toByteArray(), 0, transaction.size(), partitions);
+  }
+
   /** Checks the request's offset and sequences, and returns the conditions of each part. */
   private static Decision<Function<BatchParts.Part, AppendConditions>> conditions(
-      ProduceCall incoming, int count) {
+      ProduceCall incoming, List<BatchParts.Part> parts) {
+    int count = parts.stream().mapToInt(part -> part.batch().count()).sum();
     OpaqueProduceRequest request = incoming.request();
     boolean hasExpected = request.hasExpectedNextOffset();
     long offset = request.getExpectedNextOffset();
@@ -188,6 +217,11 @@ public final class ProduceHandler {
     Decision<Ok> validClaim = claim.check(count);
     if (validClaim.isRefused()) {
       return Decision.refuse(validClaim.error());
+    }
+    if (!request.getTransaction().isEmpty()) {
+      return AppendConditions.staging(
+              request.getTransaction(), claim.isNamed() || hasExpected, incoming.topic(), parts)
+          .map(staged -> part -> staged);
     }
     if (!claim.isNamed()) {
       AppendConditions conditions =
@@ -264,7 +298,8 @@ public final class ProduceHandler {
           }
         }
       }
-      if (!applied && worst != null) {
+      // A caller that overlooked one failed part would commit the others without it.
+      if (worst != null && (!applied || conditions.get(0).isStaged())) {
         reply.completeExceptionally(new BrokerException(worst));
       } else {
         reply.complete(response.build());

@@ -32,22 +32,21 @@ final class ProduceLane {
    *
    * @param place place of the part in its batch
    * @param sequences of its records, null if the producer has no name
-   * @param expectedNextOffset the offset that its first record must get, or {@link
-   *     AppendConditions#ANY}
+   * @param conditions its expected offset or its transaction
    */
   record Waiting(
       ProduceStreamSession.Batch of,
       int place,
       BatchParts.Part part,
       ProducerWrite.@Nullable Part sequences,
-      long expectedNextOffset) {
+      AppendConditions conditions) {
     /** Sequences of its records, null if the producer has no name. */
     @Nullable Segment segment() {
       return sequences == null ? null : sequences.segment();
     }
 
     private boolean isAlone() {
-      return part.batch().compressed() || expectedNextOffset != AppendConditions.ANY;
+      return part.batch().compressed() || conditions.expectedNextOffset() != AppendConditions.ANY;
     }
   }
 
@@ -79,13 +78,10 @@ final class ProduceLane {
 
     /** The conditions of the merged write. */
     AppendConditions conditions(@Nullable StreamNumbering numbering) {
-      long expected = parts.get(0).expectedNextOffset();
-      if (numbering == null) {
-        return expected == AppendConditions.ANY
-            ? AppendConditions.NONE
-            : new AppendConditions(null, expected);
-      }
-      return new AppendConditions(numbering.write(sequences()), expected);
+      AppendConditions first = parts.get(0).conditions();
+      return numbering == null
+          ? first
+          : new AppendConditions(numbering.write(sequences()), first.expectedNextOffset());
     }
   }
 
@@ -93,7 +89,9 @@ final class ProduceLane {
   private final Deque<Waiting> waiting = new ArrayDeque<>();
 
   /** Whether a write is waiting for its result. */
-  private boolean inFlight;
+
+  /** The conditions of each write in flight. */
+  private final List<AppendConditions> inFlight = new ArrayList<>();
 
   /** Up to this batch, all parts go out alone. */
   private long aloneThrough = -1;
@@ -103,16 +101,24 @@ final class ProduceLane {
   }
 
   boolean mayStart() {
-    return !inFlight && !waiting.isEmpty();
+    if (waiting.isEmpty() || inFlight.isEmpty()) {
+      return !waiting.isEmpty();
+    }
+    // The commit orders staged parts, so they wait only to be merged with more of their
+    // transaction.
+    AppendConditions next = waiting.getFirst().conditions();
+    return next.isStaged()
+        && !(inFlight.contains(next) && waiting.getLast().conditions().equals(next));
   }
 
-  void ended() {
-    inFlight = false;
+  void ended(Write write) {
+    inFlight.remove(write.parts().get(0).conditions());
   }
 
   /** Removes the next parts from the queue and merges them into one write. */
   Write start(long bytesMax) {
-    inFlight = true;
+    AppendConditions conditions = waiting.element().conditions();
+    inFlight.add(conditions);
     List<Waiting> parts = new ArrayList<>();
     long limit = Math.min(bytesMax, MERGED_BYTES_MAX);
     long bytes = 0;
@@ -122,7 +128,7 @@ final class ProduceLane {
       int more = next.part().batch().records().length();
       alone = next.isAlone() || next.of().order() <= aloneThrough;
       boolean isFull = bytes + more > limit || parts.size() == MERGED_PARTS_MAX;
-      if (!parts.isEmpty() && (alone || isFull)) {
+      if (!parts.isEmpty() && (alone || isFull || !next.conditions().equals(conditions))) {
         break;
       }
       bytes += more;

@@ -282,7 +282,10 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     }
     lastBatchId = batchId;
     StreamNumbering numbering = known.numbering();
-    Decision<Ok> valid = decision.then(checked -> takeSequences(numbering, sent, checked));
+    Decision<AppendConditions> valid =
+        decision
+            .then(checked -> takeSequences(numbering, sent, checked))
+            .then(ok -> conditionsOf(sent, numbering != null, present, decision.value()));
     if (valid.isRefused()) {
       refuse(batchId, valid.error());
       return;
@@ -290,14 +293,13 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     List<BatchParts.Part> parts = decision.value();
     Batch batch =
         new Batch(nextOrder++, batchId, BatchParts.bytesOf(sent.getBatch()), parts.size());
-    long expected =
-        sent.hasExpectedNextOffset() ? sent.getExpectedNextOffset() : AppendConditions.ANY;
+
     List<ProduceLane.Waiting> waiting = new ArrayList<>(parts.size());
     for (BatchParts.Part part : parts) {
       int count = part.batch().count();
       ProducerWrite.Part sequences =
           numbering == null ? null : numbering.part(part.partition(), part.recordIndexes(), count);
-      waiting.add(new ProduceLane.Waiting(batch, waiting.size(), part, sequences, expected));
+      waiting.add(new ProduceLane.Waiting(batch, waiting.size(), part, sequences, valid.value()));
     }
     taking = true;
     // It is here already, so a full budget is waited for; nothing more is asked for.
@@ -321,6 +323,19 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     return numbering == null
         ? new ProducerClaim("", 0, first).check(count)
         : numbering.take(first, count, sent.hasPartition() ? sent.getPartition() : null);
+  }
+
+  private static Decision<AppendConditions> conditionsOf(
+      OpaqueProduceStreamBatch sent,
+      boolean isNamed,
+      TopicImage topic,
+      List<BatchParts.Part> parts) {
+    boolean expects = sent.hasExpectedNextOffset();
+    if (!sent.getTransaction().isEmpty()) {
+      return AppendConditions.staging(sent.getTransaction(), isNamed || expects, topic, parts);
+    }
+    return Decision.accept(
+        expects ? new AppendConditions(null, sent.getExpectedNextOffset()) : AppendConditions.NONE);
   }
 
   private void taken(TopicImage present, Batch batch, List<ProduceLane.Waiting> parts) {
@@ -376,19 +391,18 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   private void writeNext(TopicImage present, int partition, ProduceLane lane) {
-    if (ended || !lane.mayStart()) {
-      return;
+    while (!ended && lane.mayStart()) {
+      ProduceLane.Write write = lane.start(present.config().getMaxBatchBytes());
+      appender.write(
+          new PartitionAppend(
+              present,
+              partition,
+              write.batch(),
+              write.conditions(numbering()),
+              call,
+              true,
+              result -> sync.execute(() -> written(present, partition, write, result))));
     }
-    ProduceLane.Write write = lane.start(present.config().getMaxBatchBytes());
-    appender.write(
-        new PartitionAppend(
-            present,
-            partition,
-            write.batch(),
-            write.conditions(numbering()),
-            call,
-            true,
-            result -> sync.execute(() -> written(present, partition, write, result))));
   }
 
   private void written(
@@ -397,7 +411,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     if (lane == null) {
       throw new IllegalStateException("no lane for partition " + partition);
     }
-    lane.ended();
+    lane.ended(write);
     if (write.parts().size() > 1 && mayConcernOneBatch(result)) {
       lane.putBack(write.parts());
       dropFrom(ended ? Long.MIN_VALUE : failedFrom);
@@ -524,7 +538,8 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   private BrokerError ofBatch(Batch batch, BrokerError error) {
     boolean someApplied = false;
     for (List<PartitionResult> ofPart : batch.results) {
-      someApplied |= !ofPart.isEmpty();
+      // Staged parts do not count: their receipts are never sent.
+      someApplied |= !ofPart.isEmpty() && ofPart.get(0).getReceipt().isEmpty();
     }
     if (someApplied && AppendResult.outcomeOf(error) == WriteOutcome.WRITE_OUTCOME_NOT_APPLIED) {
       if (numbering() != null) {

@@ -33,7 +33,10 @@ record Backlog(long bytes, long appendTimeMs) {
     }
     StoredBatches.Stored batch = StoredBatches.read(first.payload());
     long left = batch.nextOffset() - offset;
-    long firstBytes = first.payload().length * left / Math.max(1, batch.count());
+    long firstBytes =
+        (first.payload().length + batch.transaction().releasedBytes())
+            * left
+            / Math.max(1, batch.count());
     return new Backlog(firstBytes + bytesOf(view, first.index() + 1, reader), batch.appendTimeMs());
   }
 

@@ -5,6 +5,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.broker.partition.core.record.CodecSet;
+import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.routing.BrokerContext;
@@ -92,7 +93,13 @@ public final class LogReader {
     if (index == 0) {
       return null;
     }
-    Collector collector = new Collector(view, wanted, false);
+    Collector collector =
+        new Collector(
+            view,
+            wanted,
+            false,
+            new EntryBatches(
+                (from, to, bytesMax) -> broker.groups().cached(view.groupId(), from, bytesMax)));
     while (!collector.full && index <= view.commitIndex()) {
       List<Entry> entries = broker.groups().cached(view.groupId(), index, collector.bytesLeft());
       if (entries.isEmpty()) {
@@ -113,10 +120,19 @@ public final class LogReader {
   Chunk read(GroupView view, Wanted wanted) {
     long index =
         wanted.index() >= view.firstIndex() ? wanted.index() : indexOf(view, wanted.offset());
-    Collector collector = new Collector(view, wanted, true);
+    Collector collector = new Collector(view, wanted, true, batchesOf(view));
     while (!collector.full && index <= view.commitIndex()) {
+      long offset = collector.nextOffset;
       List<Entry> entries = entries(view, index, collector.bytesToRead());
       index = collector.addAll(entries, index);
+      if (!collector.full && collector.nextOffset == offset) {
+        // A whole page had no readable record. One search jumps the rest of what is staged.
+        if (offset >= view.highWatermark()) {
+          break;
+        }
+        index = Math.max(index, indexOf(view, offset));
+        index = collector.addAll(entries(view, index, 1), index);
+      }
     }
     checkStart(view.groupId(), wanted.offset());
     return finish(collector, index);
@@ -162,6 +178,11 @@ public final class LogReader {
     @Override
     public List<Entry> entries(long index, long bytesMax) {
       return LogReader.this.entries(view, index, bytesMax);
+    }
+
+    @Override
+    public EntryBatches batches() {
+      return batchesOf(view);
     }
 
     @Override
@@ -212,10 +233,17 @@ public final class LogReader {
 
   /** Entries from an index that is committed; at least one. Read pool only. */
   List<Entry> entries(GroupView view, long index, long bytesMax) {
+    return entries(view, index, view.commitIndex(), bytesMax);
+  }
+
+  private EntryBatches batchesOf(GroupView view) {
+    return new EntryBatches((from, to, bytesMax) -> entries(view, from, to, bytesMax));
+  }
+
+  private List<Entry> entries(GroupView view, long index, long toIndex, long bytesMax) {
     List<Entry> cached = broker.groups().cached(view.groupId(), index, bytesMax);
     return cached.isEmpty()
-        ? reporting(
-            view, () -> broker.store().read(view.groupId(), index, view.commitIndex(), bytesMax))
+        ? reporting(view, () -> broker.store().read(view.groupId(), index, toIndex, bytesMax))
         : cached;
   }
 
@@ -235,7 +263,8 @@ public final class LogReader {
   }
 
   /** Takes entries until the reader has enough. */
-  private static final class Collector {
+  private static final class Collector implements EntryBatches.Sink {
+    private final EntryBatches source;
     private final GroupView view;
     private final Wanted wanted;
     private final boolean mayInflate;
@@ -251,7 +280,8 @@ public final class LogReader {
      *
      * @param mayInflate if false, collecting stops before a batch that needs inflating
      */
-    private Collector(GroupView view, Wanted wanted, boolean mayInflate) {
+    private Collector(GroupView view, Wanted wanted, boolean mayInflate, EntryBatches source) {
+      this.source = source;
       this.view = view;
       this.wanted = wanted;
       this.mayInflate = mayInflate;
@@ -263,7 +293,8 @@ public final class LogReader {
     }
 
     /** Bytes of entries to load at once; a filter may drop most of them. */
-    private long bytesToRead() {
+    @Override
+    public long bytesToRead() {
       return wanted.filter() == null ? bytesLeft() : SCAN_BYTES;
     }
 
@@ -279,15 +310,13 @@ public final class LogReader {
         if (index > view.commitIndex() || full) {
           return index;
         }
-        if (entry.kind() == EntryKind.DATA && entry.nextOffset() > nextOffset) {
-          if (wanted.filter() == null) {
-            add(entry);
-          } else {
-            addPassing(entry, wanted.filter());
-          }
+        if (entry.kind() == EntryKind.STAGED) {
+          source.passed(entry);
+        } else if (entry.kind() == EntryKind.DATA && entry.nextOffset() > nextOffset) {
+          long resumeIndex = source.read(entry, nextOffset, this);
           if (nextOffset < entry.nextOffset()) {
             full = true;
-            return index;
+            return resumeIndex;
           }
         }
         index++;
@@ -295,10 +324,19 @@ public final class LogReader {
       return index;
     }
 
-    private void add(Entry entry) {
-      byte[] payload = entry.payload();
-      StoredBatches.Stored stored = StoredBatches.read(payload);
-      int payloadBytes = StoredBatches.publicBytes(payload, stored);
+    @Override
+    public boolean take(ReadableBatch batch) {
+      if (wanted.filter() == null) {
+        add(batch);
+      } else {
+        addPassing(batch, wanted.filter());
+      }
+      return !full && nextOffset == batch.stored().nextOffset();
+    }
+
+    private void add(ReadableBatch batch) {
+      StoredBatches.Stored stored = batch.stored();
+      int payloadBytes = batch.bytes().size();
       boolean first = batches.isEmpty();
       long recordsLeft = recordsLeft();
       if (recordsLeft <= 0 || (!first && bytes + payloadBytes > wanted.bytesMax())) {
@@ -322,7 +360,7 @@ public final class LogReader {
           StoredBatches.slice(stored, nextOffset, recordsLeft, recordBytesMax);
       ByteString out =
           accepted && part.count() == stored.count()
-              ? UnsafeByteOperations.unsafeWrap(payload, 0, payloadBytes)
+              ? batch.bytes()
               : UnsafeByteOperations.unsafeWrap(StoredBatches.write(part));
       add(out, part.count());
       nextOffset = part.nextOffset();
@@ -336,11 +374,10 @@ public final class LogReader {
     }
 
     /** Inflates and filters one batch. If all its records match, it is sent as stored. */
-    private void addPassing(Entry entry, RecordFilter filter) {
-      byte[] payload = entry.payload();
-      StoredBatches.Stored stored = StoredBatches.read(payload);
+    private void addPassing(ReadableBatch batch, RecordFilter filter) {
+      StoredBatches.Stored stored = batch.stored();
       StoredBatches.Stored plain = plain(stored);
-      int payloadBytes = StoredBatches.publicBytes(payload, stored);
+      int payloadBytes = batch.bytes().size();
       RecordFilter.Passed passed =
           filter.pick(
               plain.records(),
@@ -354,7 +391,7 @@ public final class LogReader {
       if (count == stored.count()
           && wanted.codecs().accepts(stored)
           && payloadBytes <= bytesLeft()) {
-        add(UnsafeByteOperations.unsafeWrap(payload, 0, payloadBytes), count);
+        add(batch.bytes(), count);
       } else if (count > 0) {
         add(StoredBatches.writePassed(plain, passed), count);
       }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.read;
 
+import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordRanges;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.raft.core.Entry;
@@ -17,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * batches' append times. Those may differ from the records' timestamps, so it scans on from there.
  * After {@link #SCAN_BYTES_MAX} it returns an offset before the record.
  */
-final class TimeLookup {
+final class TimeLookup implements EntryBatches.Sink {
   /** Bytes to scan before falling back from headers to append times. */
   private static final long BELIEVED_BYTES = 1 << 20;
 
@@ -40,6 +41,11 @@ final class TimeLookup {
 
     /** The batch with its records inflated. */
     StoredBatches.Stored plain(StoredBatches.Stored batch);
+
+    /** Reads the batches of data entries. */
+    default EntryBatches batches() {
+      return new EntryBatches((from, to, bytesMax) -> entries(from, bytesMax));
+    }
   }
 
   private final Log log;
@@ -49,6 +55,8 @@ final class TimeLookup {
 
   /** First offset that was not looked at yet. */
   private long nextOffset;
+
+  private boolean isFound;
 
   /**
    * A look-up that has not begun.
@@ -80,17 +88,22 @@ final class TimeLookup {
   private boolean scan(long from, long bytesMax) {
     long index = from;
     long bytes = 0;
-    while (index <= lastIndex && bytes < bytesMax) {
+    while (index <= lastIndex && bytes < bytesMax && nextOffset < endOffset) {
+      long offset = nextOffset;
       for (Entry entry : log.entries(index, Math.min(BELIEVED_BYTES, bytesMax - bytes))) {
         if (entry.index() > lastIndex) {
           break;
         }
-        if (entry.kind() == EntryKind.DATA && isIn(entry)) {
+        bytes += weightOf(entry);
+        if (entry.kind() == EntryKind.DATA && entry.nextOffset() > nextOffset && isIn(entry)) {
           return true;
         }
         index = entry.index() + 1;
-        bytes += entry.costBytes();
         nextOffset = Math.max(nextOffset, entry.nextOffset());
+      }
+      if (nextOffset == offset) {
+        // The page was staged or trimmed.
+        index = Math.max(index, log.indexOfOffset(nextOffset));
       }
     }
     if (index > lastIndex) {
@@ -99,17 +112,39 @@ final class TimeLookup {
     return false;
   }
 
+  /** Staged entries count with their release, and trimmed ones not at all. */
+  private long weightOf(Entry entry) {
+    return entry.kind() == EntryKind.DATA && entry.nextOffset() > nextOffset
+        ? entry.costBytes() + StoredBatches.read(entry.payload()).transaction().releasedBytes()
+        : 0;
+  }
+
   private boolean isIn(Entry entry) {
     if (entry.header().maxTimestampMs() < timestampMs) {
       return false;
     }
-    StoredBatches.Stored batch = log.plain(StoredBatches.read(entry.payload()));
+    long unused = log.batches().read(entry, nextOffset, this);
+    return isFound;
+  }
+
+  @Override
+  public long fromTimeMs() {
+    return timestampMs;
+  }
+
+  @Override
+  public long bytesToRead() {
+    return BELIEVED_BYTES;
+  }
+
+  /** Moves on to the batch's first record at or after the time, or past the batch. */
+  @Override
+  public boolean take(ReadableBatch readable) {
+    StoredBatches.Stored batch = log.plain(readable.stored());
     int number = RecordRanges.firstAtOrAfter(batch.records(), timestampMs, batch.appendTimeMs());
-    if (number == batch.count()) {
-      return false;
-    }
     nextOffset = Math.max(nextOffset, batch.firstOffset() + number);
-    return true;
+    isFound = number < batch.count();
+    return !isFound;
   }
 
   /** Offset of the first batch from the next offset on that was appended then or later. */

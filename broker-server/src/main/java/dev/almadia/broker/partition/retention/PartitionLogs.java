@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
+import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.retention.AppendTimeBounds;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.PartitionLog;
@@ -36,8 +37,10 @@ public final class PartitionLogs {
    * @param startOffset where the log started then
    * @param batch with the time that counts
    * @param timeBounds what is known of the batches behind it
+   * @param neededIndex the lowest index that this batch or a later one names
    */
-  private record First(long startOffset, LoggedBatch batch, AppendTimeBounds timeBounds) {}
+  private record First(
+      long startOffset, LoggedBatch batch, AppendTimeBounds timeBounds, long neededIndex) {}
 
   /** Remembers nothing yet. */
   public PartitionLogs(BrokerContext broker) {
@@ -63,7 +66,7 @@ public final class PartitionLogs {
     } else if (last == view.commitIndex()) {
       end = view.highWatermark();
     } else {
-      end = store.header(groupId, last).nextOffset();
+      end = Math.max(view.logStartOffset(), store.header(groupId, last).nextOffset());
     }
     return new PartitionLog(
         view.firstIndex(),
@@ -74,16 +77,19 @@ public final class PartitionLogs {
   }
 
   private LoggedBatch batchAt(long groupId, long offset) {
+    Entry entry = entryAt(groupId, offset);
+    return LoggedBatch.of(entry.index(), entry.payload());
+  }
+
+  private Entry entryAt(long groupId, long offset) {
     LogStore store = broker.store();
     long index = store.indexOfOffset(groupId, offset);
     if (index != 0) {
       Entry entry = store.read(groupId, index, index, 1).get(0);
       // If the log was trimmed since the view, it may begin with an entry without records.
-      if (entry.kind() == EntryKind.DATA) {
-        LoggedBatch batch = LoggedBatch.of(index, entry.payload());
-        if (batch.firstOffset() <= offset) {
-          return batch;
-        }
+      if (entry.kind() == EntryKind.DATA
+          && StoredBatches.read(entry.payload()).firstOffset() <= offset) {
+        return entry;
       }
     }
     throw new StoreException(
@@ -106,7 +112,8 @@ public final class PartitionLogs {
   }
 
   private LoggedBatch readFirst(GroupView view) {
-    LoggedBatch found = batchAt(view.groupId(), view.logStartOffset());
+    Entry entry = entryAt(view.groupId(), view.logStartOffset());
+    LoggedBatch found = LoggedBatch.of(entry.index(), entry.payload());
     PartitionLog log = of(view);
     if (log.isEmpty()) {
       return found; // it is not on this disk yet
@@ -114,7 +121,11 @@ public final class PartitionLogs {
     AppendTimeBounds timeBounds =
         AppendTimeBounds.of(log, found, broker.wallMillis() + FUTURE_MS_MIN);
     LoggedBatch first = timeBounds.of(found);
-    firsts.put(view.groupId(), new First(view.logStartOffset(), first, timeBounds));
+    long keptFrom = StoredBatches.read(entry.payload()).transaction().keptFrom();
+    firsts.put(
+        view.groupId(),
+        new First(
+            view.logStartOffset(), first, timeBounds, keptFrom == 0 ? entry.index() : keptFrom));
     return first;
   }
 
@@ -148,5 +159,15 @@ public final class PartitionLogs {
   /** Forgets a partition that is not led here. */
   void forget(long groupId) {
     firsts.remove(groupId);
+  }
+
+  /** The lowest index that readers may need; 0 unless the first batch is known. Any thread. */
+  long neededIndex(GroupView view) {
+    First first = firsts.get(view.groupId());
+    return first != null
+            && first.startOffset() <= view.logStartOffset()
+            && view.logStartOffset() < view.highWatermark()
+        ? first.neededIndex()
+        : 0;
   }
 }

@@ -51,6 +51,7 @@ public final class RetentionLoop {
 
   private final BrokerContext broker;
   private final PartitionLogs logs;
+  private final LogTrims trimmer;
   private final GroupHolds holds;
   private final Counter trims;
   private final Counter records;
@@ -84,6 +85,7 @@ public final class RetentionLoop {
       Function<String, CompletableFuture<ReadGroupsResponse>> groups) {
     this.broker = broker;
     this.logs = logs;
+    this.trimmer = new LogTrims(broker);
     this.holds = new GroupHolds(groups, broker::nanoTime);
     this.trims = Metric.RETENTION_CUTS.counter(broker.meters());
     this.records = Metric.RETENTION_RECORDS.counter(broker.meters());
@@ -131,7 +133,10 @@ public final class RetentionLoop {
       if (partition == null || view.role() != Role.LEADER || !view.confirmed()) {
         logs.forget(view.groupId());
         cooldowns.remove(view.groupId());
-      } else if (due.size() < READ_MAX && isDue(view, partition)) {
+        continue;
+      }
+      trimmer.removeUnreadable(view, logs.neededIndex(view));
+      if (due.size() < READ_MAX && isDue(view, partition)) {
         due.add(view);
       }
     }
@@ -150,7 +155,8 @@ public final class RetentionLoop {
       return false;
     }
     if (view.logStartOffset() == view.highWatermark()) {
-      return TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex());
+      return !trimmer.hasSeenTransactions(view.groupId())
+          && TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex());
     }
     LoggedBatch first = logs.knownFirst(view);
     if (first == null) {
@@ -204,7 +210,7 @@ public final class RetentionLoop {
     if (trim.index() == 0) {
       return;
     }
-    broker.groups().advanceLogStart(view.groupId(), trim.index());
+    trimmer.trim(view.groupId(), trim);
     cooldown(view, false);
     trims.increment();
     records.increment((double) trim.records());

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
+import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,5 +60,13 @@ public final class Answers {
     return error == null
         ? Status.UNKNOWN.withCause(cause).asRuntimeException()
         : Statuses.toException(error);
+  }
+
+  /** The handler of a unary method that answers with a future. */
+  public static <Q, R> ServerCallHandler<Q, R> unary(
+      BiFunction<Q, CallContext, CompletableFuture<R>> method) {
+    return ServerCalls.asyncUnaryCall(
+        (request, observer) ->
+            sendWhenDone(observer, method.apply(request, CallContext.current())));
   }
 }

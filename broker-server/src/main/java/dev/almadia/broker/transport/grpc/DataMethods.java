@@ -4,6 +4,7 @@ package dev.almadia.broker.transport.grpc;
 import com.google.protobuf.Message;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
+import dev.almadia.internal.v1.OpaqueProduceAtomicRequest;
 import dev.almadia.internal.v1.OpaqueProduceRequest;
 import dev.almadia.internal.v1.OpaqueProduceStreamRequest;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
@@ -18,12 +19,14 @@ import dev.almadia.v1.ListProducersRequest;
 import dev.almadia.v1.ListProducersResponse;
 import dev.almadia.v1.OpenProducerRequest;
 import dev.almadia.v1.OpenProducerResponse;
+import dev.almadia.v1.ProduceAtomicResponse;
 import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.ProduceStreamResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.ResolveOffsetsRequest;
 import dev.almadia.v1.ResolveOffsetsResponse;
 import dev.almadia.v1.SubscribeRequest;
+import dev.almadia.v1.TransactionServiceGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 
@@ -69,7 +72,27 @@ public final class DataMethods {
   public static final MethodDescriptor<ResolveOffsetsRequest, ResolveOffsetsResponse> RESOLVE =
       ConsumerServiceGrpc.getResolveOffsetsMethod();
 
+  public static final MethodDescriptor<OpaqueProduceAtomicRequest, ProduceAtomicResponse>
+      PRODUCE_ATOMIC =
+          opaque(
+              TransactionServiceGrpc.getProduceAtomicMethod(),
+              OpaqueProduceAtomicRequest.getDefaultInstance(),
+              ProduceAtomicResponse.getDefaultInstance());
+
   private DataMethods() {}
+
+  /** TransactionService with its generated schema. */
+  public static ServiceDescriptor transactionService() {
+    ServiceDescriptor generated = TransactionServiceGrpc.getServiceDescriptor();
+    ServiceDescriptor.Builder service =
+        ServiceDescriptor.newBuilder(generated.getName())
+            .setSchemaDescriptor(generated.getSchemaDescriptor());
+    for (MethodDescriptor<?, ?> method : generated.getMethods()) {
+      service.addMethod(
+          method.equals(TransactionServiceGrpc.getProduceAtomicMethod()) ? PRODUCE_ATOMIC : method);
+    }
+    return service.build();
+  }
 
   /** ProducerService, its schema as generated, so that reflection shows typed records. */
   public static ServiceDescriptor producerService() {

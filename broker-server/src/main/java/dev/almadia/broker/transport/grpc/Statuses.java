@@ -68,8 +68,7 @@ public final class Statuses {
 
   /** The error that a part of an answer failed with. */
   public static BrokerError errorOf(Failure failure) {
-    return Failures.received(
-        failure.getReason(), failure.getCode(), failure.getMessage(), failure.getMetadataMap(), 0);
+    return Failures.errorOf(failure);
   }
 
   /** The cause inside a future's exception. */

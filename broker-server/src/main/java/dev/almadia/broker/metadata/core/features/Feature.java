@@ -10,7 +10,10 @@ public enum Feature {
    * The time of a log that is far ahead falls back. Replicas of older versions would go on with the
    * later time, and remember other record ids.
    */
-  LOG_TIME_CORRECTION("log-time-correction", 1);
+  LOG_TIME_CORRECTION("log-time-correction", 1),
+
+  /** TransactionService, staged writes and DELIVERY_MODE_EXACTLY_ONCE. */
+  TRANSACTIONS("transactions", 1);
 
   private final String apiName;
   private final int level;

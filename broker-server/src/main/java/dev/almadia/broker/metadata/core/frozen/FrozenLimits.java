@@ -49,5 +49,25 @@ public final class FrozenLimits {
    */
   public static final int SPANS_OF_PRODUCER_MAX = 16;
 
+  /**
+   * Most outcomes of transactions that a deciding log holds; each takes 24 bytes of a checkpoint.
+   */
+  public static final int OUTCOMES_MAX = 200_000;
+
+  /** How long after its deadline the outcome of a transaction is kept. */
+  public static final long OUTCOME_KEPT_MS = 600_000;
+
+  /** A log with more outcomes than this forgets them from their deadlines on. */
+  public static final int OUTCOMES_KEPT = 50_000;
+
+  /** A coordinator refuses commits while so many committed ranges wait for their partitions. */
+  public static final int UNDELIVERED_RANGES_MAX = 50_000;
+
+  /** Most producers of transactions that a coordinator knows by name. */
+  public static final int TRANSACTIONAL_PRODUCERS_MAX = 2_000;
+
+  /** At that limit, producers without a note are forgotten if they were idle for so long. */
+  public static final long PRODUCER_IDLE_MS = 86_400_000;
+
   private FrozenLimits() {}
 }

@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.producer;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
 import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
 import dev.almadia.broker.partition.core.retention.LogGrowth;
+import dev.almadia.broker.partition.core.transaction.PendingStaging;
+import dev.almadia.broker.partition.core.transaction.StagedTable;
+import dev.almadia.internal.v1.PartitionControl;
+import dev.almadia.internal.v1.Release;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.StateMachine;
@@ -22,6 +28,8 @@ public final class PartitionMachine implements StateMachine {
   private final PartitionProducers producers = new PartitionProducers();
   private final PartitionRecordIds recordIds = new PartitionRecordIds();
 
+  private final StagedTable staged = new StagedTable();
+  private final PendingStaging pendingStaging = new PendingStaging(staged);
   private final LogGrowth growth;
 
   // Written by the shard thread, read by whoever counts.
@@ -72,6 +80,21 @@ public final class PartitionMachine implements StateMachine {
     return loggedBytes;
   }
 
+  /** The applied state of transactions. */
+  public StagedTable staged() {
+    return staged;
+  }
+
+  /** The leader's unapplied entries about transactions; shard thread only. */
+  public PendingStaging pendingStaging() {
+    return pendingStaging;
+  }
+
+  @Override
+  public long readFrom() {
+    return staged.readFrom();
+  }
+
   @Override
   public boolean keepsLog() {
     return false;
@@ -80,25 +103,68 @@ public final class PartitionMachine implements StateMachine {
   // hot path
   @Override
   public void apply(Entry entry) {
+    staged.reached(entry);
     if (entry.kind() == EntryKind.CONTROL) {
-      ProducerEpochEntry opening = ProducerEpochEntry.decode(entry.payload());
-      producers.applyOpening(
-          entry.term(), opening.producerId(), opening.epoch(), opening.session());
-      producerCount = producers.size();
+      applyControl(entry.term(), controlOf(entry));
+    } else if (entry.kind() == EntryKind.STAGED) {
+      staged.stage(entry);
     }
     if (entry.kind() != EntryKind.DATA) {
       return;
     }
     StoredBatches.Marks marks = StoredBatches.marks(entry.payload());
     growth.applied(marks, entry.payload().length);
-    loggedBytes = growth.appliedBytes();
     if (marks.stamped()) {
       applyStamps(entry);
+    }
+    loggedBytes = growth.appliedBytes();
+  }
+
+  private void applyControl(long term, PartitionControl control) {
+    switch (control.getContentCase()) {
+      case PRODUCER_OPENING -> {
+        ProducerEpochEntry opening = ProducerEpochEntry.of(control.getProducerOpening());
+        producers.applyOpening(term, opening.producerId(), opening.epoch(), opening.session());
+        producerCount = producers.size();
+      }
+      case DROP -> growth.dropped(staged.drop(control.getDrop()));
+      case READ_FROM -> staged.trim(control.getReadFrom());
+      case CLOSE -> staged.close(control.getClose());
+      case RELEASE -> {
+        staged.release(control.getRelease());
+        growth.dropped(control.getRelease().getStagedBytes());
+      }
+      case CONTENT_NOT_SET -> throw new IllegalStateException("a control entry without content");
+    }
+    loggedBytes = growth.appliedBytes();
+  }
+
+  /**
+   * Parses a control entry.
+   *
+   * @throws NewerVersionException if its content is unknown: skipping it could admit what it fences
+   * @throws IllegalStateException if it is malformed: the checksum held, so its leader had a defect
+   */
+  private static PartitionControl controlOf(Entry entry) {
+    try {
+      PartitionControl control = PartitionControl.parseFrom(entry.payload());
+      if (!control.getUnknownFields().isEmpty()) {
+        throw new NewerVersionException(
+            "a control entry with content " + control.getUnknownFields().asMap().keySet());
+      }
+      return control;
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("not a control entry: " + e.getMessage(), e);
     }
   }
 
   private void applyStamps(Entry entry) {
     StoredBatches.Stored batch = StoredBatches.read(entry.payload());
+    if (batch.transaction().isRelease()) {
+      Release release = batch.transaction().release();
+      staged.release(release);
+      growth.released(release.getStagedBytes());
+    }
     if (batch.producer().length() > 0) {
       ProducerStamp stamp = ProducerStamps.decode(batch.producer());
       producers.apply(entry.term(), stamp, batch.firstOffset(), batch.appendTimeMs());
@@ -113,7 +179,8 @@ public final class PartitionMachine implements StateMachine {
 
   @Override
   public byte[] checkpoint() {
-    return PartitionCheckpoint.join(growth, producers.checkpoint(), recordIds.checkpoint());
+    return PartitionCheckpoint.join(
+        growth, producers.checkpoint(), staged.state(), recordIds.checkpoint());
   }
 
   @Override
@@ -131,6 +198,7 @@ public final class PartitionMachine implements StateMachine {
       throw new IllegalStateException("no state of a partition in " + state.length + " bytes");
     }
     producers.restore(parts.producers());
+    staged.restore(parts.staging());
     recordIds.restore(state, parts.recordIdsStart());
     growth.restore(parts.timeMs(), parts.logBytes());
     loggedBytes = growth.appliedBytes();

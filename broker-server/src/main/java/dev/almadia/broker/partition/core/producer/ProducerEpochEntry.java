@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.producer;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.internal.v1.ProducerOpening;
-import dev.almadia.raft.core.NewerVersionException;
 
 /**
  * The control entry with which a producer instance takes an epoch, also called an opening.
@@ -43,29 +41,5 @@ public record ProducerEpochEntry(String producerId, long epoch, long session) {
   /** As payload of an entry. */
   public byte[] encode() {
     return PartitionControl.newBuilder().setProducerOpening(toMessage()).build().toByteArray();
-  }
-
-  /**
-   * From the payload of an entry.
-   *
-   * @throws NewerVersionException if it is the content of a newer version: to skip it could let in
-   *     what it fences
-   * @throws IllegalStateException if it is none: the bytes passed their checksum, so the broker
-   *     that made them had a defect
-   */
-  static ProducerEpochEntry decode(byte[] payload) {
-    try {
-      PartitionControl control = PartitionControl.parseFrom(payload);
-      if (!control.getUnknownFields().asMap().isEmpty()) {
-        throw new NewerVersionException(
-            "a control entry with content " + control.getUnknownFields().asMap().keySet());
-      }
-      if (!control.hasProducerOpening()) {
-        throw new IllegalStateException("a control entry without content");
-      }
-      return of(control.getProducerOpening());
-    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-      throw new IllegalStateException("not a control entry: " + e.getMessage(), e);
-    }
   }
 }

@@ -26,9 +26,13 @@ public final class StoredBatches {
 
   private static final int RECORD_IDS_TAG = WireReader.tagOf(10, WireReader.LENGTH);
   private static final int LOG_BYTES_TAG = WireReader.tagOf(11, WireReader.VARINT);
+  private static final int TRANSACTION_TAG = WireReader.tagOf(12, WireReader.LENGTH);
+  private static final int STAGED_TAG = WireReader.tagOf(13, WireReader.LENGTH);
+  private static final int RELEASE_TAG = WireReader.tagOf(14, WireReader.LENGTH);
+  private static final int KEPT_FROM_TAG = WireReader.tagOf(15, WireReader.VARINT);
 
   /** A bit for each field that a stored batch may have. */
-  private static final int FIELDS = 0b1110_1111_1110;
+  private static final int FIELDS = 0b1111_1110_1111_1110;
 
   private StoredBatches() {}
 
@@ -58,6 +62,7 @@ public final class StoredBatches {
    * @param recordIds serialized RecordIdStamp, empty if the topic remembers no ids; what nobody but
    *     brokers reads
    * @param logBytes bytes of all batches of the partition before it; for brokers too
+   * @param transaction the fields about transactions
    */
   public record Stored(
       long firstOffset,
@@ -69,7 +74,34 @@ public final class StoredBatches {
       boolean compressed,
       ByteSlice producer,
       ByteSlice recordIds,
-      long logBytes) {
+      long logBytes,
+      TransactionFields transaction) {
+    /** A batch that has nothing to do with transactions. */
+    public Stored(
+        long firstOffset,
+        long appendTimeMs,
+        long term,
+        ByteSlice records,
+        int crc32c,
+        int count,
+        boolean compressed,
+        ByteSlice producer,
+        ByteSlice recordIds,
+        long logBytes) {
+      this(
+          firstOffset,
+          appendTimeMs,
+          term,
+          records,
+          crc32c,
+          count,
+          compressed,
+          producer,
+          recordIds,
+          logBytes,
+          TransactionFields.NONE);
+    }
+
     /** Offset after the last record. */
     public long nextOffset() {
       return firstOffset + count;
@@ -91,7 +123,8 @@ public final class StoredBatches {
           false,
           producer,
           ByteSlice.EMPTY,
-          0);
+          0,
+          transaction.forReaders());
     }
   }
 
@@ -100,17 +133,24 @@ public final class StoredBatches {
    * make messages too large that are small enough for readers.
    */
   public static int publicBytes(byte[] payload, Stored batch) {
-    int end = payload.length;
-    if (batch.logBytes() != 0) {
-      end -= 1 + WireWriter.varintBytes(batch.logBytes());
-      checkTag(payload, end, LOG_BYTES_TAG);
+    int end = before(payload, payload.length, KEPT_FROM_TAG, batch.transaction().keptFrom());
+    end = before(payload, end, STAGED_TAG, batch.transaction().staged());
+    end = before(payload, end, LOG_BYTES_TAG, batch.logBytes());
+    return before(payload, end, RECORD_IDS_TAG, batch.recordIds());
+  }
+
+  private static int before(byte[] payload, int end, int tag, ByteSlice value) {
+    return before(payload, end - value.length(), tag, value.length());
+  }
+
+  /** Where a field begins that ends here. A field with the value 0 is not written. */
+  private static int before(byte[] payload, int end, int tag, long value) {
+    if (value == 0) {
+      return end;
     }
-    int idBytes = batch.recordIds().length();
-    if (idBytes > 0) {
-      end -= 1 + WireWriter.varintBytes(idBytes) + idBytes;
-      checkTag(payload, end, RECORD_IDS_TAG);
-    }
-    return end;
+    int start = end - 1 - WireWriter.varintBytes(value);
+    checkTag(payload, start, tag);
+    return start;
   }
 
   private static void checkTag(byte[] payload, int at, int tag) {
@@ -140,10 +180,21 @@ public final class StoredBatches {
     return whole.toByteArray();
   }
 
-  private static void writeHead(WireWriter out, Stored batch) {
+  /** Serializes offset, time and term: the fields that a staged entry lacks. */
+  static byte[] writePlace(Stored batch) {
+    WireWriter out = new WireWriter(OVERHEAD_BYTES_MAX);
+    writePlace(out, batch);
+    return out.toByteArray();
+  }
+
+  private static void writePlace(WireWriter out, Stored batch) {
     out.number(FIRST_OFFSET_TAG, batch.firstOffset());
     out.number(APPEND_TIME_TAG, batch.appendTimeMs());
     out.number(TERM_TAG, batch.term());
+  }
+
+  private static void writeHead(WireWriter out, Stored batch) {
+    writePlace(out, batch);
     out.varint(batch.compressed() ? COMPRESSED_TAG : RECORDS_TAG);
     out.varint(batch.records().length());
   }
@@ -155,8 +206,12 @@ public final class StoredBatches {
     }
     out.number(COUNT_TAG, batch.count());
     out.bytes(PRODUCER_TAG, batch.producer());
+    out.bytes(TRANSACTION_TAG, batch.transaction().id());
     out.bytes(RECORD_IDS_TAG, batch.recordIds());
     out.number(LOG_BYTES_TAG, batch.logBytes());
+    out.bytes(STAGED_TAG, batch.transaction().staged());
+    out.bytes(RELEASE_TAG, batch.transaction().released());
+    out.number(KEPT_FROM_TAG, batch.transaction().keptFrom());
   }
 
   /**
@@ -164,7 +219,7 @@ public final class StoredBatches {
    *
    * @param appendTimeMs when it was appended, milliseconds since 1970
    * @param logBytes bytes of all batches of the partition before it
-   * @param stamped it says something of its producer or its record ids
+   * @param stamped whether it has a producer, record ids or a release
    */
   public record Marks(long appendTimeMs, long logBytes, boolean stamped) {}
 
@@ -187,7 +242,7 @@ public final class StoredBatches {
         logBytes = cursor.varint(payload.length);
       } else {
         checkKnown(tag, cursor);
-        stamped |= tag == PRODUCER_TAG || tag == RECORD_IDS_TAG;
+        stamped |= tag == PRODUCER_TAG || tag == RECORD_IDS_TAG || tag == RELEASE_TAG;
         cursor.skip(tag, payload.length);
       }
       RecordRanges.checkSound(cursor);
@@ -213,6 +268,10 @@ public final class StoredBatches {
     boolean compressed = false;
     ByteSlice producer = ByteSlice.EMPTY;
     ByteSlice recordIds = ByteSlice.EMPTY;
+    ByteSlice transaction = ByteSlice.EMPTY;
+    ByteSlice staged = ByteSlice.EMPTY;
+    ByteSlice release = ByteSlice.EMPTY;
+    long keptFrom = 0;
     long logBytes = 0;
     while (cursor.at() < payload.length) {
       int tag = cursor.tag(payload.length);
@@ -233,6 +292,14 @@ public final class StoredBatches {
         producer = bytes(cursor, payload);
       } else if (tag == RECORD_IDS_TAG) {
         recordIds = bytes(cursor, payload);
+      } else if (tag == TRANSACTION_TAG) {
+        transaction = bytes(cursor, payload);
+      } else if (tag == STAGED_TAG) {
+        staged = bytes(cursor, payload);
+      } else if (tag == RELEASE_TAG) {
+        release = bytes(cursor, payload);
+      } else if (tag == KEPT_FROM_TAG) {
+        keptFrom = cursor.varint(payload.length);
       } else if (tag == LOG_BYTES_TAG) {
         logBytes = cursor.varint(payload.length);
       } else {
@@ -251,7 +318,8 @@ public final class StoredBatches {
         compressed,
         producer,
         recordIds,
-        logBytes);
+        logBytes,
+        new TransactionFields(transaction, staged, release, keptFrom));
   }
 
   private static ByteSlice bytes(WireReader cursor, byte[] payload) {
@@ -299,7 +367,8 @@ public final class StoredBatches {
         false,
         ByteSlice.EMPTY,
         ByteSlice.EMPTY,
-        0);
+        0,
+        batch.transaction().forReaders());
   }
 
   /**
@@ -318,6 +387,8 @@ public final class StoredBatches {
             .setRecords(ByteString.copyFrom(passed.records().array()))
             .setCrc32C(passed.records().crc32c())
             .setRecordCount(numbers.length);
+    ByteSlice id = batch.transaction().id();
+    out.setTransactionIdBytes(ByteString.copyFrom(id.array(), id.offset(), id.length()));
     if (numbers[numbers.length - 1] - numbers[0] >= numbers.length) {
       for (int number : numbers) {
         out.addOffsetDeltas(number - numbers[0]);

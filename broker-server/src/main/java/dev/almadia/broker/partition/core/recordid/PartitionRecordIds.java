@@ -78,7 +78,8 @@ public final class PartitionRecordIds {
     return new IdVerdict.Append();
   }
 
-  private void enterTerm(long leaderTerm) {
+  /** Forgets what an earlier leadership left pending. Validation does this by itself. */
+  public void enterTerm(long leaderTerm) {
     if (leaderTerm != term) {
       clearPending();
       term = leaderTerm;

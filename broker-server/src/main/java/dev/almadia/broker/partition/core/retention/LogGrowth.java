@@ -81,11 +81,8 @@ public final class LogGrowth {
     }
   }
 
-  /**
-   * The leader appended a batch. Should the log not take it after all, its bytes stay counted: a
-   * size that is a little too high harms nobody.
-   */
-  public void appended(long leaderTerm, long appendTimeMs, int payloadBytes) {
+  /** Counts a batch that the leader has appended. */
+  public void appended(long leaderTerm, long appendTimeMs, long payloadBytes) {
     begin(leaderTerm);
     timeMs = appendTimeMs;
     bytes += payloadBytes + LoggedBatch.OVERHEAD_BYTES;
@@ -112,5 +109,25 @@ public final class LogGrowth {
   /** Bytes of all applied batches since the partition's beginning. */
   public long appliedBytes() {
     return appliedBytes;
+  }
+
+  /**
+   * Counts the staged entries of the release that was just applied. Its leader has counted them.
+   */
+  public void released(long stagedBytes) {
+    appliedBytes += stagedBytes;
+  }
+
+  /** Counts dropped entries: they stay on disk, so a limit in bytes has to see them. */
+  public void dropped(long stagedBytes) {
+    appliedBytes += stagedBytes;
+    bytes += stagedBytes;
+  }
+
+  /** The log did not take a batch. Retention by size would count it again with each retry. */
+  public void rollBack(long leaderTerm, long payloadBytes) {
+    if (term == leaderTerm) {
+      bytes -= payloadBytes + LoggedBatch.OVERHEAD_BYTES;
+    }
   }
 }

@@ -35,6 +35,6 @@ public record LoggedBatch(
         batch.nextOffset(),
         batch.appendTimeMs(),
         batch.logBytes(),
-        batch.logBytes() + payload.length + OVERHEAD_BYTES);
+        batch.logBytes() + payload.length + OVERHEAD_BYTES + batch.transaction().releasedBytes());
   }
 }

@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.core;
+
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.broker.partition.core.transaction.Outcomes;
+import dev.almadia.broker.partition.core.transaction.TransactionErrors;
+import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.internal.v1.DecisionPart;
+import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.GroupsState;
+import dev.almadia.internal.v1.TransactionCommit;
+import dev.almadia.internal.v1.TransactionHandle;
+import dev.almadia.internal.v1.TransactionStatus;
+import dev.almadia.internal.v1.TransactionalProducer;
+import dev.almadia.internal.v1.TransactionsState;
+import dev.almadia.raft.core.Entry;
+import dev.almadia.v1.TransactionState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * The transactions that a coordinator decides: their outcomes, the decisions that partitions have
+ * not confirmed, and the named producers. It follows from the log alone. Shard thread only.
+ *
+ * <p>A refused commit aborts its transaction. Otherwise a delayed copy of that commit could pass
+ * later, after the client was told that nothing counts.
+ */
+public final class TransactionTable {
+  private final Outcomes outcomes;
+  private final UndeliveredDecisions undelivered = new UndeliveredDecisions();
+  private final Map<String, TransactionalProducer> producers = new TreeMap<>();
+  private final Consumer<List<DecisionPart>> decided;
+  private long forgottenEpoch;
+
+  /**
+   * Restores a checkpoint.
+   *
+   * @param decided hears of each decision that is applied from now on
+   */
+  TransactionTable(TransactionsState state, Consumer<List<DecisionPart>> decided) {
+    this.decided = decided;
+    outcomes = new Outcomes(state.getOutcomes());
+    state.getUndeliveredList().forEach(undelivered::add);
+    state.getProducersList().forEach(producer -> producers.put(producer.getProducerId(), producer));
+    forgottenEpoch = state.getForgottenEpoch();
+  }
+
+  /** Adds this table to a checkpoint, unless it is unused: older versions can then read that. */
+  GroupsState addTo(GroupsState groups) {
+    TransactionsState state =
+        TransactionsState.newBuilder()
+            .setOutcomes(outcomes.state())
+            .addAllUndelivered(undelivered.all())
+            .addAllProducers(producers.values())
+            .setForgottenEpoch(forgottenEpoch)
+            .build();
+    return state.getOutcomes().getClosedUntilMs() == 0
+        ? groups
+        : groups.toBuilder().setTransactions(state).build();
+  }
+
+  /** Whether a command is one for this table. */
+  static boolean takes(GroupCommand command) {
+    return command.hasCommitTransaction()
+        || command.hasClose()
+        || command.hasDelivered()
+        || command.hasTakeOver();
+  }
+
+  /** Applies the command of an entry. */
+  GroupResult apply(Entry entry, GroupCommand command, GroupTable groups) {
+    if (command.hasDelivered()) {
+      command.getDelivered().getUpToList().forEach(undelivered::confirm);
+    } else if (command.hasClose()) {
+      outcomes.close(command.getClose());
+    } else if (command.hasTakeOver()) {
+      outcomes.advance(command.getTimeMs());
+      return takeOver(command.getTakeOver(), command.getTimeMs());
+    } else {
+      Decision<Decision.Ok> verdict = commit(entry, command, groups);
+      if (verdict.isRefused()) {
+        return GroupTable.refused(verdict.error());
+      }
+    }
+    return GroupResult.getDefaultInstance();
+  }
+
+  private Decision<Decision.Ok> commit(Entry entry, GroupCommand command, GroupTable groups) {
+    TransactionCommit commit = command.getCommitTransaction();
+    TransactionHandle handle = commit.getHandle();
+    TransactionId id = TransactionId.of(handle.getId());
+    outcomes.advance(commit.getTimeMs());
+    if (!outcomes.isOpen(id)) {
+      return outcomes.checkRepeated(id, commit.getFingerprint());
+    }
+    Decision<Decision.Ok> room = outcomes.checkReady(commit).then(ok -> checkUndelivered());
+    if (room.isRefused()) {
+      return room;
+    }
+    Decision<Decision.Ok> verdict =
+        commit.hasRefusal()
+            ? Decision.refuse(Failures.errorOf(commit.getRefusal()))
+            : checkEpoch(handle);
+    verdict = verdict.then(ok -> outcomes.checkAfter(commit));
+    // The offsets come last: they are set if they pass.
+    verdict = verdict.then(ok -> groups.compareAndCommit(entry.index(), offsetsOf(command)));
+    if (verdict.isRefused()) {
+      outcomes.abort(id);
+      return verdict;
+    }
+    outcomes.commit(id, commit.getFingerprint());
+    producers.computeIfPresent(
+        handle.getProducerId(),
+        (name, producer) ->
+            producer.toBuilder()
+                .setUsedMs(command.getTimeMs())
+                .setNote(commit.getNote().isEmpty() ? producer.getNote() : commit.getNote())
+                .build());
+    List<DecisionPart> parts = new ArrayList<>(commit.getPartsCount());
+    for (DecisionPart part : commit.getPartsList()) {
+      parts.add(
+          part.toBuilder()
+              .setId(handle.getId())
+              .setDecisionTerm(entry.term())
+              .setDecisionIndex(entry.index())
+              .build());
+    }
+    parts.forEach(undelivered::add);
+    decided.accept(parts);
+    return verdict;
+  }
+
+  private static GroupCommand offsetsOf(GroupCommand command) {
+    TransactionCommit commit = command.getCommitTransaction();
+    return GroupCommand.newBuilder()
+        .setTimeMs(command.getTimeMs())
+        .setGroup(commit.getHandle().getGroup())
+        .setCommit(commit.getOffsets())
+        .build();
+  }
+
+  private Decision<Decision.Ok> checkUndelivered() {
+    return undelivered.ranges() < FrozenLimits.UNDELIVERED_RANGES_MAX
+        ? Decision.ok()
+        : Decision.refuse(
+            TransactionErrors.full(
+                "committed batches that wait for their partitions",
+                FrozenLimits.UNDELIVERED_RANGES_MAX,
+                "Send the commit again later; 'almadia doctor' shows partitions without a leader"));
+  }
+
+  /** Refuses the handle of a producer's instance that is not the newest one. */
+  public Decision<Decision.Ok> checkEpoch(TransactionHandle handle) {
+    long epoch = producer(handle.getProducerId()).getEpoch();
+    return epoch == handle.getProducerEpoch()
+        ? Decision.ok()
+        : Decision.refuse(TransactionErrors.fenced(handle, epoch));
+  }
+
+  private GroupResult takeOver(String name, long timeMs) {
+    boolean isNew = !producers.containsKey(name);
+    if (isNew
+        && producers.size() >= FrozenLimits.TRANSACTIONAL_PRODUCERS_MAX
+        && !maybeForgetIdle(timeMs)) {
+      return GroupTable.refused(
+          TransactionErrors.full(
+              "producers of one coordinator",
+              FrozenLimits.TRANSACTIONAL_PRODUCERS_MAX,
+              "Keep a producer's name across restarts, or begin without a producer_id"));
+    }
+    TransactionalProducer before = producer(name);
+    TransactionalProducer now =
+        before.toBuilder()
+            .setProducerId(name)
+            .setEpoch((isNew ? forgottenEpoch : before.getEpoch()) + 1)
+            .setUsedMs(timeMs)
+            .build();
+    producers.put(name, now);
+    return GroupResult.newBuilder().setProducer(now).build();
+  }
+
+  /** A producer with a note is never forgotten: it would read its source from the beginning. */
+  private boolean maybeForgetIdle(long timeMs) {
+    List<TransactionalProducer> idle =
+        producers.values().stream()
+            .filter(producer -> producer.getNote().isEmpty())
+            .filter(producer -> timeMs - producer.getUsedMs() >= FrozenLimits.PRODUCER_IDLE_MS)
+            .toList();
+    for (TransactionalProducer producer : idle) {
+      producers.remove(producer.getProducerId());
+      forgottenEpoch = Math.max(forgottenEpoch, producer.getEpoch());
+    }
+    return !idle.isEmpty();
+  }
+
+  /** A producer; an unknown one has epoch 0. */
+  public TransactionalProducer producer(String name) {
+    return producers.getOrDefault(name, TransactionalProducer.getDefaultInstance());
+  }
+
+  /** The outcomes. */
+  public Outcomes outcomes() {
+    return outcomes;
+  }
+
+  /** The decisions that partitions have not confirmed, in order for each partition. */
+  public List<DecisionPart> undelivered() {
+    return undelivered.all();
+  }
+
+  /** The state of a transaction. A decision counts as undelivered until an entry says otherwise. */
+  public TransactionStatus statusOf(String id) {
+    Set<Long> pending = undelivered.pending(id);
+    return TransactionStatus.newBuilder()
+        .setState(
+            pending.isEmpty()
+                ? outcomes.stateOf(TransactionId.of(id))
+                : TransactionState.TRANSACTION_STATE_COMMITTED)
+        .addAllPending(pending)
+        .build();
+  }
+}

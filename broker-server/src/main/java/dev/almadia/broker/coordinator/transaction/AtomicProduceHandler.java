@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.transaction;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.partition.core.transaction.DecisionParts;
+import dev.almadia.broker.partition.core.transaction.TransactionErrors;
+import dev.almadia.broker.partition.produce.ProduceHandler;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.DataMethods;
+import dev.almadia.internal.v1.OpaqueProduceAtomicRequest;
+import dev.almadia.internal.v1.OpaqueProduceRequest;
+import dev.almadia.v1.BeginTransactionRequest;
+import dev.almadia.v1.CommitTransactionRequest;
+import dev.almadia.v1.ProduceAtomicResponse;
+import dev.almadia.v1.TopicPartition;
+import io.grpc.StatusRuntimeException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** ProduceAtomic: begins, stages and commits in one call. Any thread; nothing blocks. */
+final class AtomicProduceHandler {
+  private final ProduceHandler producer;
+  private final TransactionHandler transactions;
+
+  AtomicProduceHandler(ProduceHandler producer, TransactionHandler transactions) {
+    this.producer = producer;
+    this.transactions = transactions;
+  }
+
+  CompletableFuture<ProduceAtomicResponse> produce(
+      OpaqueProduceAtomicRequest request, CallContext asked) {
+    // The partitions have different leaders, so the caller cannot have gone to the right one.
+    CallContext call = asked.ofSession();
+    if (request.getPartsCount() > DecisionParts.PARTITIONS_MAX) {
+      return Later.refused(
+          TransactionErrors.tooLarge(
+              "parts", request.getPartsCount(), DecisionParts.PARTITIONS_MAX));
+    }
+    List<OpaqueProduceRequest> parts =
+        request.getPartsList().stream().map(AtomicProduceHandler::partOf).toList();
+    if (!request.getTransaction().isEmpty()) {
+      return request.getGroup().isEmpty()
+          ? stageAndCommit(request, parts, request.getTransaction(), call)
+          : Later.refused(
+              Errors.invalid("group", request.getGroup(), "must be empty if transaction is set"));
+    }
+    return transactions
+        .begin(beginOf(request, parts), call)
+        .thenCompose(begun -> stageAndCommit(request, parts, begun.getTransaction(), call))
+        .thenApply(answer -> answer.toBuilder().clearNextTransaction().build());
+  }
+
+  private static OpaqueProduceRequest partOf(ByteString bytes) {
+    try {
+      OpaqueProduceRequest sent = DataMethods.PRODUCE.parseRequest(bytes.newInput());
+      OpaqueProduceRequest.Builder part =
+          OpaqueProduceRequest.newBuilder().setTopic(sent.getTopic()).setBatch(sent.getBatch());
+      return (sent.hasPartition() ? part.setPartition(sent.getPartition()) : part).build();
+    } catch (StatusRuntimeException e) {
+      throw new BrokerException(
+          Errors.invalid("parts", bytes.size() + " bytes", "must each be a serialized AtomicPart"));
+    }
+  }
+
+  /** Parts for one partition are decided there, which saves a synced write. */
+  private static BeginTransactionRequest beginOf(
+      OpaqueProduceAtomicRequest request, List<OpaqueProduceRequest> parts) {
+    BeginTransactionRequest.Builder begin =
+        BeginTransactionRequest.newBuilder().setGroup(request.getGroup());
+    List<TopicPartition> targets =
+        parts.stream()
+            .map(
+                part ->
+                    TopicPartition.newBuilder()
+                        .setTopic(part.getTopic())
+                        .setPartition(part.getPartition())
+                        .build())
+            .distinct()
+            .toList();
+    boolean isOnly =
+        request.getGroup().isEmpty()
+            && targets.size() == 1
+            && parts.stream().allMatch(OpaqueProduceRequest::hasPartition);
+    return (isOnly ? begin.setOnly(targets.get(0)) : begin).build();
+  }
+
+  private CompletableFuture<ProduceAtomicResponse> stageAndCommit(
+      OpaqueProduceAtomicRequest request,
+      List<OpaqueProduceRequest> parts,
+      ByteString handle,
+      CallContext call) {
+    CommitTransactionRequest.Builder commit =
+        CommitTransactionRequest.newBuilder()
+            .setTransaction(handle)
+            .addAllOffsets(request.getOffsetsList())
+            .setNote(request.getNote());
+    TransactionRequests.commitOf(commit.build()).require();
+    // A repeated call stages again and gets other receipts, so the request itself is compared.
+    long fingerprint = TransactionRequests.fingerprint(request);
+    return producer
+        .produceAll(
+            parts.stream().map(part -> part.toBuilder().setTransaction(handle).build()).toList(),
+            call)
+        .thenCompose(
+            staged -> {
+              staged.forEach(
+                  one ->
+                      one.getResultsList()
+                          .forEach(result -> commit.addReceipts(result.getReceipt())));
+              return transactions.commit(commit.build(), fingerprint, call);
+            })
+        .thenApply(
+            done ->
+                ProduceAtomicResponse.newBuilder()
+                    .addAllRecords(done.getRecordsList())
+                    .addAllPending(done.getPendingList())
+                    .setNextTransaction(done.getNextTransaction())
+                    .build());
+  }
+}

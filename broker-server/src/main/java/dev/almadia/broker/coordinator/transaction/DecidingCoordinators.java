@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.transaction;
+
+import dev.almadia.broker.coordinator.GroupMachines;
+import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.TransactionTable;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.partition.transaction.PartitionTransactions;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.ReplicatedCommands;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.CloseTransactions;
+import dev.almadia.internal.v1.DecideResponse;
+import dev.almadia.internal.v1.DecisionPart;
+import dev.almadia.internal.v1.DecisionServiceGrpc;
+import dev.almadia.internal.v1.DeliverRequest;
+import dev.almadia.internal.v1.DeliverResponse;
+import dev.almadia.internal.v1.DeliveredDecisions;
+import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.TransactionCommit;
+import dev.almadia.internal.v1.TransactionHandle;
+import dev.almadia.internal.v1.TransactionalProducer;
+import dev.almadia.raft.core.Role;
+import dev.almadia.raft.shard.GroupView;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/** The coordinators that this broker leads as deciding logs, each with its courier. Any thread. */
+final class DecidingCoordinators
+    implements DecidingLog, GroupMachines.DecisionEvents, ReleaseCourier.Calls {
+  private static final long DELIVER_MS = 5_000;
+
+  private final Leaders leaders;
+  private final BrokerContext broker;
+  private final PartitionTransactions partitions;
+  private final ReplicatedCommands<GroupMachine, GroupResult> commands;
+  private final Map<Long, ReleaseCourier> couriers = new ConcurrentHashMap<>();
+
+  DecidingCoordinators(Leaders leaders, PartitionTransactions partitions) {
+    this.leaders = leaders;
+    this.broker = leaders.broker();
+    this.partitions = partitions;
+    this.commands = GroupMachines.commands(broker);
+  }
+
+  @Override
+  public void viewChanged(GroupView view, TransactionTable transactions) {
+    long log = view.groupId();
+    ReleaseCourier present = couriers.get(log);
+    boolean leads = view.role() == Role.LEADER && view.confirmed();
+    if (present != null && (!leads || present.term() != view.term())) {
+      closed(log);
+      present = null;
+    }
+    if (leads && present == null) {
+      ReleaseCourier courier = new ReleaseCourier(broker, this, log, view.term());
+      courier.decided(transactions.undelivered());
+      couriers.put(log, courier);
+    }
+  }
+
+  @Override
+  public void closed(long coordinator) {
+    ReleaseCourier courier = couriers.remove(coordinator);
+    if (courier != null) {
+      courier.end();
+    }
+  }
+
+  @Override
+  public void decided(long coordinator, List<DecisionPart> parts) {
+    ReleaseCourier courier = couriers.get(coordinator);
+    if (courier != null) {
+      courier.decided(parts);
+    }
+  }
+
+  /** The number of committed transactions that wait for a partition. */
+  int undeliveredCount() {
+    return couriers.values().stream().mapToInt(ReleaseCourier::undeliveredCount).sum();
+  }
+
+  /** Reads a coordinator's table; linearizable. */
+  <R> CompletableFuture<R> readTable(long log, Function<TransactionTable, R> step) {
+    return LeaderReads.read(
+        broker,
+        log,
+        view -> {
+          if (broker.machineOf(log) instanceof GroupMachine machine) {
+            return step.apply(machine.transactions());
+          }
+          throw new BrokerException(LeaderReads.noLeader(broker, log));
+        });
+  }
+
+  @Override
+  public <R> CompletableFuture<R> read(long log, Function<State, R> step) {
+    return readTable(log, table -> step.apply(new State(table.outcomes(), table::statusOf)));
+  }
+
+  @Override
+  public CompletableFuture<DecideResponse> begin(long log, TransactionHandle like) {
+    if (!like.getProducerId().isEmpty() && like.getProducerEpoch() == 0) {
+      return append(
+              log,
+              like.getSerializedSize(),
+              nowMs -> GroupCommand.newBuilder().setTakeOver(like.getProducerId()))
+          .thenApply(
+              applied ->
+                  applied.result().hasFailure()
+                      ? applied.refusal()
+                      : begun(log, like, applied.result().getProducer(), applied.timeMs()));
+    }
+    return readTable(
+        log,
+        table -> {
+          table.checkEpoch(like).require();
+          return begun(
+              log,
+              like,
+              table.producer(like.getProducerId()),
+              DecidingLog.nowMs(broker, table.outcomes()));
+        });
+  }
+
+  private DecideResponse begun(
+      long log, TransactionHandle like, TransactionalProducer producer, long nowMs) {
+    TransactionHandle withEpoch = like.toBuilder().setProducerEpoch(producer.getEpoch()).build();
+    return DecideResponse.newBuilder()
+        .setHandle(DecidingLog.newHandle(broker, log, withEpoch, nowMs))
+        .setNote(producer.getNote())
+        .build();
+  }
+
+  @Override
+  public CompletableFuture<DecideResponse> commit(long log, TransactionCommit commit, long waitMs) {
+    return append(
+            log,
+            commit.getSerializedSize(),
+            nowMs ->
+                GroupCommand.newBuilder().setCommitTransaction(commit.toBuilder().setTimeMs(nowMs)))
+        .thenCompose(
+            applied ->
+                applied.result().hasFailure()
+                    ? CompletableFuture.completedFuture(applied.refusal())
+                    : committed(log, commit, applied.timeMs(), waitMs));
+  }
+
+  private CompletableFuture<DecideResponse> committed(
+      long log, TransactionCommit commit, long timeMs, long waitMs) {
+    TransactionHandle next = DecidingLog.newHandle(broker, log, commit.getHandle(), timeMs);
+    ReleaseCourier courier = couriers.get(log);
+    if (courier == null) {
+      List<Long> all = commit.getPartsList().stream().map(DecisionPart::getParticipant).toList();
+      return CompletableFuture.completedFuture(
+          DecideResponse.newBuilder().setHandle(next).addAllPending(all).build());
+    }
+    return courier
+        .await(commit.getHandle().getId(), waitMs)
+        .thenApply(progress -> progress.toBuilder().setHandle(next).build());
+  }
+
+  /** Waits for the releases of a committed transaction. A deposed leader might not know it. */
+  CompletableFuture<DecideResponse> await(long log, String id, long waitMs) {
+    return LeaderReads.read(broker, log, view -> view)
+        .thenCompose(
+            view -> {
+              ReleaseCourier courier = couriers.get(log);
+              return courier == null
+                  ? Later.refused(LeaderReads.noLeader(broker, log))
+                  : courier.await(id, waitMs);
+            });
+  }
+
+  @Override
+  public CompletableFuture<?> close(long log, List<String> abortIds) {
+    CloseTransactions close = CloseTransactions.newBuilder().addAllAbortIds(abortIds).build();
+    return append(
+        log,
+        close.getSerializedSize(),
+        nowMs -> GroupCommand.newBuilder().setClose(close.toBuilder().setTimeMs(nowMs)));
+  }
+
+  @Override
+  public CompletableFuture<GroupResult> confirm(long coordinator, DeliveredDecisions delivered) {
+    return append(
+            coordinator,
+            delivered.getSerializedSize(),
+            nowMs -> GroupCommand.newBuilder().setDelivered(delivered))
+        .thenApply(Applied::result);
+  }
+
+  /** The result of a command, and the log's time when it was appended. */
+  private record Applied(GroupResult result, long timeMs) {
+    DecideResponse refusal() {
+      return DecideResponse.newBuilder().setFailure(result.getFailure()).build();
+    }
+  }
+
+  private CompletableFuture<Applied> append(
+      long log, int bytes, LongFunction<GroupCommand.Builder> command) {
+    AtomicLong timeMs = new AtomicLong();
+    return commands
+        .propose(
+            log,
+            bytes,
+            (machine, agreedMs) -> {
+              timeMs.set(
+                  machine.transactions().outcomes().leaderTimeMs(agreedMs, broker.nanoTime()));
+              return command.apply(timeMs.get()).setTimeMs(agreedMs).build().toByteArray();
+            })
+        .thenApply(result -> new Applied(result, timeMs.get()));
+  }
+
+  @Override
+  public int leaderOf(long participant) {
+    return leaders.router().leaderOf(participant).brokerId();
+  }
+
+  @Override
+  public CompletableFuture<DeliverResponse> deliver(int brokerId, DeliverRequest request) {
+    if (brokerId == 0) {
+      return CompletableFuture.completedFuture(DeliverResponse.getDefaultInstance());
+    }
+    return brokerId == broker.brokerId()
+        ? partitions.release(request)
+        : leaders
+            .forwarder()
+            .unary(
+                Forwarder.Destination.of(brokerId),
+                DecisionServiceGrpc.getDeliverMethod(),
+                request,
+                Forwarder.Effect.WRITE_ONCE,
+                broker.deadlineAfter(DELIVER_MS));
+  }
+}

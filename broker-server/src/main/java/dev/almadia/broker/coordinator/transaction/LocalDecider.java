@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.transaction;
+
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.core.transaction.Outcomes;
+import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Retryable;
+import dev.almadia.internal.v1.DecideRequest;
+import dev.almadia.internal.v1.DecideResponse;
+import dev.almadia.internal.v1.Inquiry;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Answers Decide for the deciding logs that this broker leads. Any thread; nothing blocks. */
+final class LocalDecider {
+  private final BrokerContext broker;
+  private final DecidingCoordinators coordinators;
+  private final DecidingPartitions partitions;
+
+  LocalDecider(
+      BrokerContext broker, DecidingCoordinators coordinators, DecidingPartitions partitions) {
+    this.broker = broker;
+    this.coordinators = coordinators;
+    this.partitions = partitions;
+  }
+
+  CompletableFuture<DecideResponse> decide(DecideRequest request) {
+    long log = request.getLog();
+    DecidingLog logs = MetadataImage.isCoordinator(log) ? coordinators : partitions;
+    return switch (request.getQuestionCase()) {
+      case BEGIN -> logs.begin(log, request.getBegin());
+      case COMMIT ->
+          logs.commit(log, request.getCommit(), request.getWaitMs())
+              .thenApply(LocalDecider::unlessEarly);
+      case AWAIT -> coordinators.await(log, request.getAwait(), request.getWaitMs());
+      case ABORT ->
+          closeAndTell(logs, log, List.of(request.getAbort()), List.of(request.getAbort()));
+      case INQUIRY -> inquire(logs, log, request.getInquiry());
+      case QUESTION_NOT_SET ->
+          Later.refused(Errors.invalid("question", "", "must be one that this version knows"));
+    };
+  }
+
+  /**
+   * A commit that has overtaken the one before it fails, so that the calling broker tries again.
+   */
+  private static DecideResponse unlessEarly(DecideResponse answer) {
+    if (answer.hasFailure() && Retryable.isOverload(Failures.errorOf(answer.getFailure()))) {
+      throw new BrokerException(
+          Failures.errorOf(answer.getFailure()).retryAfter(Errors.RETRY_AFTER_MS));
+    }
+    return answer;
+  }
+
+  /** Clocks say when a close is tried; only applied entries say what is closed. */
+  private CompletableFuture<DecideResponse> inquire(DecidingLog logs, long log, Inquiry inquiry) {
+    List<String> ids = inquiry.getIdsList();
+    record Seen(boolean isCloseDue, DecideResponse answer) {}
+    return logs.read(
+            log, state -> new Seen(isCloseDue(state.outcomes(), inquiry), tell(state, ids)))
+        .thenCompose(
+            seen ->
+                seen.isCloseDue()
+                    ? closeAndTell(logs, log, inquiry.getOverdueIdsList(), ids)
+                    : CompletableFuture.completedFuture(seen.answer()));
+  }
+
+  private boolean isCloseDue(Outcomes outcomes, Inquiry inquiry) {
+    long nowMs = DecidingLog.nowMs(broker, outcomes);
+    return inquiry.getOverdueIdsList().stream().map(TransactionId::of).anyMatch(outcomes::isOpen)
+        || inquiry.getIdsList().stream()
+            .map(TransactionId::of)
+            .anyMatch(id -> id.deadlineMs() <= nowMs && outcomes.isOpen(id));
+  }
+
+  private static CompletableFuture<DecideResponse> closeAndTell(
+      DecidingLog logs, long log, List<String> abortIds, List<String> ids) {
+    return logs.close(log, abortIds)
+        .thenCompose(closed -> logs.read(log, state -> tell(state, ids)));
+  }
+
+  private static DecideResponse tell(DecidingLog.State state, List<String> ids) {
+    return DecideResponse.newBuilder()
+        .addAllStatuses(ids.stream().map(state.statuses()).toList())
+        .build();
+  }
+}

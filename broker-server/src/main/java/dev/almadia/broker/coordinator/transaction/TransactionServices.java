@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.transaction;
+
+import dev.almadia.broker.cluster.CoordinatorTopic;
+import dev.almadia.broker.coordinator.GroupMachines;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.DataServices;
+import dev.almadia.broker.partition.core.transaction.StagedTable;
+import dev.almadia.broker.partition.transaction.PartitionTransactions;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.transport.grpc.Answers;
+import dev.almadia.broker.transport.grpc.DataMethods;
+import dev.almadia.internal.v1.DecisionServiceGrpc;
+import dev.almadia.v1.TransactionServiceGrpc;
+import io.grpc.ServerServiceDefinition;
+import java.util.function.ToDoubleFunction;
+
+/** The part of a broker that is about transactions. Made once, before the broker starts. */
+public final class TransactionServices {
+  private final PartitionTransactions partitions;
+  private final LocalDecider decider;
+  private final DecisionCalls calls;
+  private final TransactionHandler handler;
+  private final AtomicProduceHandler atomic;
+  private final TransactionQueries queries;
+
+  /** Starts to deliver decisions and to drop abandoned records. */
+  public TransactionServices(
+      Leaders leaders,
+      DataServices data,
+      GroupMachines machines,
+      CoordinatorTopic topic,
+      int timeoutMsMax) {
+    BrokerContext broker = leaders.broker();
+    partitions = new PartitionTransactions(broker);
+    DecidingCoordinators coordinators = new DecidingCoordinators(leaders, partitions);
+    machines.listenToDecisions(coordinators);
+    decider = new LocalDecider(broker, coordinators, new DecidingPartitions(broker, partitions));
+    calls = new DecisionCalls(leaders, decider, topic, timeoutMsMax);
+    handler = new TransactionHandler(broker, calls, data.offsetLookup());
+    atomic = new AtomicProduceHandler(data.produceHandler(), handler);
+    queries = new TransactionQueries(leaders, partitions, coordinators, calls);
+    StagedSweeper sweeper = new StagedSweeper(broker, partitions, calls);
+    sweeper.start();
+    Metric.TRANSACTION_UNDELIVERED.read(
+        broker.meters(), coordinators, DecidingCoordinators::undeliveredCount);
+    Metric.TRANSACTION_OLDEST_STAGED.read(broker.meters(), sweeper, StagedSweeper::oldestSeconds);
+    Metric.TRANSACTION_STAGED_ENTRIES.read(
+        broker.meters(), broker, self -> sum(self, StagedTable.Summary::entries));
+    Metric.TRANSACTION_STAGED_BYTES.read(
+        broker.meters(), broker, self -> sum(self, StagedTable.Summary::bytes));
+  }
+
+  private double sum(BrokerContext broker, ToDoubleFunction<StagedTable.Summary> value) {
+    return LeaderReads.ledGroups(broker).stream().map(partitions::summary).mapToDouble(value).sum();
+  }
+
+  /** The way to deciding logs, for the sessions of consumer groups. */
+  public DecisionCalls calls() {
+    return calls;
+  }
+
+  /** TransactionService. */
+  public ServerServiceDefinition forClients() {
+    return ServerServiceDefinition.builder(DataMethods.transactionService())
+        .addMethod(
+            TransactionServiceGrpc.getBeginTransactionMethod(), Answers.unary(handler::begin))
+        .addMethod(
+            TransactionServiceGrpc.getCommitTransactionMethod(), Answers.unary(handler::commit))
+        .addMethod(
+            TransactionServiceGrpc.getAbortTransactionMethod(), Answers.unary(handler::abort))
+        .addMethod(DataMethods.PRODUCE_ATOMIC, Answers.unary(atomic::produce))
+        .addMethod(TransactionServiceGrpc.getGetTransactionMethod(), Answers.unary(queries::get))
+        .addMethod(TransactionServiceGrpc.getListTransactionsMethod(), Answers.unary(queries::list))
+        .build();
+  }
+
+  /** DecisionService, for the internal port only. */
+  public ServerServiceDefinition forBrokers() {
+    return ServerServiceDefinition.builder(DecisionServiceGrpc.getServiceDescriptor())
+        .addMethod(
+            DecisionServiceGrpc.getDecideMethod(),
+            Answers.unary((request, call) -> decider.decide(request)))
+        .addMethod(
+            DecisionServiceGrpc.getDeliverMethod(),
+            Answers.unary((request, call) -> partitions.release(request)))
+        .addMethod(
+            DecisionServiceGrpc.getListUnfinishedMethod(),
+            Answers.unary((request, call) -> queries.listHere(request)))
+        .build();
+  }
+}
