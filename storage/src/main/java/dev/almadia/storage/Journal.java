@@ -138,7 +138,7 @@ final class Journal implements AutoCloseable {
   }
 
   private void goOnInNextFile() throws IOException {
-    // Whoever syncs later syncs the next file.
+    // Later syncs cover only the next file.
     sync();
     channel.close();
     full.add(new FullFile(file, lastRound));

@@ -193,7 +193,7 @@ final class HealthCheck {
         "BROKER_STARTING",
         Severity.SEVERITY_CRITICAL,
         "brokers/" + broker,
-        // What the broker says of itself, which begins with its name.
+        // The broker's own message begins with its name.
         why.substring(0, 1).toLowerCase(Locale.ROOT) + why.substring(1),
         "wait; if this persists, make sure that a majority of the brokers run and"
             + " reach each other");

@@ -101,7 +101,7 @@ final class ActiveCoordinator {
       said.clear();
     }
     MemberReport before = said.get(memberId);
-    // Who has nothing new to say of its partitions leaves them out.
+    // A member without news leaves its partitions out.
     boolean isNew = request.getReportsCount() > 0;
     said.put(
         memberId,

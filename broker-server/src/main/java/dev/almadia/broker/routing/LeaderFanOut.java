@@ -81,7 +81,7 @@ public final class LeaderFanOut<R> {
   }
 
   /**
-   * Who asks.
+   * The caller and its limits.
    *
    * @param hop how far it may travel; a forwarded question is not repeated here
    * @param context in which each step runs; when it is cancelled, nothing is tried again

@@ -42,7 +42,7 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
   }
 
   /**
-   * Who carries them out.
+   * The kind of Raft group that applies the commands.
    *
    * @param machine type of their state machine
    * @param kind of their entries

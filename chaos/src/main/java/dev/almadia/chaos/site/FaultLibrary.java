@@ -63,7 +63,7 @@ final class FaultLibrary {
     return library == null ? Optional.of(missing) : Optional.empty();
   }
 
-  /** What a broker's environment needs so that it does what the page says to this data. */
+  /** The environment variables that apply the page's faults to this data directory. */
   Map<String, String> environment(FaultPage page, Path data) throws IOException {
     if (library == null) {
       return Map.of();

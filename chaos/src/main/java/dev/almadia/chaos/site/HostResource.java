@@ -94,7 +94,7 @@ record HostResource(Kind kind, String what) {
       if (!isMounted() || Shell.succeeds("umount", what)) {
         return true;
       }
-      // Whoever was stopped between freezing and thawing it left it frozen.
+      // A run that was killed may have left it frozen.
       boolean unused = Shell.succeeds("fsfreeze", "--unfreeze", what);
       Pause.millis(100);
     }

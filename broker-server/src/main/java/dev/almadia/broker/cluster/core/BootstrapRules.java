@@ -56,7 +56,7 @@ public final class BootstrapRules {
       @Nullable BrokerError error) {}
 
   /**
-   * Who asks.
+   * The broker that wants to enter.
    *
    * @param brokerId the broker
    * @param incarnation of its disk

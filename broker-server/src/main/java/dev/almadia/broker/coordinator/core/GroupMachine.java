@@ -27,8 +27,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of a coordinator: members, assignments and committed offsets of its groups.
- * Shard thread only.
+ * The state machine of a coordinator: members, assignments and committed offsets of its groups, and
+ * the transactions that it decides. Shard thread only.
  *
  * <p>The leader appends commands unchecked. Every replica validates them when it applies them, with
  * the same result. So many commands can be in flight without waiting for each other.

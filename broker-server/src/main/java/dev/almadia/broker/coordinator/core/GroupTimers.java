@@ -133,7 +133,7 @@ final class GroupTimers {
         presence = new Presence(member.getMemberEpoch(), member.getAway(), nowMs);
         presences.put(memberId, presence);
       } else if (presence.isAway() != member.getAway()) {
-        // Who was silent until its broker was given up has been away all that time.
+        // A member whose lease ran out counts as away since it fell silent.
         boolean wasSilent = nowMs - presence.sinceMs() >= GroupReconciler.MEMBER_LEASE_MS;
         long sinceMs = wasSilent ? presence.sinceMs() : nowMs;
         presence = new Presence(member.getMemberEpoch(), member.getAway(), sinceMs);

@@ -60,8 +60,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Appends a batch to a partition, locally or by forwarding it to the leader. The batch gets its
- * offset in {@code BatchProposal.draft}. A write with an unknown outcome is never retried, because
- * that could duplicate it. Any thread; nothing blocks.
+ * offset in {@code BatchProposal.draft}, unless a transaction stages it. A plain write with an
+ * unknown outcome is never retried, because that could duplicate it. Any thread; nothing blocks.
  */
 public final class PartitionAppender {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionAppender.class);

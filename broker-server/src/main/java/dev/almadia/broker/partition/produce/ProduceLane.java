@@ -14,11 +14,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of one ProduceStream for one partition. One write is in flight at a time, so a retry
- * after a leader change is never overtaken. Waiting parts are merged into one entry; a slower
+ * The queue of one ProduceStream for one partition. One plain write is in flight at a time, so a
+ * retry after a leader change is never overtaken. Waiting parts are merged into one entry; a slower
  * partition gets larger entries, so throughput does not depend on the round-trip time. Compressed
- * parts and parts with an expected offset are not merged. Runs in the stream's synchronization
- * context.
+ * parts, parts with an expected offset and parts of different transactions are not merged. Runs in
+ * the stream's synchronization context.
  */
 final class ProduceLane {
   /** Most bytes put together; larger entries bring nothing (performance.md §3). */
@@ -87,8 +87,6 @@ final class ProduceLane {
 
   /** Unsent parts, in stream order. */
   private final Deque<Waiting> waiting = new ArrayDeque<>();
-
-  /** Whether a write is waiting for its result. */
 
   /** The conditions of each write in flight. */
   private final List<AppendConditions> inFlight = new ArrayList<>();

@@ -83,7 +83,7 @@ public final class Router {
     return new LeaderTable.Leader(view.leaderId(), view.term());
   }
 
-  /** Who leads, for clients; the default instance if nobody is known to. */
+  /** The leader as a hint for clients; the default instance if none is known. */
   public RoutingHint hint(long groupId) {
     LeaderTable.Leader leader = leaderOf(groupId);
     if (leader.brokerId() == 0) {

@@ -105,7 +105,7 @@ public record CallContext(
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
       if (!isInternal) {
-        // Whoever looks at the headers later must not believe them either.
+        // Later readers of the headers must not trust them either.
         headers.discardAll(Forwarder.FORWARDED);
         headers.discardAll(Forwarder.REQUESTED_BY);
         headers.discardAll(Forwarder.TOPIC_ID);

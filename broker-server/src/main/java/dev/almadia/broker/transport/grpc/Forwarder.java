@@ -41,7 +41,7 @@ public final class Forwarder {
   public static final Metadata.Key<String> TOPIC_ID =
       Metadata.Key.of("almadia-topic-id", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** Who made the call that is forwarded, for people; see {@link CallContext#requestedBy}. */
+  /** The original caller, for display; see {@link CallContext#requestedBy}. */
   static final Metadata.Key<String> REQUESTED_BY =
       Metadata.Key.of("almadia-requested-by", Metadata.ASCII_STRING_MARSHALLER);
 

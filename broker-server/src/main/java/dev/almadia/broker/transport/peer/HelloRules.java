@@ -32,7 +32,7 @@ public final class HelloRules {
   private final HelloExtension extension;
 
   /**
-   * Who a broker is.
+   * A broker's identity.
    *
    * @param clusterId empty while the cluster forms
    */

@@ -172,7 +172,7 @@ final class PeerServer implements BindableService {
 
   /** A stream as the links see it. */
   interface InboundStream {
-    /** Who is at the other end, null before its hello. */
+    /** The peer's hello; null until it has arrived. */
     @Nullable PeerHello hello();
 
     /** Ends it. Any thread. */

@@ -20,8 +20,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The state machine of a partition. It derives producers, record ids, log time and log size from
- * the log. One instance per opened replica. Shard thread only.
+ * The state machine of a partition. It derives producers, record ids, staged entries, log time and
+ * log size from the log. One instance per opened replica. Shard thread only.
  */
 public final class PartitionMachine implements StateMachine {
   private final Consumer<GroupView> views;

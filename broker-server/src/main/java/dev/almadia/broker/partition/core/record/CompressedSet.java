@@ -24,7 +24,7 @@ public record CompressedSet(int codecNumber, ByteSlice data, int count, long unc
   private static final int BYTES_TAG = WireReader.tagOf(4, WireReader.VARINT);
   private static final int FIELDS = 4;
 
-  /** What reading gave. */
+  /** The result of reading. */
   public sealed interface Reading {
     /** The message. */
     record Sound(CompressedSet set) implements Reading {}

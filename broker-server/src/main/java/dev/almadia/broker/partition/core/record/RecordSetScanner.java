@@ -81,7 +81,7 @@ public final class RecordSetScanner {
         new byte[Math.min(setBytes, PIECES_BYTES)], 0, 0, setBytes, readsIds);
   }
 
-  /** What a scan gave. */
+  /** The result of a scan. */
   public sealed interface Scan {
     /**
      * The set is sound.
@@ -154,7 +154,7 @@ public final class RecordSetScanner {
     cursor.moveTo(array, 0);
   }
 
-  /** What the scan gave, when all pieces were added. */
+  /** Returns the result after the last piece. */
   Scan end() {
     return error == null
         ? new Scan.Sound(
