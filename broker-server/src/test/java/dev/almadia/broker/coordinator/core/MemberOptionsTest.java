@@ -72,7 +72,7 @@ class MemberOptionsTest {
             open -> open.addAllTopics(IntStream.range(0, 1_000).mapToObj(i -> "t" + i).toList())),
         mistake("open.topic_glob", open -> open.clearTopics().setTopicGlob(".*")),
         mistake("open.topic_glob", open -> open.clearTopics().setTopicGlob("or[ab]ders")),
-        mistake("open.delivery", open -> open.setDeliveryValue(3)),
+        mistake("open.delivery", open -> open.setDeliveryValue(4)),
         mistake("open.on_data_loss", open -> open.setOnDataLossValue(9)),
         mistake("open.resume_window_ms", open -> open.setResumeWindowMs(-1)),
         mistake("open.resume_window_ms", open -> open.setResumeWindowMs(3_600_001)),
