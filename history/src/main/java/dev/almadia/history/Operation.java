@@ -6,7 +6,7 @@ package dev.almadia.history;
  * {@link Call#NEVER}.
  */
 public sealed interface Operation
-    permits Produce, Read, Resolve, Admin, FinalRead, ReplicaLog, Ownership, Commit {
+    permits Produce, Read, Resolve, Admin, FinalRead, ReplicaLog, Ownership, Commit, Transaction {
   /** Who asked and when. */
   Call call();
 

@@ -6,6 +6,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** Parses an operation from a JSON line. Missing or invalid fields cause an unchecked exception. */
 final class OperationFromJson {
@@ -15,7 +16,12 @@ final class OperationFromJson {
   private OperationFromJson(JsonObject line) {
     this.line = line;
     int number = line.has("partition") ? whole("partition") : PartitionId.UNKNOWN;
-    this.partition = new PartitionId(text("topic"), number("topicId"), number);
+    // A transaction names its partitions in its items.
+    boolean isTransaction = line.has("transaction");
+    this.partition =
+        isTransaction
+            ? Transaction.OUTSIDE
+            : new PartitionId(text("topic"), number("topicId"), number);
   }
 
   static Operation of(JsonObject line) {
@@ -31,6 +37,7 @@ final class OperationFromJson {
       case "final" ->
           new FinalRead(call(), partition, number("logStart"), number("end"), records());
       case "replica" -> new ReplicaLog(call(), partition, whole("broker"), records());
+      case "transaction" -> transaction();
       case "ownership" -> ownership();
       case "commit" ->
           new Commit(
@@ -45,9 +52,42 @@ final class OperationFromJson {
     };
   }
 
-  private Produce produce() {
+  private Transaction transaction() {
+    return new Transaction(
+        call(),
+        Transaction.Kind.valueOf(text("kind")),
+        new Transaction.Identity(
+            text("transaction"), number("decider"), text("owner"), number("epoch")),
+        new Transaction.Content(
+            items("parts", item -> new Transaction.Part(item.partition, item.values())),
+            items(
+                "steps",
+                item ->
+                    new Transaction.Step(item.partition, item.number("from"), item.number("to")))),
+        new Transaction.Answer(
+            Transaction.Verdict.valueOf(text("verdict")),
+            items(
+                "released",
+                item -> new Transaction.Released(item.partition, item.number("offset")))));
+  }
+
+  private <T> List<T> items(String list, Function<OperationFromJson, T> reader) {
+    List<T> items = new ArrayList<>();
+    if (line.has(list)) {
+      for (JsonElement item : field(list).getAsJsonArray()) {
+        items.add(reader.apply(new OperationFromJson(item.getAsJsonObject())));
+      }
+    }
+    return items;
+  }
+
+  private List<Value> values() {
     List<Value> values = new ArrayList<>();
     field("values").getAsJsonArray().forEach(value -> values.add(value(value.getAsString())));
+    return values;
+  }
+
+  private Produce produce() {
     Produce.Sending sending =
         new Produce.Sending(
             Produce.Durability.valueOf(text("durability")),
@@ -56,7 +96,7 @@ final class OperationFromJson {
             line.has("copies") ? Produce.Copies.valueOf(text("copies")) : Produce.Copies.AS_SENT);
     String reason = line.has("reason") ? text("reason") : "";
     Produce.Written written = new Produce.Written(outcome(), number("offset"), reason);
-    return new Produce(call(), partition, values, sending, written);
+    return new Produce(call(), partition, values(), sending, written);
   }
 
   private Read read() {

@@ -32,6 +32,8 @@ final class OperationToJson {
       ownership(line, ownership);
     } else if (operation instanceof Commit commit) {
       commit(line, commit);
+    } else if (operation instanceof Transaction transaction) {
+      transaction(line, transaction);
     } else {
       throw new IllegalStateException("No line for " + operation.getClass());
     }
@@ -40,9 +42,7 @@ final class OperationToJson {
 
   private static void produce(JsonObject line, Produce produce) {
     head(line, "produce", produce.call(), produce.partition());
-    JsonArray values = new JsonArray();
-    produce.values().forEach(value -> values.add(value(value, produce.partition())));
-    line.add("values", values);
+    line.add("values", values(produce.values(), produce.partition()));
     Produce.Sending sending = produce.sending();
     line.addProperty("durability", sending.durability().name());
     line.addProperty("attempts", sending.attempts());
@@ -122,7 +122,51 @@ final class OperationToJson {
     }
   }
 
+  private static void transaction(JsonObject line, Transaction transaction) {
+    head(line, "transaction", transaction.call());
+    line.addProperty("kind", transaction.kind().name());
+    Transaction.Identity identity = transaction.identity();
+    line.addProperty("transaction", identity.transactionId());
+    line.addProperty("decider", identity.decider());
+    line.addProperty("owner", identity.owner());
+    line.addProperty("epoch", identity.epoch());
+    line.addProperty("verdict", transaction.answer().verdict().name());
+    for (Transaction.Part part : transaction.content().parts()) {
+      addItem(line, "parts", part.partition())
+          .add("values", values(part.values(), part.partition()));
+    }
+    for (Transaction.Step step : transaction.content().steps()) {
+      JsonObject item = addItem(line, "steps", step.source());
+      item.addProperty("from", step.fromOffset());
+      item.addProperty("to", step.toOffset());
+    }
+    for (Transaction.Released released : transaction.answer().released()) {
+      addItem(line, "released", released.partition()).addProperty("offset", released.firstOffset());
+    }
+  }
+
+  private static JsonObject addItem(JsonObject line, String list, PartitionId partition) {
+    if (!line.has(list)) {
+      line.add(list, new JsonArray());
+    }
+    JsonObject item = new JsonObject();
+    partition(item, partition);
+    line.getAsJsonArray(list).add(item);
+    return item;
+  }
+
+  private static JsonArray values(List<Value> values, PartitionId partition) {
+    JsonArray all = new JsonArray();
+    values.forEach(value -> all.add(value(value, partition)));
+    return all;
+  }
+
   private static void head(JsonObject line, String op, Call call, PartitionId partition) {
+    head(line, op, call);
+    partition(line, partition);
+  }
+
+  private static void head(JsonObject line, String op, Call call) {
     line.addProperty("op", op);
     line.addProperty("id", call.id());
     line.addProperty("client", call.client());
@@ -131,6 +175,9 @@ final class OperationToJson {
     if (call.completed()) {
       line.addProperty("completed", call.completedNanos());
     }
+  }
+
+  private static void partition(JsonObject line, PartitionId partition) {
     line.addProperty("topic", partition.topic());
     line.addProperty("topicId", partition.topicId());
     if (partition.known()) {

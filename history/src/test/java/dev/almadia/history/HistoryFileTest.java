@@ -73,6 +73,22 @@ class HistoryFileTest {
         Admin.remember(call(11), "a", 17, 3_000).ended(Outcome.APPLIED),
         FinalRead.begun(call(9), PARTITION).answered(7, 10, SEEN),
         ReplicaLog.begun(call(10), PARTITION, 3).answered(SEEN),
+        Transaction.begun(
+                call(15),
+                Transaction.Kind.COMMIT,
+                new Transaction.Identity("a1", 16, "app", 2),
+                new Transaction.Content(
+                    List.of(new Transaction.Part(PARTITION, VALUES)),
+                    List.of(new Transaction.Step(Transaction.OUTSIDE, 3, 5))))
+            .answered(
+                new Transaction.Answer(
+                    Transaction.Verdict.COMMITTED,
+                    List.of(new Transaction.Released(PARTITION, 4)))),
+        Transaction.begun(
+            open(16),
+            Transaction.Kind.FORGET,
+            Transaction.Identity.ofOwner("app", 0),
+            Transaction.Content.NONE),
         new Ownership(call(12), PARTITION, TENURE, 7, 4, new Ownership.Terms(true, false)),
         Commit.begun(call(13), PARTITION, TENURE, Commit.Kind.COMMIT, 5).applied(6),
         Commit.begun(

@@ -23,7 +23,10 @@ public final class Checks {
               new EndOffsets(),
               new TimeLookups(),
               new GroupCommits(),
-              new GroupDeliveries()));
+              new GroupDeliveries(),
+              new TransactionAtomicity(),
+              new TransactionOrder(),
+              new TransactionPositions()));
 
   private final List<Checker> checkers;
 

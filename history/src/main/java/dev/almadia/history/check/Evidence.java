@@ -14,6 +14,7 @@ import dev.almadia.history.Produce;
 import dev.almadia.history.Read;
 import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Resolve;
+import dev.almadia.history.Transaction;
 import dev.almadia.history.Value;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -36,6 +37,7 @@ final class Evidence {
   private final Map<Value, Sent> sent = new HashMap<>();
   private final List<Produce> produces = new ArrayList<>();
   private final Map<Long, Call> creations = new HashMap<>();
+  private final TransactionIndex transactions = new TransactionIndex();
   private final Set<Long> retained = new HashSet<>();
   private final Map<Long, Long> windowsMillis = new HashMap<>();
 
@@ -48,6 +50,7 @@ final class Evidence {
         partition.trimmableBefore = Long.MAX_VALUE;
       }
       partition.settle(this);
+      transactions.locate(partition);
     }
   }
 
@@ -68,6 +71,8 @@ final class Evidence {
       of(ownership.tenure(), ownership.partition()).add(ownership);
     } else if (operation instanceof Commit commit) {
       of(commit.tenure(), commit.partition()).add(commit);
+    } else if (operation instanceof Transaction transaction) {
+      transactions.add(transaction);
     } else {
       throw new IllegalStateException("No evidence from " + operation.getClass());
     }
@@ -154,5 +159,15 @@ final class Evidence {
   /** Who made this incarnation of a topic, if that is in the history. */
   @Nullable Call creation(long topicId) {
     return creations.get(topicId);
+  }
+
+  /** The calls about transactions. */
+  TransactionIndex transactions() {
+    return transactions;
+  }
+
+  /** A partition; null if only transactions name it. */
+  @Nullable PartitionEvidence partition(PartitionId id) {
+    return byHash.get(id);
   }
 }

@@ -27,6 +27,9 @@ final class Origins implements Checker {
       findings.add(Rule.CHANGED_BYTES, place, seen.call().id());
       return;
     }
+    if (evidence.transactions().isStaged(seen.value(), partition.id)) {
+      return;
+    }
     Sent sent = evidence.sent(seen.value());
     if (sent == null) {
       findings.add(Rule.PHANTOM, place + ", which nobody sent", seen.call().id());

@@ -49,6 +49,28 @@ public enum Rule {
   LEFT_OUT("left out", "G8"),
   /** A record came twice, though at most once was promised. */
   DELIVERED_AGAIN("delivered again", "G8"),
+  /** A partition lacks records of a committed transaction. */
+  TORN("torn transaction", "G9"),
+  /** A staged record was read although no commit had named it. */
+  ABORTED_READ("aborted read", "G9"),
+  /** A transaction's records in a partition are not contiguous and in order. */
+  SPLIT_TRANSACTION("split transaction", "G9"),
+  /** A record of a transaction has two offsets. */
+  RELEASED_TWICE("released twice", "G9"),
+  /** A position has moved without a committed transaction. */
+  OFFSETS_WITHOUT_RECORDS("offsets without records", "G9"),
+  /** A position is behind a committed transaction. */
+  RECORDS_WITHOUT_OFFSETS("records without offsets", "G9"),
+  /** Two committed transactions cover the same input. */
+  PROCESSED_TWICE("processed twice", "G9"),
+  /** An instance of a producer committed after another one had taken over. */
+  COMMIT_AFTER_FENCE("commit after a fence", "G9"),
+  /** A transaction was reported as aborted, and is committed. */
+  WRONG_VERDICT("wrong verdict", "G9"),
+  /** Records were not readable when or where the commit's answer said. */
+  NOT_READABLE("answered and not readable", "G9"),
+  /** A partition does not have the order of the deciding log. */
+  WRONG_ORDER("wrong order", "G9"),
   /** Records were lost to a reader that was not told, or told a wrong number. */
   SILENT_JUMP("silent jump", "G10"),
   /** A value is corrupt. */

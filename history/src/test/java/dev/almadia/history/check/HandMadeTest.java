@@ -86,7 +86,8 @@ class HandMadeTest {
             times(),
             duplicates(),
             recordIds(),
-            GroupCases.all())
+            GroupCases.all(),
+            TransactionCases.all())
         .flatMap(stream -> stream);
   }
 

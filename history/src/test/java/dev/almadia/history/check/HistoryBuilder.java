@@ -16,6 +16,11 @@ import dev.almadia.history.Read;
 import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Resolve;
 import dev.almadia.history.Seen;
+import dev.almadia.history.Transaction;
+import dev.almadia.history.Transaction.Content;
+import dev.almadia.history.Transaction.Identity;
+import dev.almadia.history.Transaction.Kind;
+import dev.almadia.history.Transaction.Verdict;
 import dev.almadia.history.Value;
 import java.util.ArrayList;
 import java.util.List;
@@ -202,6 +207,21 @@ final class HistoryBuilder {
 
   private HistoryBuilder commit(AssignmentId tenure, Commit.Kind kind, long offset) {
     return add(Commit.begun(call(), P0, tenure, kind, offset));
+  }
+
+  /** A call about a transaction, without a verdict. */
+  HistoryBuilder transaction(Kind kind, Identity identity, Content content) {
+    return add(Transaction.begun(call(), kind, identity, content));
+  }
+
+  /** A commit of producer "app" in epoch 1, decided by log 16. */
+  HistoryBuilder decides(
+      String id, Content content, Verdict verdict, Transaction.Released... released) {
+    return transaction(Kind.COMMIT, new Identity(id, 16, "app", 1), content)
+        .last(
+            commit ->
+                ((Transaction) commit)
+                    .answered(new Transaction.Answer(verdict, List.of(released))));
   }
 
   History history() {
