@@ -35,6 +35,7 @@ final class SimulateJson {
     tree.addProperty("done", totals.done());
     tree.addProperty("isTimeUp", result.isTimeUp());
     tree.addProperty("repeated", totals.repeated());
+    tree.addProperty("healed", totals.healed());
     tree.addProperty("vacuous", totals.vacuous());
     JsonArray vacuousSeeds = new JsonArray();
     totals.vacuousSeeds().forEach(vacuousSeeds::add);

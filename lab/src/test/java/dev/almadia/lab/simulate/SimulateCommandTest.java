@@ -68,7 +68,8 @@ class SimulateCommandTest {
         faults,
         operations,
         plan,
-        List.of());
+        List.of(),
+        true);
   }
 
   private static Run run(String... args) {

@@ -45,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * is production code on a simulated platform.
  */
 public final class SimBroker implements BrokerWatch {
+  /** The longest timeout of a transaction, and so also the default. */
+  public static final int TRANSACTION_MILLIS_MAX = 5_000;
+
   private static final int CALLS_MAX = 10_000;
   private static final long DISK_RESERVE_BYTES = 1 << 20;
   private static final long HAND_OVER_MILLIS = 5_000;
@@ -250,7 +253,15 @@ public final class SimBroker implements BrokerWatch {
             1 << 20, world.options().limits().budgetBytes(), 1 << 20, 1 << 20, 1 << 20),
         new BrokerConfig.Threads(world.options().shards(), 2, 64),
         new BrokerConfig.Limits(
-            1_000, 1 << 20, CALLS_MAX, 0, DISK_RESERVE_BYTES, 0, 1_000, 1_000, 900_000));
+            1_000,
+            1 << 20,
+            CALLS_MAX,
+            0,
+            DISK_RESERVE_BYTES,
+            0,
+            1_000,
+            1_000,
+            TRANSACTION_MILLIS_MAX));
   }
 
   private BrokerRegistration registration() {

@@ -3,7 +3,10 @@ package dev.almadia.simulation.cluster;
 
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.topics.TopicCommands;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.server.RunningBroker;
+import dev.almadia.internal.v1.Assignment;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.SetClusterConfig;
 import dev.almadia.raft.core.Role;
@@ -194,18 +197,37 @@ public final class SimCluster {
     if (!image().leaderBalancing()) {
       return true;
     }
+    propose(
+        MetadataCommand.newBuilder()
+            .setSetClusterConfig(SetClusterConfig.newBuilder().setLeaderBalancing(false)));
+    return false;
+  }
+
+  private void propose(MetadataCommand.Builder command) {
     for (SimBroker broker : brokers) {
       RunningBroker running = broker.running();
       GroupView view = running == null ? null : running.node().view(MetadataImage.METADATA_GROUP);
       if (running != null && view != null && view.role() == Role.LEADER) {
-        var unused =
-            running.proposeMetadata(
-                MetadataCommand.newBuilder()
-                    .setTimeMs(running.wallMillis())
-                    .setSetClusterConfig(SetClusterConfig.newBuilder().setLeaderBalancing(false))
-                    .build());
+        var unused = running.proposeMetadata(command.setTimeMs(running.wallMillis()).build());
       }
     }
-    return false;
+  }
+
+  /** Creates fewer coordinators than a broker would. Returns false on timeout. */
+  public boolean createCoordinators(int count, long millisMax) {
+    if (image().topic(TopicNames.GROUPS) == null) {
+      MetadataCommand.Builder command =
+          TopicCommands.createCoordinators(image(), broker -> true, 0).value().toBuilder();
+      List<Assignment> first =
+          List.copyOf(command.getCreateTopic().getAssignmentsList().subList(0, count));
+      command
+          .getCreateTopicBuilder()
+          .clearAssignments()
+          .addAllAssignments(first)
+          .getTopicBuilder()
+          .setPartitions(count);
+      propose(command);
+    }
+    return runUntil(millisMax, () -> image().topic(TopicNames.GROUPS) != null);
   }
 }

@@ -5,12 +5,14 @@ import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.disk.SimDisk;
 import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.simulation.net.LateCalls;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ToLongFunction;
 
 /**
  * The effects of one active fault, which are reverted when it ends. Simulation thread only.
@@ -283,6 +285,17 @@ public final class ActiveFault {
     if (!ended) {
       injector.cluster().world().network().reset(one, other);
     }
+  }
+
+  /** Holds back unary calls that begin before the end; see {@link LateCalls.Rule}. */
+  public void holdCalls(ToLongFunction<String> delayMillis) {
+    cluster()
+        .world()
+        .network()
+        .lateCalls()
+        .add(
+            new LateCalls.Rule(
+                cluster().newClient(), method -> ended ? 0 : delayMillis.applyAsLong(method)));
   }
 
   /** Stalls a direction once, until the end of the fault. */

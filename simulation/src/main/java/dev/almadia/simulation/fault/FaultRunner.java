@@ -183,4 +183,9 @@ public final class FaultRunner {
   public int active() {
     return active.size();
   }
+
+  /** Whether the faults have ended and no broker stays broken. */
+  public boolean isAllHealed() {
+    return healed && brokenForEver.isEmpty();
+  }
 }

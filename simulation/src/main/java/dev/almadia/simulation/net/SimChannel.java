@@ -65,7 +65,12 @@ public final class SimChannel extends ManagedChannel {
 
   @Override
   public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
-    return new SimClientCall<>(this, method, options);
+    return host.network().lateCalls().newCall(this, method, options);
+  }
+
+  /** A channel from another process to the same server. */
+  SimChannel from(SimProcess process) {
+    return new SimChannel(host.network(), process, toHost, port);
   }
 
   /** A call wants a connection. */

@@ -20,6 +20,7 @@ public final class SimNetwork {
   private final EventLoop loop;
   private final SimRandom random;
   private final Trace trace;
+  private final LateCalls lateCalls = new LateCalls();
   private final NetworkOptions options;
   private final Map<Integer, SimHost> hosts = new TreeMap<>();
   private final Map<Long, NetworkPath> ways = new LinkedHashMap<>();
@@ -197,5 +198,10 @@ public final class SimNetwork {
       way.set(options.way());
       way.open();
     }
+  }
+
+  /** The calls that faults hold back. */
+  public LateCalls lateCalls() {
+    return lateCalls;
   }
 }

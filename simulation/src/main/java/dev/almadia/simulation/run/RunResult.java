@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param plan the fault schedule including dropped faults, one line each with its virtual time; a
  *     fault's number is its index
  * @param lastLines the last events, oldest first; empty unless asked for
+ * @param allHealed whether every broker was healed before the final checks
  */
 public record RunResult(
     long seed,
@@ -36,7 +37,8 @@ public record RunResult(
     SortedMap<String, Long> faults,
     SortedMap<String, Long> operations,
     List<String> plan,
-    List<String> lastLines) {
+    List<String> lastLines,
+    boolean allHealed) {
   /** Copies. */
   public RunResult {
     faults = Collections.unmodifiableSortedMap(new TreeMap<>(faults));

@@ -34,6 +34,7 @@ public final class SearchReport {
             duration(totals.realNanos()),
             totals.speed()));
     lines.add(text("  events      %,d", totals.events()));
+    lines.add(text("  healed      %,d seeds ended with all brokers healed", totals.healed()));
     lines.add(
         text(
             "  repeated    %,d seeds run twice%s",

@@ -15,6 +15,7 @@ import dev.almadia.simulation.fault.FaultShape;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.scenario.Scenario;
 import dev.almadia.simulation.scenario.Scenarios;
+import dev.almadia.simulation.workload.TransactionOptions;
 import dev.almadia.simulation.workload.Workload;
 import dev.almadia.simulation.workload.WorkloadOptions;
 import java.util.List;
@@ -58,14 +59,17 @@ public final class Simulator implements SeedRunner {
     private final FaultPlan plan;
     private final FaultRunner faults;
     private final Workload workload;
+    private final @Nullable TransactionOptions transactions;
     private final boolean minorityStaysBroken;
     private final boolean members;
     private final String options;
 
     Run(RunSpec spec, @Nullable Consumer<String> traceReader) {
       this.spec = spec;
-      Scenario scenario = Scenarios.named(spec.scenario());
-      SimRandom random = new SimRandom(spec.seed()).split(scenario.name());
+      SimRandom random = new SimRandom(spec.seed()).split(spec.scenario());
+      Scenario scenario = Scenarios.named(spec.scenario()).variant(random.split("variant"));
+      transactions =
+          scenario.hasTransactions() ? TransactionOptions.draw(random.split("transactions")) : null;
       ClusterOptions made = scenario.cluster(random);
       members = scenario.hints().members();
       minorityStaysBroken = scenario.ending().breaksMinority(random.split("ending"));
@@ -73,8 +77,10 @@ public final class Simulator implements SeedRunner {
       // Where brokers may be lost for good, each group has to be able to do without them.
       boolean mayLose = minorityStaysBroken || random.split("victims").chance(0.5);
       WorkloadOptions drawn =
-          WorkloadOptions.draw(
-              random.split("load"), 0, scenario.faultMillis() + SETTLE_MILLIS + QUIET_MILLIS);
+          transactions != null
+              ? TransactionOptions.plainLoad(random.split("load"), scenario.faultMillis())
+              : WorkloadOptions.draw(
+                  random.split("load"), 0, scenario.faultMillis() + SETTLE_MILLIS + QUIET_MILLIS);
       WorkloadOptions kept = mayLose ? drawn.withReplicas(REPLICAS) : drawn;
       WorkloadOptions ordered = members ? kept.withOrders(random.split("orders")) : kept;
       WorkloadOptions cut = scenario.cuts() ? ordered.withCuts(random.split("cuts")) : ordered;
@@ -83,11 +89,11 @@ public final class Simulator implements SeedRunner {
               .withConsumers(random.split("groups"), scenario.consumersMax())
               .withRetention(scenario.retentionMillis());
       int replicasMin = safe.replicasMin(made.brokers());
+      int clients = safe.clientCount() + (transactions == null ? 0 : transactions.clientCount());
       FaultShape shape =
           members
-              ? new FaultShape(made.machines(), safe.clientCount(), List.of())
-              : FaultShape.draw(
-                  random.split("shape"), made.brokers(), safe.clientCount(), replicasMin);
+              ? new FaultShape(made.machines(), clients, List.of())
+              : FaultShape.draw(random.split("shape"), made.brokers(), clients, replicasMin);
       plan = scenario.plan(chance, shape, spec.faultKinds());
       WorkloadOptions load = safe.withBuffered(scenario.bufferedShare(plan));
       cluster = new SimCluster(random, made, traceReader);
@@ -97,7 +103,11 @@ public final class Simulator implements SeedRunner {
       workload = new Workload(cluster, load);
       faults = new FaultRunner(cluster, chance, shape, plan, spec.droppedFaults());
       options =
-          made + " " + load + (minorityStaysBroken ? " minority-stays-broken" : " all-healed");
+          made
+              + " "
+              + load
+              + (transactions == null ? "" : " " + transactions)
+              + (minorityStaysBroken ? " minority-stays-broken" : " all-healed");
     }
 
     /** Starts a minority with wrong clocks, like machines without a clock battery. */
@@ -124,7 +134,8 @@ public final class Simulator implements SeedRunner {
           faults.injected(),
           workload.operations(),
           plan.lines(),
-          spec.keepsTrace() ? cluster.world().trace().lastLines(LINES_MAX) : List.of());
+          spec.keepsTrace() ? cluster.world().trace().lastLines(LINES_MAX) : List.of(),
+          faults.isAllHealed());
     }
 
     private void live() {
@@ -133,6 +144,9 @@ public final class Simulator implements SeedRunner {
       Convergence formed = Convergence.atRest(cluster, all);
       if (!converges(formed, "a cluster forms", FORM_MILLIS_MAX)) {
         return;
+      }
+      if (transactions != null) {
+        workload.startTransactions(transactions);
       }
       workload.start();
       faults.start();
@@ -202,6 +216,10 @@ public final class Simulator implements SeedRunner {
     private void staysQuiet(List<Integer> healthy) {
       // Else leaders would move to where they are meant to be.
       boolean unused = cluster.runUntil(REST_MILLIS_MAX, cluster::pauseBalancing);
+      if (transactions != null) {
+        // The quiet period would double the cost of this short run; the other scenarios check it.
+        return;
+      }
       // What the last faults left behind: connections that nobody knows yet to be gone, votes.
       cluster.runFor(SETTLE_MILLIS);
       LeaderStability stability = new LeaderStability(cluster, healthy);
@@ -241,6 +259,7 @@ public final class Simulator implements SeedRunner {
     }
 
     private void judge(History history) {
+
       List<Anomaly> anomalies = Checks.all().check(history);
       if (!anomalies.isEmpty()) {
         Anomaly first = anomalies.get(0);

@@ -19,6 +19,7 @@ final class Tally {
   private final TreeSet<Long> vacuousSeeds = new TreeSet<>();
   private long done;
   private long repeated;
+  private long healed;
   private long vacuous;
   private long events;
   private long virtualNanos;
@@ -30,6 +31,7 @@ final class Tally {
   /** A seed was run, once or twice. */
   synchronized void add(RunResult result, boolean isRepeated) {
     done++;
+    healed += result.allHealed() ? 1 : 0;
     repeated += isRepeated ? 1 : 0;
     events += result.traceEvents();
     virtualNanos += result.virtualNanos();
@@ -50,6 +52,7 @@ final class Tally {
     return new Totals(
         done,
         repeated,
+        healed,
         vacuous,
         seeds,
         events,

@@ -9,6 +9,7 @@ import java.util.SortedMap;
  *
  * @param done seeds that were run to their end or their violation
  * @param repeated seeds among them that were run twice, to see whether both are the same
+ * @param healed seeds that ended with every broker healed
  * @param vacuous seeds whose run had too little traffic to mean anything
  * @param vacuousSeeds the lowest of them
  * @param events in the traces; of a seed that was run twice, once
@@ -20,6 +21,7 @@ import java.util.SortedMap;
 public record Totals(
     long done,
     long repeated,
+    long healed,
     long vacuous,
     List<Long> vacuousSeeds,
     long events,

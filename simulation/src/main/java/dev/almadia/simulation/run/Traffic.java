@@ -3,9 +3,13 @@ package dev.almadia.simulation.run;
 
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** Counts operations by outcome. */
 final class Traffic {
+  /** The probe after healing commits one by itself. */
+  static final int TRANSACTIONS_MIN = 5;
+
   private Traffic() {}
 
   /** All of them. */
@@ -29,6 +33,15 @@ final class Traffic {
   static boolean isVacuous(RunResult result, long operationsMin) {
     long all = all(result.operations());
     return result.violation() == null
-        && (all < operationsMin || 2 * succeeded(result.operations()) < all);
+        && (all < operationsMin
+            || 2 * succeeded(result.operations()) < all
+            || lacksTransactions(result.operations()));
+  }
+
+  /** Whether a run had transactional clients, and they committed too little. */
+  private static boolean lacksTransactions(SortedMap<String, Long> operations) {
+    SortedMap<String, Long> transactions = new TreeMap<>(operations);
+    transactions.keySet().removeIf(kind -> !kind.startsWith("transaction "));
+    return !transactions.isEmpty() && succeeded(transactions) < TRANSACTIONS_MIN;
   }
 }

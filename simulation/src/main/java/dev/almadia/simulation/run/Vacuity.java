@@ -12,8 +12,9 @@ import java.util.Locale;
  * Decides whether a search without violations tested enough.
  *
  * <p>A run is vacuous if it had fewer than {@link SearchSpec#OPERATIONS_MIN} operations or less
- * than half succeeded. A search is vacuous if nothing ran, if more than a tenth of its runs are
- * vacuous, or if an expected fault never occurred in {@link #RUNS_EXPECTED} or more runs.
+ * than half succeeded. A run with transactional clients must also commit some transactions. A
+ * search is vacuous if nothing ran, if more than a tenth of its runs are vacuous, or if an expected
+ * fault never occurred in {@link #RUNS_EXPECTED} or more runs.
  */
 public final class Vacuity {
   /** After so many runs each kind of fault must have been there. */
@@ -35,10 +36,13 @@ public final class Vacuity {
           String.format(
               Locale.ROOT,
               "%,d of %,d runs had fewer than %d operations, or less than half of them succeeded"
-                  + " (seeds %s)",
+                  + "%s (seeds %s)",
               totals.vacuous(),
               totals.done(),
               SearchSpec.OPERATIONS_MIN,
+              Scenarios.named(result.spec().run().scenario()).hasTransactions()
+                  ? ", or committed fewer than " + Traffic.TRANSACTIONS_MIN + " transactions"
+                  : "",
               text(totals)));
     }
     if (totals.done() >= RUNS_EXPECTED) {

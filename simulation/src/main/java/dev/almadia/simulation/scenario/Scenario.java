@@ -170,6 +170,16 @@ public record Scenario(
         millis);
   }
 
+  /** Whether transactional clients run. */
+  public boolean hasTransactions() {
+    return name.equals(TransactionScenario.NAME);
+  }
+
+  /** The variant that a seed runs. Only the scenario with transactions has several. */
+  public Scenario variant(SimRandom random) {
+    return hasTransactions() ? TransactionScenario.draw(this, random) : this;
+  }
+
   /** Its cluster for a seed. */
   public ClusterOptions cluster(SimRandom random) {
     return hints.draw(random);

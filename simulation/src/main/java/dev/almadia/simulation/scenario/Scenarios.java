@@ -17,12 +17,12 @@ public final class Scenarios {
   private static final Intensity RARELY = new Intensity(4, 2, 12, false);
 
   private static final List<FaultKind> MIX =
-      FaultKinds.all().stream()
+      FaultKinds.general().stream()
           .filter(kind -> !kind.needsLastingProcesses() && !kind.changesMembers())
           .toList();
 
   private static final List<FaultKind> MEMBERS =
-      FaultKinds.all().stream()
+      FaultKinds.general().stream()
           .filter(kind -> !kind.needsLastingProcesses())
           .filter(kind -> !List.of("bit-flip", "disk-put-back").contains(kind.name()))
           .toList();
@@ -172,6 +172,10 @@ public final class Scenarios {
                   MIX)
               .withCuts()
               .withConsumers(new Consumers(3, 4)),
+          Scenario.of(
+              TransactionScenario.NAME,
+              "transactions, a bank and an exactly-once pipeline under all kinds of fault",
+              FaultKinds.all()),
           Scenario.of("tiny", "the mix with tiny limits everywhere", MIX)
               .with(new ClusterHints(List.of(), true, 0, false, false)));
 

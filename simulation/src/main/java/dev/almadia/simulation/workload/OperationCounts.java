@@ -33,4 +33,9 @@ final class OperationCounts {
   SortedMap<String, Long> asMap() {
     return new TreeMap<>(counts);
   }
+
+  /** Shows a count even if it stays 0. */
+  void expect(String kind, String outcome) {
+    counts.putIfAbsent(kind + " " + outcome, 0L);
+  }
 }

@@ -7,13 +7,17 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.CompressedSet;
 import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.codec.CodecException;
 import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Seen;
 import dev.almadia.history.Value;
+import dev.almadia.internal.v1.DecisionPart;
+import dev.almadia.internal.v1.StagedRange;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.shard.GroupView;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.disk.StoredGroup;
@@ -70,10 +74,37 @@ final class ReplicaLogs {
         index++) {
       Entry entry = stored.entry(index);
       if (entry.kind() == EntryKind.DATA) {
-        add(records, StoredBatches.read(entry.payload()));
+        addEntry(records, StoredBatches.read(entry.payload()), stored);
       }
     }
+    // Trimmed releases stay in the log for a while, without their staged entries.
+    RunningBroker running = broker.running();
+    GroupView view = running == null ? null : running.node().view(groupId);
+    records.removeIf(record -> view != null && record.offset() < view.logStartOffset());
     return records;
+  }
+
+  /** Follows a release to its staged entries. Those of a trimmed release may be gone. */
+  private static void addEntry(List<Seen> records, StoredBatches.Stored batch, StoredGroup stored) {
+    if (!batch.transaction().isRelease()) {
+      add(records, batch);
+      return;
+    }
+    long offset = batch.firstOffset();
+    for (DecisionPart part : batch.transaction().release().getPartsList()) {
+      for (StagedRange range : part.getRangesList()) {
+        List<Seen> staged = new ArrayList<>();
+        if (stored.holds(range.getIndex())) {
+          add(staged, StoredBatches.read(stored.entry(range.getIndex()).payload()));
+        }
+        for (int i = 0;
+            i < Math.min(range.getRecordCount(), staged.size() - range.getFirstRecord());
+            i++) {
+          records.add(new Seen(offset + i, staged.get(range.getFirstRecord() + i).value()));
+        }
+        offset += range.getRecordCount();
+      }
+    }
   }
 
   private static void add(List<Seen> records, StoredBatches.Stored batch) {

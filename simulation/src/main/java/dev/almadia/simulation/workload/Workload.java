@@ -7,6 +7,7 @@ import dev.almadia.simulation.kernel.SimRandom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,7 @@ public final class Workload {
   private final List<WorkloadClient> clients = new ArrayList<>();
   private final List<GroupSpec> groups = new ArrayList<>();
   private @Nullable ClusterAdminClient orders;
+  private @Nullable TransactionWorkload transactions;
 
   /** Clients of a simulated cluster that have not begun. */
   public Workload(SimCluster cluster, WorkloadOptions options) {
@@ -167,6 +169,12 @@ public final class Workload {
     clients.forEach(WorkloadClient::start);
   }
 
+  /** Adds transactional clients to a simulated cluster without faults, and starts them. */
+  public void startTransactions(TransactionOptions wanted) {
+    transactions =
+        TransactionWorkload.start(Objects.requireNonNull(cluster), wanted, this::newCaller);
+  }
+
   /**
    * Creates the topics before starting the other clients, for environments where only the creation
    * response identifies a topic.
@@ -267,6 +275,9 @@ public final class Workload {
       broken("G12", "every call ends", "after " + IDLE_MILLIS_MAX + " ms a client still waits");
       return history();
     }
+    if (transactions != null && !transactions.settle(healthy)) {
+      return history();
+    }
     List<KnownTopic> topics = world.topics().open();
     if (!drainGroups(topics, healthy, readMillisMax)) {
       return history();
@@ -292,7 +303,11 @@ public final class Workload {
     if (cluster != null) {
       new ReplicaLogs(world, cluster).note(topics, healthy);
     }
-    return history();
+    History history = history();
+    if (transactions != null) {
+      transactions.checkLogsAreFreed();
+    }
+    return history;
   }
 
   private boolean drainGroups(List<KnownTopic> topics, List<Integer> healthy, long millisMax) {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs new random seeds in every build, within a time limit.
@@ -23,11 +23,13 @@ class FreshSeedsTest {
   private static final int TRACE_LINES = 40;
 
   @ParameterizedTest
-  @ValueSource(strings = {RunSpec.MIX, "members"})
-  void noPromiseIsBrokenInFreshSeeds(String scenario) throws InterruptedException {
+  @CsvSource({RunSpec.MIX + ", 0.5", "members, 0.5", "transactions, 0.2"})
+  void noPromiseIsBrokenInFreshSeeds(String scenario, String minutesDefault)
+      throws InterruptedException {
     long base = Long.getLong("almadia.fresh.base", SeedRange.freshBase());
     long count = Long.getLong("almadia.fresh.count", 300);
-    double minutes = Double.parseDouble(System.getProperty("almadia.fresh.minutes", "0.5"));
+    double minutes =
+        Double.parseDouble(System.getProperty("almadia.fresh.minutes", minutesDefault));
     SearchSpec spec =
         SearchSpec.of(
                 new SeedRange(base, base + count - 1), RunSpec.of(base).withScenario(scenario))

@@ -56,6 +56,7 @@ class ReportTest {
         new Totals(
             10_000,
             500,
+            4_900,
             2,
             List.of(50L, 150L),
             123_456_789,

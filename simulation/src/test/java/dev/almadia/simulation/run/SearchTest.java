@@ -114,7 +114,8 @@ class SearchTest {
               result.faults(),
               result.operations(),
               result.plan(),
-              List.of());
+              List.of(),
+              true);
         };
     SearchResult result = search(unsteady, seeds(1, 50).withJobs(1));
     assertThat(result.hasViolation()).isFalse();
@@ -246,6 +247,7 @@ class SearchTest {
         result.faults(),
         operations,
         result.plan(),
-        result.lastLines());
+        result.lastLines(),
+        true);
   }
 }

@@ -37,7 +37,17 @@ class ShrinkerTest {
       // Without the fault that counts, another promise breaks.
       Violation violation = new Violation("G1", isBroken ? rule : "another rule", "text", 5);
       return new RunResult(
-          spec.seed(), "", violation, 1, 1, 1, new TreeMap<>(), new TreeMap<>(), plan, List.of());
+          spec.seed(),
+          "",
+          violation,
+          1,
+          1,
+          1,
+          new TreeMap<>(),
+          new TreeMap<>(),
+          plan,
+          List.of(),
+          true);
     };
   }
 

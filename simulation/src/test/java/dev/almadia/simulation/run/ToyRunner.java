@@ -95,6 +95,7 @@ final class ToyRunner implements SeedRunner {
         faults,
         operations,
         plan,
-        spec.keepsTrace() ? trace : List.of());
+        spec.keepsTrace() ? trace : List.of(),
+        true);
   }
 }

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /** All kinds of fault. */
 public final class FaultKinds {
-  private static final List<FaultKind> ALL =
+  private static final List<FaultKind> GENERAL =
       Stream.of(
               ProcessFaults.all(),
               MachineFaults.all(),
@@ -20,7 +20,15 @@ public final class FaultKinds {
           .flatMap(List::stream)
           .toList();
 
+  private static final List<FaultKind> ALL =
+      Stream.concat(GENERAL.stream(), TransactionFaults.all().stream()).toList();
+
   private FaultKinds() {}
+
+  /** All but those that need transactional clients. */
+  public static List<FaultKind> general() {
+    return GENERAL;
+  }
 
   /** All, in the order in which people should read them. */
   public static List<FaultKind> all() {

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.fault.kinds;
+
+import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.server.RunningBroker;
+import dev.almadia.internal.v1.DecisionServiceGrpc;
+import dev.almadia.simulation.cluster.SimBroker;
+import dev.almadia.simulation.fault.ActiveFault;
+import dev.almadia.simulation.fault.Fault;
+import dev.almadia.simulation.fault.FaultKind;
+import dev.almadia.simulation.fault.FaultShape;
+import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.v1.TransactionServiceGrpc;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.IntConsumer;
+
+/** Faults that aim at transactions. They have no effect without transactional clients. */
+final class TransactionFaults {
+  private static final long LATE_MILLIS_MAX = 6_000;
+  private static final long VERY_LATE_MILLIS_MAX = 150_000;
+
+  private TransactionFaults() {}
+
+  static List<FaultKind> all() {
+    return List.of(
+        Kind.of(
+                "crash-decider",
+                "a coordinator's leader is killed right after a decision",
+                (random, shape) ->
+                    Fault.of(
+                        "kill a leader after a decision",
+                        active -> awaitDecision(active, deciders(active).keySet(), active::kill)))
+            .lasting(500, 6_000)
+            .that(Kind.Trait.RESTARTS_BROKERS),
+        Kind.of(
+                "pause-decider",
+                "a coordinator's leader is paused right after a decision",
+                (random, shape) ->
+                    Fault.of(
+                        "pause a leader after a decision",
+                        active -> awaitDecision(active, deciders(active).keySet(), active::pause)))
+            .lasting(2_000, 8_000),
+        Kind.of(
+                "late-call",
+                "calls about transactions fail, and arrive seconds or minutes later",
+                TransactionFaults::lateCalls)
+            .lasting(500, 5_000));
+  }
+
+  private static void awaitDecision(ActiveFault active, Set<String> earlier, IntConsumer strike) {
+    Map<String, Integer> fresh = deciders(active);
+    fresh.keySet().removeAll(earlier);
+    if (fresh.isEmpty()) {
+      active.later(1, () -> awaitDecision(active, earlier, strike));
+    } else {
+      strike.accept(fresh.values().iterator().next());
+    }
+  }
+
+  /** The undelivered transactions, each with the broker that leads its coordinator. */
+  private static Map<String, Integer> deciders(ActiveFault active) {
+    Map<String, Integer> deciders = new TreeMap<>();
+    for (SimBroker broker : active.cluster().brokers()) {
+      RunningBroker running = broker.running();
+      if (running == null) {
+        continue;
+      }
+      for (long groupId : LeaderReads.ledGroups(running)) {
+        if (running.machineOf(groupId) instanceof GroupMachine machine) {
+          machine
+              .transactions()
+              .undelivered()
+              .forEach(part -> deciders.put(part.getId(), broker.id()));
+        }
+      }
+    }
+    return deciders;
+  }
+
+  private static Fault lateCalls(SimRandom random, FaultShape shape) {
+    long millisMax = random.chance(0.02) ? VERY_LATE_MILLIS_MAX : LATE_MILLIS_MAX;
+    return Fault.of(
+        "calls come up to " + millisMax + " ms late",
+        active ->
+            active.holdCalls(
+                method ->
+                    isAboutTransactions(method) && active.random().chance(0.3)
+                        ? active.random().between(1, millisMax)
+                        : 0));
+  }
+
+  private static boolean isAboutTransactions(String method) {
+    return method.startsWith(TransactionServiceGrpc.SERVICE_NAME)
+        || method.startsWith(DecisionServiceGrpc.SERVICE_NAME);
+  }
+}

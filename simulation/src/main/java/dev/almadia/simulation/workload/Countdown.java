@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.workload;
+
+/** Runs a step when several parallel calls have ended. */
+final class Countdown {
+  private final Runnable done;
+  private int left = 1;
+
+  Countdown(Runnable done) {
+    this.done = done;
+  }
+
+  /** Adds a call, and returns what it must run at its end. */
+  Runnable add() {
+    left++;
+    return this::ended;
+  }
+
+  /** No more calls are added. */
+  void start() {
+    ended();
+  }
+
+  private void ended() {
+    if (--left == 0) {
+      done.run();
+    }
+  }
+}

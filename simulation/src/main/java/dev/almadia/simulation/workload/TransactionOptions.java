@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.workload;
+
+import dev.almadia.simulation.kernel.SimRandom;
+import java.util.List;
+
+/**
+ * The transactional clients of a run. The seed draws their roles.
+ *
+ * @param coordinators how many are created beforehand; 0 leaves the default to the first call
+ * @param pairs pairs of clients; the two of a pair have the same role
+ * @param members members of the exactly-once pipeline
+ * @param pauseMillis mean pause of a client between two transactions
+ * @param trims whether logs are trimmed
+ * @param deletesGroup whether a consumer group is deleted during the run
+ */
+public record TransactionOptions(
+    int coordinators,
+    int pairs,
+    int members,
+    long pauseMillis,
+    boolean trims,
+    boolean deletesGroup) {
+  /** Draws the options. Few coordinators cost less, and more transactions meet in each. */
+  public static TransactionOptions draw(SimRandom random) {
+    int members = random.pick(List.of(0, 0, 0, 1, 2, 3));
+    return new TransactionOptions(
+        random.chance(0.03) ? 0 : random.between(1, 2),
+        members > 1 ? 1 : 2,
+        members,
+        random.pick(List.of(200L, 400L, 400L)),
+        random.chance(0.7),
+        random.chance(0.15));
+  }
+
+  /** Draws the light load of plain clients that runs beside the transactions. */
+  public static WorkloadOptions plainLoad(SimRandom random, long millis) {
+    return new WorkloadOptions(
+        1,
+        2,
+        random.pick(List.of(1, 3, 3)),
+        0,
+        random.chance(0.5),
+        new WorkloadOptions.Clients(1, random.between(0, 1), 1, random.between(0, 1), 1),
+        120,
+        millis,
+        0,
+        0,
+        Resenders.NONE,
+        Consumers.NONE,
+        0);
+  }
+
+  /** How many clients there are, including the auditor. */
+  public int clientCount() {
+    return 1 + 2 * pairs + members;
+  }
+}
