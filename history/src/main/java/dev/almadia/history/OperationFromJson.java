@@ -63,7 +63,8 @@ final class OperationFromJson {
             items(
                 "steps",
                 item ->
-                    new Transaction.Step(item.partition, item.number("from"), item.number("to")))),
+                    new Transaction.Step(item.partition, item.number("from"), item.number("to"))),
+            text("after")),
         new Transaction.Answer(
             Transaction.Verdict.valueOf(text("verdict")),
             items(

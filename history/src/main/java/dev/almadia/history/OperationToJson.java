@@ -130,6 +130,7 @@ final class OperationToJson {
     line.addProperty("decider", identity.decider());
     line.addProperty("owner", identity.owner());
     line.addProperty("epoch", identity.epoch());
+    line.addProperty("after", transaction.content().after());
     line.addProperty("verdict", transaction.answer().verdict().name());
     for (Transaction.Part part : transaction.content().parts()) {
       addItem(line, "parts", part.partition())

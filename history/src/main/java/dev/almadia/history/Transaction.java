@@ -72,10 +72,19 @@ public record Transaction(Call call, Kind kind, Identity identity, Content conte
   /** The range of a source that a transaction processed; {@code toOffset} is exclusive. */
   public record Step(PartitionId source, long fromOffset, long toOffset) {}
 
-  /** Records and positions that count together. A partition has at most one part. */
-  public record Content(List<Part> parts, List<Step> steps) {
+  /**
+   * Records and positions that count together. A partition has at most one part.
+   *
+   * @param after the id of a transaction that must be committed first; else empty
+   */
+  public record Content(List<Part> parts, List<Step> steps, String after) {
     /** No records and no positions. */
     public static final Content NONE = new Content(List.of(), List.of());
+
+    /** The content of a transaction that follows no other. */
+    public Content(List<Part> parts, List<Step> steps) {
+      this(parts, steps, "");
+    }
 
     /** Copies the lists. */
     public Content {

@@ -79,7 +79,8 @@ class HistoryFileTest {
                 new Transaction.Identity("a1", 16, "app", 2),
                 new Transaction.Content(
                     List.of(new Transaction.Part(PARTITION, VALUES)),
-                    List.of(new Transaction.Step(Transaction.OUTSIDE, 3, 5))))
+                    List.of(new Transaction.Step(Transaction.OUTSIDE, 3, 5)),
+                    "a0"))
             .answered(
                 new Transaction.Answer(
                     Transaction.Verdict.COMMITTED,

@@ -71,6 +71,8 @@ public enum Rule {
   NOT_READABLE("answered and not readable", "G9"),
   /** A partition does not have the order of the deciding log. */
   WRONG_ORDER("wrong order", "G9"),
+  /** A transaction is committed, but the one that it was to follow is not. */
+  BROKEN_CHAIN("broken chain", "G9"),
   /** Records were lost to a reader that was not told, or told a wrong number. */
   SILENT_JUMP("silent jump", "G10"),
   /** A value is corrupt. */

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Indexes the transactions of a history. Filled by {@link Evidence}, then read-only. */
 final class TransactionIndex {
@@ -82,5 +83,10 @@ final class TransactionIndex {
   /** The time from which an owner's positions may be deleted; else {@link Call#NEVER}. */
   long forgottenNanos(String owner) {
     return forgottenNanos.getOrDefault(owner, Call.NEVER);
+  }
+
+  /** The transaction that this one was to follow; null if there is none. */
+  @Nullable TransactionEvidence predecessorOf(TransactionEvidence transaction) {
+    return transactions.get(transaction.content().after());
   }
 }

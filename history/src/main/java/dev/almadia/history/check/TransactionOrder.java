@@ -32,7 +32,27 @@ final class TransactionOrder implements Checker {
       }
     }
     lanes.forEach((lane, order) -> checkRealTime(lane, order.values(), findings));
-    checkAcyclic(lanes.values(), findings);
+    List<List<TransactionEvidence>> orders = checkChains(evidence.transactions(), findings);
+    lanes.values().forEach(order -> orders.add(List.copyOf(order.values())));
+    checkAcyclic(orders, findings);
+  }
+
+  /** Returns the pairs whose order a committed transaction has asked for. */
+  private static List<List<TransactionEvidence>> checkChains(
+      TransactionIndex index, Findings findings) {
+    List<List<TransactionEvidence>> pairs = new ArrayList<>();
+    for (TransactionEvidence next : index.all()) {
+      TransactionEvidence first = index.predecessorOf(next);
+      if (first == null || next.committed == null) {
+        continue;
+      }
+      if (first.aborted != null || first.requestedNanos() > next.committedNanos()) {
+        findings.add(Rule.BROKEN_CHAIN, next + " was committed without " + first, next.commitId());
+      } else {
+        pairs.add(List.of(first, next));
+      }
+    }
+    return pairs;
   }
 
   private static void checkRealTime(
@@ -52,12 +72,10 @@ final class TransactionOrder implements Checker {
   }
 
   /** Sorts topologically. A transaction that remains is in a cycle or behind one. */
-  private static void checkAcyclic(
-      Collection<SortedMap<Long, TransactionEvidence>> orders, Findings findings) {
+  private static void checkAcyclic(List<List<TransactionEvidence>> orders, Findings findings) {
     Map<TransactionEvidence, List<TransactionEvidence>> successors = new LinkedHashMap<>();
     Map<TransactionEvidence, Integer> waiting = new LinkedHashMap<>();
-    for (SortedMap<Long, TransactionEvidence> order : orders) {
-      List<TransactionEvidence> all = List.copyOf(order.values());
+    for (List<TransactionEvidence> all : orders) {
       for (int i = 1; i < all.size(); i++) {
         successors.computeIfAbsent(all.get(i - 1), first -> new ArrayList<>()).add(all.get(i));
         waiting.merge(all.get(i), 1, Integer::sum);

@@ -36,7 +36,7 @@ final class TransactionCases {
   private TransactionCases() {}
 
   static Stream<Case> all() {
-    return Stream.of(torn(), sightings(), answers(), order(), positions(), fences())
+    return Stream.of(torn(), sightings(), answers(), order(), positions(), fences(), chains())
         .flatMap(stream -> stream);
   }
 
@@ -187,6 +187,22 @@ final class TransactionCases {
             first(PAIR, UNKNOWN)
                 .transaction(Kind.RESUME, next, Content.NONE)
                 .decides("a", PAIR, COMMITTED)));
+  }
+
+  private static Stream<Case> chains() {
+    Rule rule = Rule.BROKEN_CHAIN;
+    Content next = new Content(OTHER.parts(), List.of(), "a");
+    return Stream.of(
+        bad(rule, "after an aborted one", first(BOTH, ABORTED).decides("b", next, COMMITTED)),
+        bad(rule, "after an open one", staged().decides("b", next, COMMITTED)),
+        bad(
+            Rule.WRONG_ORDER,
+            "against the chain",
+            first(BOTH, UNKNOWN).decides("b", next, COMMITTED).end(log(3, 1))),
+        ok(
+            rule,
+            "after one in doubt",
+            first(BOTH, UNKNOWN).decides("b", next, COMMITTED).end(log(1, 3))));
   }
 
   private static HistoryBuilder staged() {

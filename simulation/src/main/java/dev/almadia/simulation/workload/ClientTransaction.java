@@ -103,6 +103,12 @@ final class ClientTransaction {
             caller, handle.isEmpty() ? "" : identity.transactionId(), topic, partition, amount));
   }
 
+  /** Makes this transaction commit after another one, and write to the same partitions. */
+  void follow(ClientTransaction first) {
+    request.setAfter(first.handle);
+    first.writes.forEach(other -> write(other.topic, other.partition, 0));
+  }
+
   void covers(Step step) {
     steps.add(step);
   }
@@ -113,7 +119,7 @@ final class ClientTransaction {
     stageMissing(
         STAGE_ROUNDS_MAX,
         () -> {
-          Collections.rotate(writes, caller.random().below(writes.size()));
+          Collections.rotate(writes, caller.random().between(0, writes.size()));
           if (leavesOneOut) {
             writes.remove(0);
           }
@@ -168,7 +174,10 @@ final class ClientTransaction {
   }
 
   private Content content() {
-    return new Content(StagedWrite.partsOf(writes), steps);
+    return new Content(
+        StagedWrite.partsOf(writes),
+        steps,
+        request.getAfter().isEmpty() ? "" : identityOf(request.getAfter()).transactionId());
   }
 
   /** Records that a commit is sent. */

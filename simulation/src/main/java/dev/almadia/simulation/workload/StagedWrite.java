@@ -42,7 +42,7 @@ final class StagedWrite {
   private static final int RECORDS_MAX = 3;
 
   final KnownTopic topic;
-  private final int partition;
+  final int partition;
   private final Map<Value, PartitionId> values = new LinkedHashMap<>();
   private final RecordBatch batch;
   private List<ByteString> receipts = List.of();

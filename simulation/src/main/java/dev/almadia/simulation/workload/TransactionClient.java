@@ -268,8 +268,29 @@ final class TransactionClient {
         commit.run();
         commit(transaction, COMMITS_MAX);
       }
+      case 7, 8 -> chain(transaction);
       default -> commit(transaction, random.between(1, COMMITS_MAX));
     }
+  }
+
+  /** Sends two chained commits at nearly the same time. Sometimes it aborts the first instead. */
+  private void chain(ClientTransaction first) {
+    caller.begin(
+        BeginTransactionRequest.newBuilder().setLike(first.request().getTransaction()),
+        begun -> {
+          ClientTransaction second =
+              new ClientTransaction(caller, "chained", begun.getTransaction());
+          second.follow(first);
+          second.stage(
+              false,
+              () -> {
+                Consumer<Runnable> end = random.chance(0.2) ? first::abort : first::commit;
+                caller.later(random.pick(List.of(0, 0, 5, 100)), () -> end.accept(() -> {}));
+                caller.later(random.below(2), () -> commit(second, 2));
+              },
+              this::failed);
+        },
+        this::failed);
   }
 
   /** Goes on as after a restart, while a call of the old instance is still to come. */
