@@ -14,12 +14,15 @@ import socket
 import subprocess
 import time
 import urllib.request
+from typing import Callable, TypeVar
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
 ALMADIA = os.environ.get("ALMADIA", str(TOP / "almadia"))
 
 # Starting a JVM to look at the cluster must not slow down what is looked at.
 BEHIND = ("nice", "-n", "5")
+
+T = TypeVar("T")
 
 
 class Failed(Exception):
@@ -29,6 +32,15 @@ class Failed(Exception):
 def demand(condition, message):
     if not condition:
         raise Failed(message)
+
+
+def wait_until(probe: Callable[[], T], condition: str, seconds: float = 120) -> T:
+    """Returns the first result of the probe that is true."""
+    end = time.monotonic() + seconds
+    while not (result := probe()):
+        demand(time.monotonic() < end, f"not true after {seconds} s: {condition}")
+        time.sleep(0.2)
+    return result
 
 
 def free_ports(count):
@@ -66,6 +78,8 @@ class Cluster:
         self.helpers = []
         # Brokers that run another build than ALMADIA.
         self.commands = {}
+        # Ports of relays through which brokers reach each other, if there are any.
+        self.relayed = {}
 
     def add(self, *brokers):
         """Makes more brokers known, which will join the cluster; start() starts them."""
@@ -77,6 +91,9 @@ class Cluster:
     def endpoint(self, broker):
         return f"127.0.0.1:{self.public[broker]}"
 
+    def peer_endpoint(self, broker):
+        return f"127.0.0.1:{self.relayed.get(broker, self.internal[broker])}"
+
     def servers(self):
         return ",".join(self.endpoint(b) for b in self.ids)
 
@@ -86,14 +103,15 @@ class Cluster:
             self.processes[b] = subprocess.Popen(
                 [self.commands.get(b, ALMADIA), "server", "--broker-id", str(b), "--data", str(self.directory / f"data-{b}"),
                  "--listen", self.endpoint(b), "--internal-listen", f"127.0.0.1:{self.internal[b]}",
+                 "--internal-advertise", self.peer_endpoint(b),
                  "--http-listen", f"127.0.0.1:{self.http[b]}", *self.peers_flag(b), *self.flags],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environment)
             log.close()
 
     def peers_flag(self, broker):
         if broker in self.initial:
-            return "--initial-brokers", ",".join(f"{b}=127.0.0.1:{self.internal[b]}" for b in self.initial)
-        return "--join", ",".join(f"127.0.0.1:{self.internal[b]}" for b in self.initial)
+            return "--initial-brokers", ",".join(f"{b}={self.peer_endpoint(b)}" for b in self.initial)
+        return "--join", ",".join(self.peer_endpoint(b) for b in self.initial)
 
     def send(self, broker, number):
         os.kill(self.processes[broker].pid, number)

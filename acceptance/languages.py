@@ -54,6 +54,6 @@ def node_environment():
 
 
 def class_path():
-    """What the command was built with, Micrometer included."""
+    """What the command was built with, Micrometer included. ALMADIA_CLASS_PATH names that of another build."""
     tool("java", "a JDK 17 or newer")
-    return f"{TOP / 'cli/target/classes'}:{(TOP / 'cli/target/class-path').read_text().strip()}"
+    return os.environ.get("ALMADIA_CLASS_PATH") or f"{TOP / 'cli/target/classes'}:{(TOP / 'cli/target/class-path').read_text().strip()}"
