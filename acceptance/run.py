@@ -18,6 +18,7 @@
   acceptance/run.py idempotence-cost [--rounds 5]   throughput with and without numbered records
   acceptance/run.py retention [--minutes 10] [--limit 1GiB]   space comes back while a topic is written at full speed
   acceptance/run.py groups [--minutes 10]           a consumer group in three languages while members and brokers die
+  acceptance/run.py transactions [--minutes 10]     a bank and an exactly-once pipeline under kills, pauses and cuts
   acceptance/run.py slow-consumer                   a record that takes a minute
   acceptance/run.py many-groups                     1,000 groups commit once a second
   acceptance/run.py flood [--rounds 5]              what one connection that floods costs 199 others
@@ -46,6 +47,7 @@ from idempotent import idempotence_cost, idempotent
 from locales import locales
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
 from retention import retention
+from transactions import transactions
 from upgrade import upgrade
 from wire_encodings import encodings
 
@@ -310,7 +312,7 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "catch-up": catch
              "failover": failover, "throughput": throughput, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders,
              "idempotent": idempotent, "idempotence-cost": idempotence_cost, "retention": retention, "groups": groups, "slow-consumer": slow_consumer,
-             "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales}
+             "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales, "transactions": transactions}
 
 
 def main():
@@ -326,9 +328,9 @@ def main():
     parser.add_argument("--gib", type=float, default=1)
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")
     parser.add_argument("--write-rate", type=int, default=5_000, help="records/s of the idempotent producers together")
-    parser.add_argument("--seed", type=int, help="of the faults under the idempotent producers")
+    parser.add_argument("--seed", type=int, help="of the faults in idempotent and transactions")
     parser.add_argument("--rounds", type=int, default=5, help="of idempotence-cost and flood")
-    parser.add_argument("--minutes", type=float, default=10, help="of full speed in retention, of load in groups")
+    parser.add_argument("--minutes", type=float, default=10, help="of full speed in retention, of load in groups, of faults in transactions")
     parser.add_argument("--limit", default="1GiB", help="retention.bytes of the topic in retention")
     parser.add_argument("--keep", action="store_true", help="keep the data directories and logs")
     args = parser.parse_args()
