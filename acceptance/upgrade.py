@@ -11,8 +11,11 @@ import time
 from cluster import ALMADIA, TOP, Cluster, demand
 from membership import BEFORE, TOPIC, WARM, demand_no_failure, figures, make_topic, met_nobody, verify_equal
 from steady import Steady, show
+from transaction_history import COMMITTED, Record, decode
+from transactions import Clients
 
 RELEASED_COMMIT = "1e35a57"
+LEDGER = "ledger"
 
 
 def released_command() -> str:
@@ -60,10 +63,27 @@ def demand_read(cluster: Cluster, path: pathlib.Path, seconds: float = 60) -> in
         time.sleep(0.5)
 
 
-def finish(cluster: Cluster, broker: int, released: str) -> None:
-    """Ends the upgrade. A released broker is refused from then on, says why, and its data serve the new version again."""
+def finish(cluster: Cluster, clients: Clients) -> list[Record]:
+    """Ends the upgrade. Every broker refuses transactions before that, and commits them right after it. Returns their records."""
     demand(cluster.json("cluster", "upgrade", "status").get("availableLevel") == 1, "no upgrade is under way")
+    verdicts = [outcome.verdict for outcome in decode(clients.run("attempt", LEDGER).splitlines()).outcomes]
+    demand(set(verdicts) == {"FEATURE_NOT_ENABLED"}, f"transactions before the end of the upgrade: {verdicts}")
     cluster.cli("cluster", "upgrade", "finish", "--yes")
+    outcomes = decode(clients.run("attempt", LEDGER).splitlines()).outcomes
+    verdicts = [outcome.verdict for outcome in outcomes]
+    demand(verdicts == [COMMITTED, "TRANSACTION_OVER", COMMITTED] * len(cluster.ids), f"transactions after the upgrade: {verdicts}")
+    return [record for outcome in outcomes if outcome.verdict == COMMITTED for record in outcome.records]
+
+
+def demand_released_client_reads(cluster: Cluster, released: str, committed: list[Record]) -> None:
+    """The released client reads the committed records, and none of the aborted ones."""
+    read = subprocess.run([released, "consume", LEDGER, "--offset", "start", "--until-end", "-f", "%p %k %v\\n", "--server",
+                           cluster.servers()], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, timeout=120, check=True).stdout
+    demand(sorted(read.splitlines()) == sorted(f"{r.partition} {r.key} {r.value}" for r in committed), f"the released client read:\n{read}")
+
+
+def demand_released_broker_refused(cluster: Cluster, broker: int, released: str) -> None:
+    """After the upgrade a released broker is refused and says why. Its data serve the new version again."""
     cluster.terminate(broker)
     cluster.commands[broker] = released
     log = cluster.directory / f"broker-{broker}.log"
@@ -81,11 +101,12 @@ def finish(cluster: Cluster, broker: int, released: str) -> None:
 
 
 def upgrade(cluster: Cluster, args: argparse.Namespace) -> str:
-    released = released_command()
+    released, clients = released_command(), Clients(cluster)
     cluster.commands = {b: released for b in cluster.ids}
     cluster.start()
     cluster.wait_ready()
     make_topic(cluster, args.partitions)
+    make_topic(cluster, 2, LEDGER)
     got = cluster.directory / "group.txt"
     with open(got, "wb") as out, open(cluster.directory / "group.err", "wb") as err:
         member = subprocess.Popen([released, "consume", "-g", "upgrade", TOPIC, "--server", cluster.servers(), "-f", "%p %o\\n"],
@@ -108,8 +129,12 @@ def upgrade(cluster: Cluster, args: argparse.Namespace) -> str:
     show(report)
     demand_no_failure(report, lambda f: any(met_nobody(f, *times) for times in down[f["where"]]))
     again = demand_read(cluster, got)
-    finish(cluster, cluster.ids[-1], released)
+    committed = finish(cluster, clients)
+    demand_released_broker_refused(cluster, cluster.ids[-1], released)
+    demand_released_client_reads(cluster, released, committed)
+    verify_equal(cluster, LEDGER)
     verify_equal(cluster, TOPIC)
     return (f"{len(steps)} restarts from {RELEASED_COMMIT} to today's version, one back and forth, {args.partitions} partitions "
             f"at {args.rate}/s; {figures(report)}; a group of the released version got every record, {again} of them again; "
-            "after the end of the upgrade a released broker was refused; logs equal")
+            "transactions were refused before the end of the upgrade and committed right after it; "
+            f"the released client read their {len(committed)} records; a released broker was refused; logs equal")
