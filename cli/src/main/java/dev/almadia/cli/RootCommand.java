@@ -18,6 +18,7 @@ import dev.almadia.cli.produce.ProduceCommand;
 import dev.almadia.cli.produce.ProducersCommand;
 import dev.almadia.cli.server.ServerCommand;
 import dev.almadia.cli.topics.TopicsCommand;
+import dev.almadia.cli.transactions.TransactionsCommand;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -66,6 +67,7 @@ final class RootCommand {
             PartitionsCommand.class,
             ProducersCommand.class,
             GroupsCommand.class,
+            TransactionsCommand.class,
             ClusterCommand.class,
             BrokersCommand.class,
             OperationsCommand.class,

@@ -68,6 +68,11 @@ public final class AlmadiaClient implements AutoCloseable {
     return new Admin(brokers, calls, timeout);
   }
 
+  /** Returns the API for inspecting and aborting transactions. */
+  public TransactionAdmin transactions() {
+    return new TransactionAdmin(calls, timeout);
+  }
+
   /** Returns the API for single fetches. */
   public Reader reader() {
     return new Reader(calls, timeout);

@@ -4,6 +4,7 @@ package dev.almadia.cli.groups;
 import com.google.protobuf.util.Timestamps;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
+import dev.almadia.v1.DeliveryMode;
 import dev.almadia.v1.Group;
 import dev.almadia.v1.GroupLag;
 import dev.almadia.v1.GroupMember;
@@ -16,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -36,6 +38,22 @@ final class GroupTables {
 
   private static String orDash(String text) {
     return text.isEmpty() ? "-" : text;
+  }
+
+  /** Says how many members commit in transactions; empty if none does. */
+  static Optional<String> delivery(Group group) {
+    long members =
+        group.getMembersList().stream()
+            .filter(member -> member.getDelivery() == DeliveryMode.DELIVERY_MODE_EXACTLY_ONCE)
+            .count();
+    return members == 0
+        ? Optional.empty()
+        : Optional.of(
+            "exactly once ("
+                + members
+                + " of "
+                + Units.count(group.getMembersCount(), "member")
+                + ")");
   }
 
   /** Who is in the group. */

@@ -139,6 +139,7 @@ public final class GroupsCommand {
               .row("coordinator", "broker " + found.getCoordinatorBrokerId())
               .row("created", Timestamps.toString(found.getCreateTime()))
               .row("behind", Units.records(sum.records) + ", " + Units.bytes(sum.bytes));
+      GroupTables.delivery(found).ifPresent(delivery -> table.row("delivery", delivery));
       if (found.hasPausedUntil()) {
         table.row("paused until", Timestamps.toString(found.getPausedUntil()));
       }

@@ -41,7 +41,8 @@ public final class JsonRecords implements RecordInput {
           "recordIdBase64",
           "partition",
           "topic",
-          "offset");
+          "offset",
+          "transactionId");
 
   private static final String BASE64 = "Base64";
 
@@ -191,7 +192,7 @@ public final class JsonRecords implements RecordInput {
         case "headers" -> headers();
         case "timestamp" -> record.setTimestampMs(timestamp());
         case "partition" -> partition = partition();
-        case "topic" -> json.skipValue();
+        case "topic", "transactionId" -> json.skipValue();
         case "offset" -> {
           isCopy = true;
           json.skipValue();

@@ -11,6 +11,7 @@ import dev.almadia.v1.BrokerLoad;
 import dev.almadia.v1.BrokerState;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetServerInfoResponse;
+import dev.almadia.v1.ListTransactionsResponse;
 import dev.almadia.v1.Operation;
 import dev.almadia.v1.Severity;
 import java.util.ArrayList;
@@ -67,6 +68,9 @@ final class DoctorChecks {
     check("partitions", Optional.of(facts.cluster().getPartitions() + " partitions"));
     check("leaders", ifTold(facts.balancing(), this::leadersNote));
     check("operations", ifTold(facts.running(), this::operationsNote));
+    if (facts.hasTransactions()) {
+      check("transactions", ifTold(facts.transactions(), this::transactionsNote));
+    }
     check("settings", Optional.of("as reported by the brokers"));
     return new DoctorReport(checks, all, brokers.size(), facts.cluster().getPartitions());
   }
@@ -401,5 +405,15 @@ final class DoctorChecks {
             + ": "
             + first.getMessage(),
         first.getHint());
+  }
+
+  private String transactionsNote(DoctorFacts.Transactions transactions) {
+    ListTransactionsResponse listed = transactions.listed();
+    TransactionFindings findings =
+        new TransactionFindings(transactions.nowMs(), facts.health().getFindingsList());
+    listed.getTransactionsList().forEach(one -> findings.of(one).ifPresent(current::add));
+    return listed.getTransactionsCount()
+        + " in progress"
+        + (listed.getUnreachableBrokerIdsCount() == 0 ? "" : " on the brokers that answer");
   }
 }

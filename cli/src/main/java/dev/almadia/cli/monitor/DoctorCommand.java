@@ -25,7 +25,8 @@ import picocli.CommandLine.Option;
     name = "doctor",
     description = {
       "Check the cluster from this machine: brokers and their connections, versions,"
-          + " clocks, disks, zones, metadata, partitions, leaders, operations, settings.",
+          + " clocks, disks, zones, metadata, partitions, leaders, operations, transactions,"
+          + " settings.",
       "Each finding has a code; 'almadia explain CODE' says what it means.",
       "Exit code 0 without findings, 10 with findings; with --format nagios 0, 1 or 2."
     },
@@ -101,7 +102,7 @@ public final class DoctorCommand implements Callable<Integer> {
   private DoctorReport report() throws InterruptedException {
     Duration timeout = global.timeoutOr(TIMEOUT_DEFAULT);
     try (AlmadiaClient client = global.connect(timeout)) {
-      DoctorReport report = new DoctorChecks(DoctorFacts.gather(client.admin(), timeout)).run();
+      DoctorReport report = new DoctorChecks(DoctorFacts.gather(client, timeout)).run();
       if (!report.findings().isEmpty()) {
         partitions = FindingsView.partitions(client.admin());
       }

@@ -2,6 +2,7 @@
 package dev.almadia.cli.monitor;
 
 import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.transactions.TransactionView;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
@@ -11,6 +12,7 @@ import dev.almadia.v1.Broker;
 import dev.almadia.v1.GetClusterHealthResponse;
 import dev.almadia.v1.GetClusterResponse;
 import dev.almadia.v1.GetServerInfoResponse;
+import dev.almadia.v1.ListTransactionsResponse;
 import dev.almadia.v1.Operation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param health the broker's health findings
  * @param balancing the balancing status; empty if unavailable
  * @param running running operations; empty if unavailable
+ * @param transactions unfinished transactions; empty if unavailable
  * @param probes the result of calling each broker directly
  */
 record DoctorFacts(
@@ -38,6 +41,7 @@ record DoctorFacts(
     GetClusterHealthResponse health,
     Optional<Balancing> balancing,
     Optional<List<Operation>> running,
+    Optional<Transactions> transactions,
     List<Probe> probes) {
   private static final int THREADS_MAX = 16;
 
@@ -45,6 +49,13 @@ record DoctorFacts(
   DoctorFacts {
     probes = List.copyOf(probes);
   }
+
+  /**
+   * The unfinished transactions.
+   *
+   * @param nowMs the time of the answering broker, just before it listed them
+   */
+  record Transactions(ListTransactionsResponse listed, long nowMs) {}
 
   /**
    * A broker asked itself, at its public address.
@@ -79,14 +90,34 @@ record DoctorFacts(
    * @param timeout for each broker
    * @throws AlmadiaException if no broker tells of the cluster
    */
-  static DoctorFacts gather(Admin admin, Duration timeout) throws InterruptedException {
+  static DoctorFacts gather(AlmadiaClient client, Duration timeout) throws InterruptedException {
+    Admin admin = client.admin();
     GetClusterResponse cluster = admin.cluster();
     return new DoctorFacts(
         cluster,
         admin.health(),
         ifTold(admin::balancing),
         ifTold(() -> admin.listOperations(true)),
+        transactions(client),
         probe(cluster.getBrokersList(), timeout));
+  }
+
+  private static Optional<Transactions> transactions(AlmadiaClient client) {
+    return ifTold(client.admin()::serverInfo)
+        .filter(DoctorFacts::hasTransactions)
+        .flatMap(
+            info ->
+                ifTold(() -> new Transactions(client.transactions().list(""), info.getTimeMs())));
+  }
+
+  /** Whether the cluster has the feature, even if it could not list its transactions. */
+  boolean hasTransactions() {
+    return transactions.isPresent()
+        || probes.stream().anyMatch(probe -> hasTransactions(probe.info()));
+  }
+
+  private static boolean hasTransactions(@Nullable GetServerInfoResponse info) {
+    return info != null && info.getFeaturesList().contains(TransactionView.FEATURE);
   }
 
   /** An older broker does not tell, and without a metadata leader nobody can. */

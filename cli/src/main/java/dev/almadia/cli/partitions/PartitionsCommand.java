@@ -12,11 +12,14 @@ import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
+import dev.almadia.cli.transactions.TransactionView;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.ListPartitionsResponse;
 import dev.almadia.v1.Partition;
 import dev.almadia.v1.ReplicaDigest;
 import dev.almadia.v1.ReplicaState;
+import dev.almadia.v1.TopicPartition;
 import dev.almadia.v1.VerifyPartitionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -97,7 +100,7 @@ public final class PartitionsCommand {
   /** Describes a partition. */
   @Command(
       name = "describe",
-      description = "Describe a partition and each of its replicas.",
+      description = "Describe a partition, its replicas, and the transactions staged in it.",
       footerHeading = "Examples:%n",
       footer = {"  almadia partitions describe orders 3", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -143,8 +146,27 @@ public final class PartitionsCommand {
               replica.getLagEntries(),
               Errors.oneLine(replica.getProblem()));
         }
-        new Output(console, global).one(found, table);
+        new Output(console, global)
+            .tree(Json.of(found), columns -> table.render(columns) + transactions(client, columns));
         return ExitCode.OK;
+      }
+    }
+
+    /** The replicas are shown even if the transactions cannot be listed. */
+    private String transactions(AlmadiaClient client, int columnsMax) {
+      try {
+        // Internal topics have no staged records.
+        if (topic.startsWith(".")
+            || !client.admin().serverInfo().getFeaturesList().contains(TransactionView.FEATURE)) {
+          return "";
+        }
+        return TransactionView.stagedIn(
+            TopicPartition.newBuilder().setTopic(topic).setPartition(partition).build(),
+            client.transactions().list(topic).getTransactionsList(),
+            columnsMax);
+      } catch (AlmadiaException e) {
+        console.say("almadia: transactions are not shown: " + Errors.oneLine(Errors.why(e)));
+        return "";
       }
     }
   }

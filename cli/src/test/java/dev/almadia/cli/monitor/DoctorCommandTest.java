@@ -20,9 +20,14 @@ import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthResponse;
 import dev.almadia.v1.GetClusterResponse;
 import dev.almadia.v1.GetServerInfoResponse;
+import dev.almadia.v1.ListTransactionsResponse;
 import dev.almadia.v1.Operation;
 import dev.almadia.v1.OperationState;
 import dev.almadia.v1.Severity;
+import dev.almadia.v1.StagedRecords;
+import dev.almadia.v1.TopicPartition;
+import dev.almadia.v1.TransactionInfo;
+import dev.almadia.v1.TransactionState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,12 +41,15 @@ import org.junit.jupiter.api.Timeout;
 /** Each check with what it must find and what it must not; forms and exit codes. */
 @Timeout(60)
 class DoctorCommandTest {
+  private static final long BEGIN_MS = 1_764_000_000_000L;
+
   private final Map<Integer, Broker> brokers = new TreeMap<>();
   private final Map<Integer, Probe> probes = new TreeMap<>();
   private final List<Finding> findings = new ArrayList<>();
   private Optional<Balancing> balancing =
       Optional.of(Balancing.newBuilder().setLeaderBalancing(true).build());
   private Optional<List<Operation>> running = Optional.of(List.of());
+  private Optional<DoctorFacts.Transactions> transactions = Optional.empty();
   private FakeCluster cluster;
   private Cli cli;
 
@@ -98,6 +106,7 @@ class DoctorCommandTest {
                 GetClusterHealthResponse.newBuilder().addAllFindings(findings).build(),
                 balancing,
                 running,
+                transactions,
                 new ArrayList<>(probes.values())))
         .run();
   }
@@ -275,7 +284,7 @@ class DoctorCommandTest {
 
   @Test
   void everyCodeIsExplained() throws Exception {
-    for (String type : List.of("DoctorChecks", "DoctorCommand")) {
+    for (String type : List.of("DoctorChecks", "DoctorCommand", "TransactionFindings")) {
       List<String> codes =
           ClassLiterals.textsOf("/dev/almadia/cli/monitor/" + type + ".class").stream()
               .filter(text -> text.matches("[A-Z]+(_[A-Z]+)+"))
@@ -343,5 +352,61 @@ class DoctorCommandTest {
     assertThat(sick.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
     assertThat(sick.out()).contains("NO_BROKER_ANSWERS").contains(cluster.address());
     assertThat(cli.run("doctor --timeout 300ms --format nagios").exitCode()).isEqualTo(2);
+  }
+
+  /** Lists one transaction in orders/3, whose timeout is 600 s. */
+  private void transaction(TransactionState state, long ageSeconds) {
+    TopicPartition partition =
+        TopicPartition.newBuilder().setTopic("orders").setPartition(3).build();
+    TransactionInfo.Builder one =
+        TransactionInfo.newBuilder()
+            .setTransactionId("t")
+            .setState(state)
+            .setBeginTimeMs(BEGIN_MS)
+            .setDeadlineMs(BEGIN_MS + 600_000)
+            .addStaged(StagedRecords.newBuilder().setSource(partition).setRecords(2));
+    if (state == TransactionState.TRANSACTION_STATE_COMMITTED) {
+      one.addPending(partition);
+    }
+    transactions =
+        Optional.of(
+            new DoctorFacts.Transactions(
+                ListTransactionsResponse.newBuilder().addTransactions(one).build(),
+                BEGIN_MS + ageSeconds * 1_000));
+  }
+
+  @Test
+  void reportsATransactionThatIsOpenForLong() {
+    transaction(TransactionState.TRANSACTION_STATE_OPEN, 300);
+    assertThat(found()).isEmpty();
+    transaction(TransactionState.TRANSACTION_STATE_OPEN, 301);
+    assertThat(found()).containsExactly("TRANSACTION_LONG_RUNNING transactions/t");
+    assertThat(examine().findings().get(0).getMessage())
+        .endsWith("open for 5 m 1 s and holds 2 staged records in 1 partition");
+  }
+
+  @Test
+  void reportsRecordsThatAreStagedLongPastTheirDeadline() {
+    transaction(TransactionState.TRANSACTION_STATE_EXPIRED, 630);
+    assertThat(found()).isEmpty();
+    transaction(TransactionState.TRANSACTION_STATE_UNSPECIFIED, 631);
+    assertThat(found()).containsExactly("TRANSACTION_OVERDUE transactions/t");
+  }
+
+  @Test
+  void reportsAPendingCommitOnlyIfItIsOldOrItsPartitionHasNoLeader() {
+    transaction(TransactionState.TRANSACTION_STATE_COMMITTED, 631);
+    assertThat(found()).containsExactly("TRANSACTION_PENDING transactions/t");
+    transaction(TransactionState.TRANSACTION_STATE_COMMITTED, 1);
+    assertThat(found()).isEmpty();
+    findings.add(FakeMembership.finding("NO_LEADER", "topics/orders/partitions/3"));
+    assertThat(found()).contains("TRANSACTION_PENDING transactions/t");
+  }
+
+  @Test
+  void skipsTransactionsThatTheClusterCannotList() {
+    cluster.membership.info =
+        cluster.membership.info.toBuilder().addFeatures("transactions").build();
+    assertThat(cli.run("doctor").succeeds().out()).contains("transactions  skipped");
   }
 }

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.transactions;
+
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Confirmation;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.DryRunOption;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.text.Json;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.v1.GetTransactionResponse;
+import dev.almadia.v1.ListTransactionsResponse;
+import dev.almadia.v1.TransactionInfo;
+import dev.almadia.v1.TransactionState;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code transactions} commands. */
+@Command(
+    name = "transactions",
+    description = "Show and abort transactions.",
+    footerHeading = "Examples:%n",
+    footer = {
+      "  almadia transactions list",
+      "  almadia transactions describe " + TransactionsCommand.EXAMPLE_ID,
+      "  almadia transactions abort " + TransactionsCommand.EXAMPLE_ID,
+      ""
+    },
+    commandListHeading = "%nCommands:%n",
+    subcommands = {
+      TransactionsCommand.ListTransactions.class,
+      TransactionsCommand.Describe.class,
+      TransactionsCommand.Abort.class
+    })
+@SuppressWarnings("unused") // Read by picocli.
+public final class TransactionsCommand {
+  static final String EXAMPLE_ID = "1a2aab3c5e00000000079f3b61c4d2e8";
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Show this help")
+  private boolean help;
+
+  /** Lists transactions. */
+  @Command(
+      name = "list",
+      description = {
+        "List the transactions that have staged records or wait for a partition.",
+        "The earliest deadline comes first. Partitions without a leader are left out."
+      },
+      footerHeading = "Examples:%n",
+      footer = {"  almadia transactions list", "  almadia transactions list orders -o jsonl", ""})
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class ListTransactions implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Default: all topics")
+    private String topic = "";
+
+    ListTransactions(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        ListTransactionsResponse found = client.transactions().list(topic);
+        List<TransactionInfo> transactions = found.getTransactionsList();
+        new Output(console, global).list(found, transactions, TransactionView.list(transactions));
+        warnIfIncomplete(console, found.getUnreachableBrokerIdsList());
+        return ExitCode.OK;
+      }
+    }
+  }
+
+  /** Describes one transaction. */
+  @Command(
+      name = "describe",
+      description = {
+        "Show a transaction's state, and what each partition has staged for it.",
+        "States: open, committed (waits for a partition), released (readable everywhere),"
+            + " aborted, expired, forgotten (ended too long ago)."
+      },
+      footerHeading = "Examples:%n",
+      footer = {"  almadia transactions describe " + EXAMPLE_ID, ""})
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Describe implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+
+    @Parameters(paramLabel = "ID", description = "Id of the transaction")
+    private String id;
+
+    Describe(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        print(console, global, client.transactions().get(id));
+        return ExitCode.OK;
+      }
+    }
+  }
+
+  /** Aborts one transaction. */
+  @Command(
+      name = "abort",
+      description = {
+        "Abort an open transaction: its staged records are dropped, and its commit is refused.",
+        "The deadline does the same. Exit code 4 if the transaction is committed, 8 if its"
+            + " outcome is no longer kept."
+      },
+      footerHeading = "Examples:%n",
+      footer = {
+        "  almadia transactions abort " + EXAMPLE_ID + " --dry-run",
+        "  almadia transactions abort " + EXAMPLE_ID + " --yes",
+        ""
+      })
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Abort implements Callable<Integer> {
+    private final Console console;
+    @Mixin private GlobalOptions global;
+    @Mixin private DryRunOption dry;
+
+    @Parameters(paramLabel = "ID", description = "Id of the transaction")
+    private String id;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation")
+    private boolean yes;
+
+    Abort(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        GetTransactionResponse found = client.transactions().get(id);
+        TransactionInfo transaction = found.getTransaction();
+        String staged = TransactionView.staged(transaction);
+        if (!needsAbort(transaction.getState())) {
+          print(console, global, found);
+          console.say("nothing to do: the transaction is " + TransactionView.state(transaction));
+        } else if (dry.dryRun) {
+          print(console, global, found);
+          console.say("dry run: would abort a transaction with " + staged);
+        } else {
+          if (!yes) {
+            Confirmation.ask(
+                console,
+                "This aborts a transaction with " + staged + ".",
+                id,
+                "aborting transaction " + id + " needs --yes");
+          }
+          client.transactions().abort(id);
+          GetTransactionResponse.Builder aborted = found.toBuilder();
+          aborted.getTransactionBuilder().setState(TransactionState.TRANSACTION_STATE_ABORTED);
+          print(console, global, aborted.build());
+          console.say("aborted a transaction with " + staged);
+        }
+        return ExitCode.OK;
+      }
+    }
+
+    private boolean needsAbort(TransactionState state) {
+      return switch (state) {
+        case TRANSACTION_STATE_OPEN, TRANSACTION_STATE_UNSPECIFIED, UNRECOGNIZED -> true;
+        case TRANSACTION_STATE_ABORTED, TRANSACTION_STATE_EXPIRED -> false;
+        case TRANSACTION_STATE_COMMITTED, TRANSACTION_STATE_RELEASED ->
+            throw new CliException(
+                ExitCode.PRECONDITION,
+                "transaction " + id + " is committed, and a commit cannot be undone");
+        case TRANSACTION_STATE_FORGOTTEN ->
+            throw new CliException(
+                ExitCode.OUTCOME_UNKNOWN,
+                "transaction " + id + " ended too long ago; it may have been committed");
+      };
+    }
+  }
+
+  private static void print(Console console, GlobalOptions global, GetTransactionResponse found) {
+    new Output(console, global)
+        .tree(Json.of(found), columns -> TransactionView.describe(found.getTransaction(), columns));
+    warnIfIncomplete(console, found.getUnreachableBrokerIdsList());
+  }
+
+  private static void warnIfIncomplete(Console console, List<Integer> unreachable) {
+    for (int brokerId : unreachable) {
+      console.say(
+          "almadia: broker " + brokerId + " did not answer; partitions that it leads are left out");
+    }
+  }
+}

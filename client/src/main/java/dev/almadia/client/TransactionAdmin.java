@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.client;
+
+import dev.almadia.v1.AbortTransactionRequest;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.Failure;
+import dev.almadia.v1.GetTransactionRequest;
+import dev.almadia.v1.GetTransactionResponse;
+import dev.almadia.v1.ListTransactionsRequest;
+import dev.almadia.v1.ListTransactionsResponse;
+import dev.almadia.v1.TransactionServiceGrpc;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Inspects and aborts the transactions of any client; see {@link AlmadiaClient#transactions}.
+ * Thread-safe. Each request blocks for at most the client's timeout, and throws {@link
+ * AlmadiaException} on failure. The reason is FEATURE_NOT_ENABLED if the cluster has no
+ * transactions yet.
+ */
+public final class TransactionAdmin {
+  /** A broker waits 3 s for the other brokers, and then 5 s for the leader of a deciding log. */
+  private static final Duration ATTEMPT = Duration.ofSeconds(9);
+
+  private static final Failure OLD_BROKER =
+      Failure.newBuilder()
+          .setCode(Status.Code.UNIMPLEMENTED.value())
+          .setReason(Reasons.name(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED))
+          .setMessage("The server has no transactions: they need version 0.2.0 or later")
+          .putMetadata("feature", "transactions")
+          .build();
+
+  private final UnaryCalls calls;
+  private final Duration timeout;
+
+  TransactionAdmin(UnaryCalls calls, Duration timeout) {
+    this.calls = calls;
+    this.timeout = timeout;
+  }
+
+  /**
+   * Lists the transactions that have staged records or wait for a partition, the earliest deadline
+   * first. Reads all pages.
+   *
+   * @param topic only the transactions of this topic; empty for all
+   * @return the list, which may be incomplete if it names unreachable brokers
+   */
+  public ListTransactionsResponse list(String topic) {
+    ListTransactionsRequest.Builder request = ListTransactionsRequest.newBuilder().setTopic(topic);
+    List<ListTransactionsResponse> pages =
+        Pages.readAll(
+            token ->
+                read(
+                    TransactionServiceGrpc.getListTransactionsMethod(),
+                    request.setPageToken(token).build()),
+            List::of,
+            ListTransactionsResponse::getNextPageToken);
+    ListTransactionsResponse.Builder whole = ListTransactionsResponse.newBuilder();
+    Set<Integer> unreachable = new TreeSet<>();
+    for (ListTransactionsResponse page : pages) {
+      whole.addAllTransactions(page.getTransactionsList());
+      unreachable.addAll(page.getUnreachableBrokerIdsList());
+    }
+    return whole.addAllUnreachableBrokerIds(unreachable).build();
+  }
+
+  /** Returns the state of a transaction, and what partitions have staged for it. */
+  public GetTransactionResponse get(String transactionId) {
+    return read(
+        TransactionServiceGrpc.getGetTransactionMethod(),
+        GetTransactionRequest.newBuilder().setTransactionId(transactionId).build());
+  }
+
+  /**
+   * Aborts a transaction. It also succeeds if the transaction was aborted before, or has expired.
+   *
+   * @throws AlmadiaException on failure; TRANSACTION_OVER if the transaction is committed
+   */
+  public void abort(String transactionId) {
+    AbortTransactionRequest request =
+        AbortTransactionRequest.newBuilder().setTransactionId(transactionId).build();
+    try {
+      var unused =
+          calls.writeOnce(
+              TransactionServiceGrpc.getAbortTransactionMethod(), request, timeout, ATTEMPT);
+    } catch (AlmadiaException e) {
+      // A committed transaction was not aborted by an earlier, unanswered attempt either.
+      boolean isCommitted =
+          e.reason().equals(Reasons.name(ErrorReason.ERROR_REASON_TRANSACTION_OVER));
+      throw isCommitted ? e.withOutcome(Outcome.NOT_APPLIED) : withReason(e);
+    }
+  }
+
+  private <Q, R> R read(MethodDescriptor<Q, R> method, Q request) {
+    try {
+      return calls.read(method, request, timeout, ATTEMPT);
+    } catch (AlmadiaException e) {
+      throw withReason(e);
+    }
+  }
+
+  /** Version 0.1.0 lacks the service, so its error has no reason. */
+  private static AlmadiaException withReason(AlmadiaException e) {
+    return e.code() == Status.Code.UNIMPLEMENTED && e.reason().isEmpty()
+        ? AlmadiaException.ofPart(OLD_BROKER, e.outcome(), e.operation(), e.where())
+        : e;
+  }
+}
