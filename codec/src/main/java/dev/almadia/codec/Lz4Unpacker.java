@@ -51,7 +51,7 @@ final class Lz4Unpacker implements Unpacker {
   private long contentBytes;
   private @Nullable StreamingXXHash32 contentHash;
 
-  /** What was inflated last: history, and behind it what was not taken yet. */
+  /** The latest inflated bytes: the history, followed by unread output. */
   private final byte[] window = new byte[2 * REACH_BYTES];
 
   private int at;

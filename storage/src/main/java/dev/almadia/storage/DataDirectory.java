@@ -82,7 +82,7 @@ public final class DataDirectory implements AutoCloseable {
     return openAny(directory, CrashPoints.NONE);
   }
 
-  /** The same for tests that end the process in the middle. */
+  /** Opens the directory with crash points, for tests that kill the process midway. */
   static DataDirectory openAny(Path directory, CrashPoints points) {
     return openLocked(directory, 0, points);
   }

@@ -28,15 +28,16 @@ final class DiskSpaceManager {
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceManager.class);
 
   /**
-   * RocksDB holds back compactions by the size that all files may have. It also stops if they have
-   * that size, so they never come near it, and compactions are told to leave as much more.
+   * RocksDB limits compactions by a maximum total file size, but also stops when files reach it.
+   * This amount is added both to that maximum, so that it is never reached, and to the space that
+   * compactions must leave.
    */
   private static final long NEVER_REACHED_BYTES = 1L << 50;
 
   /** Files that a compaction below level 1 reads of the next level for one of its own. */
   private static final int WIDTH = 10;
 
-  /** Of the device, at most: the spare file. */
+  /** The spare file takes at most 1/SPARE_PART of the device. */
   private static final int SPARE_PART = 32;
 
   /** Full files of the journal from one look at the compactions to the next. */
@@ -90,9 +91,7 @@ final class DiskSpaceManager {
     return bytes;
   }
 
-  /**
-   * What is in memory has to fit, then the largest compaction, and the journal goes on meanwhile.
-   */
+  /** Space for a flush, then the largest compaction, plus the journal's growth meanwhile. */
   long neededBytes() throws RocksDBException {
     return files.memoryBytes() + compactionBytes + journalBytes();
   }
@@ -142,7 +141,7 @@ final class DiskSpaceManager {
     }
   }
 
-  /** Also if there is room for what of them has not been deleted since. */
+  /** Also flushes if there is space only for the rows that have not been deleted since. */
   private void maybeFlush(Map<Long, GroupState> groups) throws RocksDBException {
     if (files.memoryBytes() >= freeBytes()
         && keptBytes(groups) + sizes.journalFileBytes() < freeBytes()) {
@@ -152,7 +151,7 @@ final class DiskSpaceManager {
     }
   }
 
-  /** Payloads in memory that a flush writes: those of logs that are there, behind their starts. */
+  /** Payload bytes that a flush would write: the untrimmed entries of existing logs. */
   private long keptBytes(Map<Long, GroupState> groups) {
     long bytes = 0;
     for (Map.Entry<Long, GroupState> group : groups.entrySet()) {

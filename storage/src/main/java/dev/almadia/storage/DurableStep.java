@@ -7,7 +7,7 @@ enum DurableStep {
   FILE_WRITE,
   /** That file is synced. */
   FILE_SYNC,
-  /** It gets its name. */
+  /** The file is renamed to its final name. */
   FILE_RENAME,
   /** Its directory is synced. */
   DIRECTORY_SYNC,
@@ -15,9 +15,9 @@ enum DurableStep {
   STORE_DELETE,
   /** The folder of the store is made, and the directory synced. */
   STORE_MAKE,
-  /** What lies behind the last round is cut off a file of the journal. */
+  /** A journal file is truncated after its last round. */
   LOG_CUT,
-  /** The file that was cut is synced. */
+  /** The truncated file is synced. */
   LOG_CUT_SYNC,
   /** What an earlier process wrote to the journal, synced or not, is written anew and synced. */
   JOURNAL_SYNC,

@@ -26,7 +26,7 @@ final class EntryReader {
     this.files = files;
   }
 
-  /** Checks all that is read, and keeps none of it. */
+  /** Read options that verify checksums and do not fill the cache. */
   static ReadOptions upTo(Slice bound) {
     return new ReadOptions()
         .setVerifyChecksums(true)

@@ -16,9 +16,9 @@ record GroupFault(String what, boolean isNewer) {
   }
 
   /**
-   * Of a failure that says something of one group.
+   * Converts a failure that concerns one Raft group.
    *
-   * @throws StoreException the failure, if it says nothing of the group but of the device
+   * @throws StoreException the failure itself, if it concerns the device instead
    */
   static GroupFault of(StoreException failure) {
     if (failure.reason() != Reason.CORRUPT && failure.reason() != Reason.NEWER_VERSION) {

@@ -108,7 +108,7 @@ record GroupMeta(
         destroyed, selfId, hardState, prev, startOffset, startTimestampMs, commitIndex, changed);
   }
 
-  /** The log starts behind an entry that is committed. */
+  /** Returns a copy whose log starts after a committed entry. */
   GroupMeta withStart(LogStart start) {
     return new GroupMeta(
         destroyed,

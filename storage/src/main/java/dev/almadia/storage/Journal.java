@@ -35,7 +35,7 @@ final class Journal implements AutoCloseable {
   /** A file that is written, and the last round in it. */
   private record FullFile(JournalFile file, long lastRound) {}
 
-  /** Of the system's memory for files. On machines with larger pages some are read first. */
+  /** The page size of the page cache. On machines with larger pages, some pages are read first. */
   static final int PAGE_BYTES = 4096;
 
   /** New files grow by so much: little beside a large round, and seldom with small ones. */
@@ -96,9 +96,9 @@ final class Journal implements AutoCloseable {
   }
 
   /**
-   * Appends the next round. When this returns, it survives the end of the process.
+   * Appends the next round. Once this returns, the round survives a process crash.
    *
-   * @param record has {@link #PAGE_BYTES} of room behind its limit, which are overwritten
+   * @param record must have {@link #PAGE_BYTES} spare bytes after its limit, which are overwritten
    */
   void append(ByteBuffer record) throws IOException {
     if (position > 0 && position + record.remaining() > fileBytes) {
@@ -118,7 +118,10 @@ final class Journal implements AutoCloseable {
     unsynced = true;
   }
 
-  /** With zeros, not as a hole: else each write into it would have its new place written too. */
+  /**
+   * Extends the file with zeros. With a sparse hole, each write would also have to record its block
+   * allocation.
+   */
   private void grow(long from) throws IOException {
     size = Math.max(from, Math.min(roundedUp(from, GROWTH_BYTES), fileBytes));
     SafeFiles.writeFully(channel, ZEROS.duplicate().limit((int) (size - from)), from);

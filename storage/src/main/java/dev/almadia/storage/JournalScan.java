@@ -32,7 +32,7 @@ final class JournalScan {
   /** A whole file at a time. */
   private ByteBuffer content = ByteBuffer.allocateDirect(0);
 
-  /** One round, with the room behind it that the journal wants. */
+  /** One round, followed by the spare bytes that the journal needs. */
   private ByteBuffer copy = ByteBuffer.allocateDirect(0);
 
   /**
@@ -67,12 +67,12 @@ final class JournalScan {
   }
 
   /**
-   * Gives the journal to go on with. All rounds that count are on stable storage then: those that
-   * nobody calls synced are written to a new file, and go from the old one with the torn end.
+   * Returns the journal to continue with, once all valid rounds are on stable storage. Rounds not
+   * known to be synced are copied to a new file, and truncated from the old one with its torn tail.
    *
-   * <p>To sync the old file is not enough. After a failed sync the system shows what it should have
-   * written, takes it for written, and writes nothing at the next sync, which succeeds. A loss of
-   * power would then take a round from below others that were acknowledged.
+   * <p>Syncing the old file is not enough. After a failed sync, the kernel still serves the
+   * unwritten pages and marks them clean, so the next sync succeeds without writing them. A power
+   * loss would then lose a round that precedes acknowledged ones.
    */
   Journal settle(long fileBytes, CrashPoints points) throws IOException {
     Journal journal = Journal.open(folder, trail.syncedRound(), fileBytes, points);
@@ -125,8 +125,7 @@ final class JournalScan {
   }
 
   /**
-   * From the last file backwards, so that a crash on the way leaves something that the next scan
-   * judges in the same way.
+   * Truncates from the last file backwards, so that a scan after a crash reaches the same result.
    */
   private void cutBehind(JournalValidator.End end, CrashPoints points) throws IOException {
     List<JournalFile> newestFirst = new ArrayList<>(files);

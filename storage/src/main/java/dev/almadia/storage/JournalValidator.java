@@ -39,7 +39,7 @@ final class JournalValidator {
   private @Nullable String firstBad;
   private boolean gap;
 
-  /** Sound rounds that no witness calls synced, in order. */
+  /** Intact rounds that are not known to be synced, in order. */
   private final Deque<Start> unproven = new ArrayDeque<>();
 
   JournalValidator(long flushedRound, long markedRound) {
@@ -111,8 +111,8 @@ final class JournalValidator {
   }
 
   /**
-   * Behind it is nothing that was synced for sure; null if no file holds a round that is not in
-   * RocksDB's files.
+   * The journal's end; nothing after it is known to be synced. Null if RocksDB's files hold all
+   * rounds.
    */
   @Nullable End end() {
     forgetProven();

@@ -30,7 +30,7 @@ final class Recovery {
 
   private Recovery() {}
 
-  /** What an opened store stands on. */
+  /** The resources of an opened store. */
   record Opened(RocksFiles files, Journal journal, SyncedMark mark, DiskSpaceManager room) {
     void close() {
       files.close();
@@ -90,7 +90,7 @@ final class Recovery {
     return directory.toFile().getUsableSpace() > 2 * bytes;
   }
 
-  /** A store that was never completed holds nothing that anybody was told of. */
+  /** A store whose creation never finished holds no acknowledged data. */
   private static void makeFolders(DataDirectory directory, Path store) throws IOException {
     CrashPoints points = directory.points();
     Path journal = directory.path().resolve(JOURNAL_FOLDER);
@@ -105,7 +105,7 @@ final class Recovery {
     points.after(DurableStep.STORE_MAKE);
   }
 
-  /** What RocksDB needs of its own files and does not find is damage too. */
+  /** A missing RocksDB file counts as corruption too. */
   private static StoreException doesNotOpen(Path store, RocksDBException e) {
     StoreException error = StoreErrors.of(e, "the store in " + store + " does not open");
     String said = String.valueOf(e.getMessage());

@@ -110,7 +110,7 @@ public final class RepairingLogStore implements LogStore {
     return failure.reason() == Reason.CORRUPT && name.find() ? Long.parseLong(name.group(1)) : 0;
   }
 
-  /** Without what would have to be done if the store did not go on. */
+  /** The failure's cause, without the advice that applies only if the store stops. */
   private static String causeOf(StoreException failure) {
     Throwable cause = failure.getCause();
     return String.valueOf((cause == null ? failure : cause).getMessage());
@@ -186,7 +186,10 @@ public final class RepairingLogStore implements LogStore {
     }
   }
 
-  /** Null if it names none, or one that is not compacted any more: that has another reason. */
+  /**
+   * The table file that a failure names. Null if it names none, or one that is no longer compacted
+   * and so cannot be the cause.
+   */
   private @Nullable DamagedTable tableNamedBy(StoreException failure) {
     long number = numberIn(failure);
     return number == 0 || isIn(damaged, number) ? null : lookAt(number);

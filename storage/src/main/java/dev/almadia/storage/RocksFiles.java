@@ -115,7 +115,8 @@ final class RocksFiles implements AutoCloseable {
   }
 
   /**
-   * As many logs as the directory was made with: a group's entries stay in their family.
+   * The number of log column families that the directory was created with. A Raft group's entries
+   * stay in their family.
    *
    * @throws RocksDBException if the list of families cannot be read
    */

@@ -91,7 +91,7 @@ public final class RocksLogStore implements LogStore {
     return open(dir, options, CrashPoints.NONE);
   }
 
-  /** The same for tests that end the process in the middle. */
+  /** Opens the store with crash points, for tests that kill the process midway. */
   static RocksLogStore open(Path dir, StoreOptions options, CrashPoints points) {
     DataDirectory directory = DataDirectory.openAny(dir, points);
     try {

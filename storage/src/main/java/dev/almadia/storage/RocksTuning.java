@@ -36,8 +36,8 @@ final class RocksTuning {
   private static final long SYNC_STEP_BYTES = 1 << 20;
 
   /**
-   * What is written to a file at a time. The journal's sync waits behind it in the device: with
-   * twice as much the slowest writes take half as long again, with half as much files are slow.
+   * Bytes per file write. The journal's sync waits for such a write in the device. Twice the size
+   * makes the slowest writes take 50% longer; half the size makes file writes slow.
    */
   private static final long FILE_STEP_BYTES = 512 << 10;
 
@@ -52,7 +52,7 @@ final class RocksTuning {
 
   private RocksTuning() {}
 
-  /** Of the families without payloads. */
+  /** Options for the column families without payloads. */
   static ColumnFamilyOptions family(StoreOptions sizes, Cache cache) {
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
@@ -78,10 +78,10 @@ final class RocksTuning {
   }
 
   /**
-   * Of the families with payloads. Below level 0 each file has the entries of one group: it goes as
-   * a whole when its log is trimmed, and moves down as it is. Where several groups share a family,
-   * a compaction of level 0 writes level 1 anew, so that one is kept as small as the other: each
-   * payload is then compacted about twice, however long the logs are.
+   * Options for the column families with payloads. Below level 0, each file holds one Raft group's
+   * entries, so a trim deletes it whole and it moves down unchanged. If Raft groups share a family,
+   * compacting level 0 rewrites level 1, which is therefore kept as small as level 0. Each payload
+   * is then compacted about twice, however long the logs are.
    */
   static ColumnFamilyOptions log(
       StoreOptions sizes, Cache cache, SstPartitionerFixedPrefixFactory byGroup) {
@@ -95,7 +95,7 @@ final class RocksTuning {
     return options;
   }
 
-  /** Has files end where a group does. */
+  /** Splits table files at the boundaries between Raft groups. */
   static SstPartitionerFixedPrefixFactory byGroup() {
     return new SstPartitionerFixedPrefixFactory(Keys.GROUP_BYTES);
   }
@@ -124,7 +124,7 @@ final class RocksTuning {
     return options;
   }
 
-  /** Has nothing written to files before that is asked for. */
+  /** Disables automatic flushes. */
   static void holdFlushes(DBOptions database, ColumnFamilyOptions... families) {
     database.setDbWriteBufferSize(0);
     for (ColumnFamilyOptions family : families) {

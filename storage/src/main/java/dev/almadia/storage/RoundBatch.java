@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Log writer thread only.
  */
 final class RoundBatch {
-  /** What is gone may take a fifth of what is kept before its headers are deleted. */
+  /** Trimmed entries may reach a fifth of the retained ones before their headers are deleted. */
   private static final int GONE_SHARE = 5;
 
   private final RocksFiles files;
@@ -65,12 +65,12 @@ final class RoundBatch {
   }
 
   /**
-   * Replaces the content by a round that hides what no log holds any more. Only a table file may
-   * hide that so far, and one is to go.
+   * Replaces the content with a round that deletes again the rows that no log holds. Their only
+   * deletes may be in a table file that is about to be removed.
    *
-   * @param family of the table
-   * @param fromGroup first group that it may say something of
-   * @param toGroup the last one
+   * @param family the file's column family
+   * @param fromGroup first Raft group that the file may cover
+   * @param toGroup last Raft group that the file may cover
    */
   void hideFormerRows(RoundStamp stamp, int family, long fromGroup, long toGroup) {
     clear();
@@ -226,10 +226,10 @@ final class RoundBatch {
   }
 
   /**
-   * Nobody looks below a log's start. Entries go with whole files, and need no delete: it would
-   * make each new file overlap all of the group's older ones, so that compactions write the whole
-   * log anew. Headers share their files with those of other groups, and are deleted when those of
-   * what is gone are many beside the others.
+   * Whether to delete trimmed headers; nothing reads below a log's start. Headers share files with
+   * other Raft groups, and are deleted once the trimmed share is large. Entries are removed as
+   * whole files instead. A delete would make each new file overlap all older ones of its Raft
+   * group, and compactions would rewrite the whole log.
    */
   private boolean isWorthDelete(long groupId, long firstIndex) {
     long goneBytes = LogSpace.ofEntries(files, groupId, 0, firstIndex);

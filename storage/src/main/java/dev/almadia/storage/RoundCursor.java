@@ -15,7 +15,7 @@ final class RoundCursor {
     this.incarnation = incarnation;
   }
 
-  /** Goes to the next one, if there is one. What lies between the two is none. */
+  /** Advances to the next round, if any, skipping bytes that are not a round. */
   boolean next() {
     for (int at = end; at < content.limit(); at += RoundRecord.ALIGNMENT) {
       int bytes = RoundRecord.bytesAt(content, at, incarnation);

@@ -35,7 +35,7 @@ final class RoundRecord {
   private static final byte DELETE = 2;
   private static final byte DELETE_RANGE = 3;
 
-  /** Behind the last operation: for the padding, and for what {@link Journal#append} needs. */
+  /** Spare bytes after the last operation, for the padding and for {@link Journal#append}. */
   private static final int ROOM_BYTES = ALIGNMENT + Journal.PAGE_BYTES;
 
   private static final int FIRST_BYTES = 64 << 10;
@@ -70,12 +70,12 @@ final class RoundRecord {
     operation(PUT, family, key.length, value.length).put(key).put(value);
   }
 
-  /** A row goes. */
+  /** Deletes a row. */
   void delete(int family, byte[] key) {
     operation(DELETE, family, key.length, 0).put(key);
   }
 
-  /** All rows go from one key to before another. */
+  /** Deletes a range of rows; the end key is exclusive. */
   void deleteRange(int family, byte[] from, byte[] end) {
     operation(DELETE_RANGE, family, from.length, end.length).put(from).put(end);
   }
@@ -92,7 +92,7 @@ final class RoundRecord {
   }
 
   /**
-   * The whole record, ready to be read, with {@link Journal#PAGE_BYTES} of room behind it; valid
+   * The whole record, ready to read, followed by {@link Journal#PAGE_BYTES} spare bytes. Valid
    * until the next round begins.
    */
   ByteBuffer seal() {

@@ -59,7 +59,7 @@ final class SafeFiles {
     }
   }
 
-  /** Cuts a file and syncs it. */
+  /** Truncates a file and syncs it. */
   static void cut(Path file, long bytes, CrashPoints points) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       points.before(DurableStep.LOG_CUT);
@@ -79,7 +79,7 @@ final class SafeFiles {
     }
   }
 
-  /** Whether files in this directory can be written past the system's memory for files. */
+  /** Whether this directory supports direct I/O for writes. */
   static boolean takesDirectWrites(Path directory) throws IOException {
     Path probe = directory.resolve("direct.tmp");
     try (FileChannel channel =

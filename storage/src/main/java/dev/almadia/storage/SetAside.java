@@ -33,7 +33,7 @@ final class SetAside {
     return directory.resolve(folder);
   }
 
-  /** Does what is left of it; nothing if none has begun. */
+  /** Finishes setting the data aside; does nothing if that has not begun. */
   static void finish(Path directory) throws IOException {
     Path plan = directory.resolve(PLAN_FILE);
     if (!Files.exists(plan)) {

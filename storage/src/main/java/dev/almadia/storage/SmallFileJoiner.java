@@ -26,7 +26,10 @@ final class SmallFileJoiner {
   /** Full files of the journal from one search to the next: some ten flushes. */
   private static final int JOURNAL_FILES = 64;
 
-  /** Of a log's even share of a flush. Where all are busy nothing is joined. */
+  /**
+   * A file is small below 1/SMALL_PART of a log's even share of a flush. If all logs are busy, no
+   * files are joined.
+   */
   private static final int SMALL_PART = 4;
 
   private static final Logger LOG = LoggerFactory.getLogger(SmallFileJoiner.class);

@@ -19,14 +19,17 @@ final class SpareFile {
   private static final String NAME = "spare.room";
   private static final int STEP_BYTES = 1 << 20;
 
-  /** Times its size that have to be free before any of it is taken. */
+  /** The file grows only while this multiple of its size is free. */
   private static final int AFTER = 8;
 
   private static final ByteBuffer STEP = content();
 
   private SpareFile() {}
 
-  /** Written, not only sized, or it would take no room. Not zeros: some systems keep none. */
+  /**
+   * The content must be written to occupy space. It is not zeros, which some file systems do not
+   * store.
+   */
   private static ByteBuffer content() {
     ByteBuffer step = ByteBuffer.allocateDirect(STEP_BYTES);
     while (step.hasRemaining()) {

@@ -40,7 +40,7 @@ public record StoreOptions(
   private static final long MIB = 1 << 20;
   private static final int LOGS_MAX = 123;
 
-  /** A start reads a file as a whole into memory, of which the JVM gives as much as of heap. */
+  /** Startup reads a whole file into direct memory, which the JVM limits to the heap size. */
   private static final long JOURNAL_FILE_BYTES_MAX = 128 * MIB;
 
   /** Rejects values that would stop a broker later. */

@@ -112,7 +112,7 @@ final class SyncedMark implements AutoCloseable {
     return round;
   }
 
-  /** Keeps that this round is on stable storage; so is the mark when this returns. */
+  /** Durably records that this round is on stable storage. */
   void advance(long syncedRound) throws IOException {
     points.before(DurableStep.MARK_WRITE);
     SafeFiles.writeFully(

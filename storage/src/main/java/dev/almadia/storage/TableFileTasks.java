@@ -50,9 +50,9 @@ final class TableFileTasks implements AutoCloseable {
   }
 
   /**
-   * Looks whether all went well so far.
+   * Checks that no task has failed.
    *
-   * @throws StoreException if not: what RocksDB has on the disk is not known then
+   * @throws StoreException if one has; the state of RocksDB's files is then unknown
    */
   void check() {
     RocksDBException thrown = failure;

@@ -50,7 +50,7 @@ final class TrimmedFileRemover {
     endIndexes.forEach((groupId, endIndex) -> pending.merge(groupId, endIndex, Math::max));
   }
 
-  /** All rounds so far are on stable storage. */
+  /** Removes trimmed files. All rounds so far must be on stable storage. */
   void removeFiles(Map<Long, GroupState> states) {
     work.check();
     if (pending.isEmpty()) {

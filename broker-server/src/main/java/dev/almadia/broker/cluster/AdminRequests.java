@@ -57,7 +57,7 @@ final class AdminRequests {
       long throttle,
       Function<AdminPlanner, Decision<AdminPlan>> make) {}
 
-  /** Begins an operation, or says what it would do. */
+  /** Starts an operation, or only returns its plan. */
   <Q> CompletableFuture<OperationResponse> begin(Request<Q> asked) {
     AtomicReference<@Nullable AdminPlan> made = new AtomicReference<>();
     String requestedBy = CallContext.current().requestedBy();

@@ -40,7 +40,7 @@ public final class BrokerStatuses {
         .build();
   }
 
-  /** By broker; one that did not answer is not in it. Never fails. */
+  /** The statuses by broker id, without brokers that did not respond. Never fails. */
   public CompletableFuture<NavigableMap<Integer, GetBrokerStatusResponse>> ask() {
     NavigableMap<Integer, GetBrokerStatusResponse> answers = new TreeMap<>();
     answers.put(context.brokerId(), here());

@@ -54,7 +54,7 @@ final class ClusterFactsCollector {
     return facts(context.image(), newest);
   }
 
-  /** Notes who is connected; to be called a few times a second. */
+  /** Records which brokers are connected. Called a few times a second. */
   void recordLinks() {
     var unused = linksAt(context.image(), TimeUnit.NANOSECONDS.toMillis(context.nanoTime()));
   }
@@ -116,7 +116,7 @@ final class ClusterFactsCollector {
             });
   }
 
-  /** Groups that change first, then those that running operations are about. */
+  /** Raft groups that are changing members, followed by those of running operations. */
   private static Set<Long> concerned(MetadataImage image) {
     Set<Long> groups = new LinkedHashSet<>();
     if (!image.metadataGroup().isSettled()) {

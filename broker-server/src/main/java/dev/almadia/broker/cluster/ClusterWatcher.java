@@ -46,7 +46,7 @@ final class ClusterWatcher {
     ended |= out.isCancelled();
   }
 
-  /** Ends the call: what waits and was not taken is lost. */
+  /** Ends the call and drops the unsent events. */
   synchronized void end(BrokerError why) {
     drain();
     if (!ended) {

@@ -24,7 +24,7 @@ final class DiskRedundancyCheck {
     this.router = parts.router();
   }
 
-  /** What the disk is needed for, as the end of a sentence; empty if for nothing. */
+  /** Why the disk is still needed, as the end of a sentence; empty if it is not. */
   String neededFor(int brokerId) {
     GroupView metadata = context.groups().view(MetadataImage.METADATA_GROUP);
     if (metadata == null || metadata.role() != Role.LEADER || !metadata.confirmed()) {

@@ -51,7 +51,7 @@ final class ForcedRaftGroups {
             });
   }
 
-  /** One group, until it is through. One thread at a time. */
+  /** Forces one Raft group. One thread at a time. */
   private final class Attempt {
     private final CompletableFuture<String> done = new CompletableFuture<>();
     private final ForcedGroup group;

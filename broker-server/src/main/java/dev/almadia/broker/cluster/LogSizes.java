@@ -40,7 +40,7 @@ final class LogSizes {
     this.logs = parts.logs();
   }
 
-  /** Bytes by group; a group whose size is not known is not in it. Never fails. */
+  /** Log sizes in bytes by Raft group, without those of unknown size. Never fails. */
   CompletableFuture<Map<Long, Long>> of(Collection<Long> groups) {
     List<Long> missing = missing(groups);
     if (missing.isEmpty()) {
@@ -93,7 +93,7 @@ final class LogSizes {
     }
   }
 
-  /** Exact for partitions; of other groups what the store guesses. */
+  /** The size is exact for partitions, and the store's estimate for other Raft groups. */
   private long measure(long group) {
     GroupView view = context.groups().view(group);
     return view == null || group < MetadataImage.FIRST_PARTITION_GROUP

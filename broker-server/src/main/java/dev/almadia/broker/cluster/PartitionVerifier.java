@@ -195,7 +195,7 @@ final class PartitionVerifier {
           error != null ? error : Errors.noLeader(partition.topic().name(), 0));
     }
 
-    /** Halves the range: what differs in the first half begins there, else in the second. */
+    /** Finds the first difference by bisecting the range. */
     private CompletableFuture<Difference> locate(Set<Integer> brokers, long from, long to) {
       if (from >= to) {
         return digests(brokers, from, from)

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class Partitions {
   private Partitions() {}
 
-  /** Brokers that hold replicas of any of these, also such as are to go. */
+  /** Brokers that hold a replica of any of these partitions, including leaving replicas. */
   static Set<Integer> brokersOf(Collection<PartitionOfTopic> partitions) {
     Set<Integer> brokers = new TreeSet<>();
     partitions.forEach(partition -> brokers.addAll(holdersOf(partition)));
@@ -36,7 +36,7 @@ final class Partitions {
     return brokers;
   }
 
-  /** Report of the replica that leads: of those that say so, the one with the highest term. */
+  /** The report with the highest term among the replicas that claim to lead. */
   static @Nullable ReplicaReport leaderOf(PartitionOfTopic partition, Reports reports) {
     ReplicaReport leader = null;
     for (int broker : holdersOf(partition)) {

@@ -18,7 +18,7 @@ import java.util.List;
  * and the number of partitions on earlier pages, so pages of different plans cannot be mixed.
  */
 final class RecoveryPages {
-  /** Beginning of what is said of a partition that could not be forced. */
+  /** Prefix of the message for a partition that could not be forced. */
   static final String NOT_FORCED = "not forced: ";
 
   private static final int DIGITS_MAX = 9;

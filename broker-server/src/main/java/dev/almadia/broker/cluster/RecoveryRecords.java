@@ -32,7 +32,7 @@ final class RecoveryRecords {
         .thenApply(RecordRecoveryResponse::getOperationId);
   }
 
-  /** Adds a note; if it cannot be added the log of this broker has it. */
+  /** Adds a note to the metadata, or logs it locally if that fails. */
   void note(NoteForced note) {
     LOG.warn("unsafe: {}", note.getMessage());
     var unused =
@@ -45,7 +45,7 @@ final class RecoveryRecords {
                 });
   }
 
-  /** The same, as another broker asked for it. */
+  /** Records the start of a recovery, or a note, for another broker. */
   CompletableFuture<RecordRecoveryResponse> record(RecordRecoveryRequest request) {
     return changes.start(
         new MetadataChange<>(

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaProblems {
   private ReplicaProblems() {}
 
-  /** What is wrong with a group here, and which version it needs if that is it; null if nothing. */
+  /** The local replica's problem, with the version that it needs, if any; null if it is healthy. */
   public static @Nullable String of(BrokerContext context, long groupId) {
     String problem = context.groups().problem(groupId);
     return problem != null && context.groups().isNewer(groupId)

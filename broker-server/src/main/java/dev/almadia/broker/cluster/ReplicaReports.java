@@ -63,7 +63,7 @@ final class ReplicaReports {
    */
   record Reports(
       Map<Integer, Map<Long, ReplicaReport>> byBroker, SortedMap<Integer, String> refusals) {
-    /** Where nobody was asked. */
+    /** No reports, because no broker was queried. */
     static final Reports NONE = new Reports(Map.of(), Collections.emptySortedMap());
 
     boolean answered(int brokerId) {

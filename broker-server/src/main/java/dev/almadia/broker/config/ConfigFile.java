@@ -70,7 +70,7 @@ final class ConfigFile {
     }
   }
 
-  /** With or without a mark, in UTF-8, or in UTF-16 as Windows saves it. */
+  /** Reads UTF-8 with or without a byte order mark, or UTF-16 as Windows saves it. */
   private static String textOf(Path file) throws IOException {
     StringBuilder text = new StringBuilder();
     try (InputStream bytes = Files.newInputStream(file);

@@ -52,7 +52,7 @@ final class ConfigText {
     return null;
   }
 
-  /** Why the parser may have stumbled; null if nothing is seen. */
+  /** The likely cause of a parse error; null if none is found. */
   @Nullable String stumblingBlock() {
     List<String> lines = text.lines().toList();
     for (int i = 0; i < lines.size(); i++) {

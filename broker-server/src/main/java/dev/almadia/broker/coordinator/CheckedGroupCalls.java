@@ -46,7 +46,7 @@ final class CheckedGroupCalls {
                     : notFound(group, deadline));
   }
 
-  /** A group; one without anything if there is none. */
+  /** Reads a group; returns an empty one if it does not exist. */
   CompletableFuture<GroupRecord> readOrNew(String group, @Nullable Deadline deadline) {
     return calls
         .read(group, deadline)
@@ -57,7 +57,7 @@ final class CheckedGroupCalls {
                     : GroupRecord.newBuilder().setGroup(group).build());
   }
 
-  /** All groups in short, by name. */
+  /** Summaries of all groups, by name. */
   CompletableFuture<NavigableMap<String, GroupRecord>> readAll(@Nullable Deadline deadline) {
     return calls.readAll(deadline).thenApply(CheckedGroupCalls::byName);
   }

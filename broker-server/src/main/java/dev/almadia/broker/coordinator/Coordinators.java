@@ -39,7 +39,7 @@ final class Coordinators implements GroupCalls {
   /** How long a call looks for a leader if its caller set no deadline. */
   private static final long BUDGET_MS = 5_000;
 
-  /** What the answer to a watch may take beyond its wait. */
+  /** Time that a watch may take beyond its wait. */
   private static final long WATCH_MARGIN_MS = 1_000;
 
   private final BrokerContext broker;
@@ -76,7 +76,7 @@ final class Coordinators implements GroupCalls {
   private CompletableFuture<ChangeGroupResponse> sendChange(
       GroupCommand command, @Nullable Deadline deadline) {
     if (!hasTopic()) {
-      // Nobody here can say yet whose group it is, and the wrong coordinator would take it.
+      // The group's coordinator is not known here yet, and a wrong one would accept the call.
       return Later.refused(noCoordinator(0));
     }
     int number = numberOf(command.getGroup());
@@ -218,7 +218,7 @@ final class Coordinators implements GroupCalls {
     return Errors.noLeader(TopicNames.GROUPS, number);
   }
 
-  /** What is asked of one coordinator, wherever its leader is. */
+  /** A call to the leader of one coordinator. */
   private final class Call<Q, R> implements LeaderCall.Steps<R> {
     private final int number;
     private final MethodDescriptor<Q, R> method;
@@ -245,7 +245,7 @@ final class Coordinators implements GroupCalls {
     @Override
     public Route route() {
       Route route = router.route(TopicNames.GROUPS, number, Hop.PROXY);
-      // What this broker does not know yet, it may know in a moment.
+      // The local metadata may catch up in a moment.
       return route instanceof Route.Refused ? new Route.NoLeader(noCoordinator(number)) : route;
     }
 

@@ -37,7 +37,7 @@ public interface GroupCalls {
    */
   CompletableFuture<ReadGroupsResponse> read(String group, @Nullable Deadline deadline);
 
-  /** All groups of all coordinators in short, by name; linearizable for each coordinator. */
+  /** Summaries of all groups, by name; linearizable for each coordinator. */
   CompletableFuture<List<ReadGroupsResponse>> readAll(@Nullable Deadline deadline);
 
   /** Broker that coordinates a group, as far as known here; 0 if there is none at the moment. */

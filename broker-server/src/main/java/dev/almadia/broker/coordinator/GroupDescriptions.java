@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the API's description of a group from its state and its members' reports. Stateless. */
 public final class GroupDescriptions {
-  /** The last millisecond that a Timestamp can say, at the end of 9999. Later is for ever. */
+  /** The largest Timestamp in milliseconds, the end of 9999. A later time means forever. */
   private static final long TIMESTAMP_MS_MAX = 253_402_300_799_999L;
 
   private static final Comparator<PartitionRecord> BY_NAME =
@@ -58,7 +58,7 @@ public final class GroupDescriptions {
         .toList();
   }
 
-  /** A topic that is newer than what is known here is taken to be there. */
+  /** A topic that is newer than the local metadata is assumed to exist. */
   private static boolean topicExists(GroupSource source, MetadataImage image) {
     TopicImage topic = image.topic(source.getTopic());
     return source.getTopicId() > image.revision()

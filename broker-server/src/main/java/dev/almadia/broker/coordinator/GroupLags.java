@@ -33,7 +33,7 @@ final class GroupLags {
     this.offsetLookup = offsetLookup;
   }
 
-  /** One for each partition, in their order; never fails, though some of them may have. */
+  /** Returns one lag per partition, in order. Single look-ups may fail; the future never does. */
   CompletableFuture<List<GroupLag>> of(
       List<PartitionRecord> partitions, MetadataImage image, Context call) {
     List<OffsetLookup.Wanted> wanted = new ArrayList<>();

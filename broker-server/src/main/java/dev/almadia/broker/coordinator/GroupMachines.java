@@ -55,12 +55,12 @@ public final class GroupMachines {
     this.views = views;
   }
 
-  /** Says who hears of changes; before the broker starts. */
+  /** Sets the listener for changes. Call it before the broker starts. */
   public void listen(Events listener) {
     events = listener;
   }
 
-  /** Sets who hears of transactions; before the broker starts. */
+  /** Sets the listener for transactions. Call it before the broker starts. */
   public void listenToDecisions(DecisionEvents listener) {
     decisions = listener;
   }
@@ -83,7 +83,7 @@ public final class GroupMachines {
     return machines.get(coordinator);
   }
 
-  /** For a replica that is opened. */
+  /** Creates the state machine of a replica that is being opened. */
   public GroupMachine open(long coordinator) {
     GroupMachine machine =
         new GroupMachine(

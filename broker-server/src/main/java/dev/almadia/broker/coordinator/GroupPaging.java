@@ -57,11 +57,11 @@ final class GroupPaging {
   }
 
   /**
-   * What may be on the page, if its bytes fit.
+   * The candidates for a page, before the byte limit applies.
    *
-   * @param group with these members and partitions only
-   * @param firstPartition place of its first partition among all of the group
-   * @param isRest whether nothing comes behind it
+   * @param group the group with only these members and partitions
+   * @param firstPartition position of the first partition among all of the group
+   * @param isRest whether this is the last part
    */
   record Part(Group group, int firstPartition, boolean isRest) {
     /** The same partitions in another form. */
@@ -79,7 +79,7 @@ final class GroupPaging {
     }
   }
 
-  /** The part of a group that is behind the page before, and not longer than the page may be. */
+  /** The part of a group that follows the previous page, limited to the page size. */
   Part part(Group whole) {
     int most = pageSize == 0 ? Integer.MAX_VALUE : pageSize;
     List<GroupMember> members =

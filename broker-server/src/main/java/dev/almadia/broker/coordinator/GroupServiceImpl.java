@@ -132,8 +132,8 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
   }
 
   /**
-   * Clients in most languages refuse messages above 4 MiB, and those that ask for no pages get one
-   * answer. Notes are what can make it so large, and {@code GetCommittedOffsets} tells them.
+   * Drops the notes from an oversized response; {@code GetCommittedOffsets} still returns them.
+   * Most clients refuse messages above 4 MiB, and a client without paging gets a single response.
    */
   private GetGroupResponse fitting(GetGroupResponse answer) {
     if (answer.getSerializedSize() <= broker.maxSendBytes()) {

@@ -150,7 +150,7 @@ final class LocalCoordinators implements GroupMachines.Events {
 
   private void act(ActiveCoordinator coordinator, GroupMachine machine, GroupReconciler.Now now) {
     for (GroupCommand command : coordinator.turn(machine, broker.image(), now)) {
-      // What is refused was overtaken by another change, and is looked at again after that.
+      // A refused command lost to another change, which triggers a new reconciliation.
       var unused = append(coordinator.groupId(), command);
     }
     GroupView view = broker.groups().view(coordinator.groupId());

@@ -65,7 +65,7 @@ public final class NamedPartitions {
     return Later.all(found);
   }
 
-  /** Topics that the cluster keeps for itself are none for clients. */
+  /** Finds a topic. Internal topics do not exist for clients. */
   private CompletableFuture<Decision<TopicImage>> topic(String name) {
     Decision<Ok> nameCheck = TopicNames.check("topic", name);
     if (nameCheck.isRefused()) {

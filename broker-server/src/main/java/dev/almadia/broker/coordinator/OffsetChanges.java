@@ -30,11 +30,11 @@ final class OffsetChanges {
   }
 
   /**
-   * The place to ask the partition's leader for.
+   * The position for the partition's leader to resolve.
    *
-   * @param committed what the group has committed, null if nothing
-   * @param other what the group to follow has committed, null if nothing, or if none is followed
-   * @return null if the partition has no place to go to, and stays as it is
+   * @param committed this group's commit; null if it has none
+   * @param other the commit of the group to follow; null if it has none, or no group is followed
+   * @return null if the partition has no target and stays unchanged
    */
   static @Nullable Position target(
       ResetOffsetsRequest request, @Nullable Long committed, @Nullable Long other) {
@@ -50,16 +50,16 @@ final class OffsetChanges {
     return Position.newBuilder().setOffset(offset).build();
   }
 
-  /** Never below 0; the sum of two large numbers would be. */
+  /** Shifts an offset. The result is never negative, even if the sum overflows. */
   private static long shifted(long offset, long shift) {
     return shift > Long.MAX_VALUE - offset ? Long.MAX_VALUE : Math.max(0, offset + shift);
   }
 
   /**
-   * The change. A shift ends at the log's start and end. Who follows another group gets its offset
-   * also if those records are gone: then its readers hear of the loss, too.
+   * Computes the change. A shift is clamped to the log's start and end. An offset copied from
+   * another group is kept even if its records were trimmed, so that consumers learn of the loss.
    *
-   * @param place what the leader said of the target
+   * @param place the target as the leader resolved it
    */
   static Decision<OffsetChange> of(
       ResetOffsetsRequest request,

@@ -175,7 +175,7 @@ final class OffsetCommits {
         }
       }
       if (committed.isEmpty()) {
-        // A group does not begin with what it refuses.
+        // Refused offsets must not create the group.
         return CompletableFuture.completedFuture(response(committed, GroupResult.newBuilder()));
       }
       GroupCommand command =
@@ -212,7 +212,7 @@ final class OffsetCommits {
     }
   }
 
-  /** Reads. */
+  /** Reads the committed offsets. */
   CompletableFuture<GetCommittedOffsetsResponse> get(
       GetCommittedOffsetsRequest request, Context call) {
     CheckedGroupCalls.checkName("group", request.getGroup());

@@ -55,7 +55,7 @@ final class OffsetResets {
     this.places = places;
   }
 
-  /** A partition that is to go somewhere. */
+  /** A partition whose offset is to be reset. */
   private record Move(PartitionOfTopic partition, @Nullable Long committed, Position target) {}
 
   /** Does it, or only says what it would do. */
@@ -148,7 +148,7 @@ final class OffsetResets {
   private boolean addMatches(String pattern, Map<String, TopicImage> found) {
     List<TopicImage> matches =
         broker.image().topics().values().stream()
-            // What the cluster keeps for itself has no valid name.
+            // Internal topics fail the name check.
             .filter(topic -> TopicNames.isValid(topic.name()))
             .filter(topic -> NamePattern.matches(pattern, topic.name()))
             .toList();
@@ -156,7 +156,7 @@ final class OffsetResets {
     return !matches.isEmpty();
   }
 
-  /** Partitions that have a place to go to, by topic and number. */
+  /** Partitions that have a reset target, sorted by topic and number. */
   private List<Move> moves(
       ResetOffsetsRequest request,
       Map<String, TopicImage> named,
@@ -194,7 +194,7 @@ final class OffsetResets {
     return moves;
   }
 
-  /** Where a group is in a partition. */
+  /** A group's committed offset in a partition. */
   private record Committed(PartitionOfTopic partition, long offset) {}
 
   private static @Nullable Long offsetOf(@Nullable Committed committed) {

@@ -18,7 +18,7 @@ public final class ClusterErrors {
         brokerId);
   }
 
-  /** The broker is to lead and hold nothing new. */
+  /** The broker is draining, so it gets no new leaderships or replicas. */
   public static BrokerError brokerDraining(int brokerId, String state) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_BROKER_DRAINING,
@@ -29,7 +29,7 @@ public final class ClusterErrors {
         state);
   }
 
-  /** It comes back with the disk with which it was removed or given up. */
+  /** The broker returned with a disk that was decommissioned or given up. */
   public static BrokerError brokerDecommissioned(int brokerId) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_BROKER_DECOMMISSIONED,
@@ -89,7 +89,7 @@ public final class ClusterErrors {
     return brokerIds.stream().map(String::valueOf).collect(Collectors.joining(", "));
   }
 
-  /** The order would leave partitions, or the metadata, without a majority. */
+  /** The request would leave partitions or the metadata without a majority. */
   public static BrokerError quorumAtRisk(String message, String resource, int affected) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_QUORUM_AT_RISK,
@@ -110,7 +110,7 @@ public final class ClusterErrors {
         shown);
   }
 
-  /** Another operation works on the same. */
+  /** Another operation is running on the same resource. */
   public static BrokerError operationInProgress(String resource, String operation) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_OPERATION_IN_PROGRESS,
@@ -121,7 +121,7 @@ public final class ClusterErrors {
         operation);
   }
 
-  /** The placement is not the one that the order was made for. */
+  /** The placement has changed since the request was planned. */
   public static BrokerError placementChanged(String resource) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_ETAG_MISMATCH,

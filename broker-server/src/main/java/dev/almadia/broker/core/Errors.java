@@ -70,7 +70,7 @@ public final class Errors {
         .retryAfter(RETRY_AFTER_MS);
   }
 
-  /** A defect of the broker, which see its log of. */
+  /** An internal error; the broker's log has the details. */
   public static BrokerError internal(int brokerId) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_INTERNAL,

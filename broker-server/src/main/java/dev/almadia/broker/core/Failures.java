@@ -48,8 +48,8 @@ public final class Failures {
   }
 
   /**
-   * The error's metadata with what to do about it and what is known of a write, for clients that do
-   * not know the reason. What another broker said of its own error stays.
+   * The error's metadata plus retry class and write outcome, for clients that do not know the
+   * reason. Values set by another broker are kept.
    */
   public static Map<String, String> metadataOf(BrokerError error) {
     Map<String, String> all = new LinkedHashMap<>();
@@ -68,7 +68,7 @@ public final class Failures {
     return NOT_APPLIED.equals(told == null ? infoOf(error.reason()).getOutcome() : told);
   }
 
-  /** What a caller does about an error: what another broker said of its own, else by the reason. */
+  /** The retry class that another broker set, or else that of the error's reason. */
   public static RetryClass retryClassOf(BrokerError error) {
     String told = error.metadata().get(RETRY_CLASS);
     for (RetryClass known : told == null ? new RetryClass[0] : RetryClass.values()) {

@@ -20,7 +20,7 @@ public final class NewerVersions {
         + (isAbove(needed, own) ? needed + " or later" : "the version that the other brokers run");
   }
 
-  /** Whether a version is above another one; what is no version is above none. */
+  /** Whether a version is newer than another; false for an invalid version. */
   static boolean isAbove(String version, String other) {
     List<Integer> numbers = numbersOf(version);
     List<Integer> others = numbersOf(other);
@@ -33,7 +33,7 @@ public final class NewerVersions {
     return false;
   }
 
-  /** Those of 0.3.0-SNAPSHOT are 0, 3 and 0. */
+  /** The numbers of a version: 0, 3 and 0 for 0.3.0-SNAPSHOT. */
   private static List<Integer> numbersOf(String version) {
     List<Integer> numbers = new ArrayList<>();
     for (String part : version.split("[^0-9]", -1)) {

@@ -327,7 +327,7 @@ public enum Metric {
     return labels;
   }
 
-  /** Name as served on /metrics; a timer has it with _count, _sum and _max behind it. */
+  /** The name on /metrics; a timer adds the suffixes _count, _sum and _max. */
   public String servedName() {
     String name = meterName.replace('.', '_');
     return switch (kind) {

@@ -88,11 +88,11 @@ public interface BrokerContext {
   }
 
   /**
-   * The time by which ages are judged. It is behind {@link #wallMillis} while it is not certain
-   * which clocks are right, and for as long as records are kept after the time was set forward.
+   * The time for retention. It lags {@link #wallMillis} while the right clocks are uncertain, and
+   * for one retention period after the time was set forward.
    *
    * @param limitMs how long records are kept
-   * @return 0 before enough clocks are known: then nothing is old
+   * @return 0 until enough clocks are known, so that nothing expires
    */
   default long agingMillis(long limitMs) {
     return wallMillis();
@@ -153,10 +153,10 @@ public interface BrokerContext {
   }
 
   /**
-   * The last round that a broker's disk had confirmed and has forgotten, as this broker remembers;
-   * 0 if none.
+   * The last round that a peer's disk had confirmed and now lacks, by this broker's records; 0 if
+   * none.
    *
-   * @param disk what it says of itself
+   * @param disk the runs that the peer reports
    */
   default long forgottenRound(int brokerId, String incarnation, DiskRuns disk) {
     return 0;
@@ -167,7 +167,7 @@ public interface BrokerContext {
     return false;
   }
 
-  /** Remembers how far a broker's disk is; done when that is on stable storage. */
+  /** Stores a peer's disk position; completes when it is on stable storage. */
   default CompletableFuture<Void> rememberDisk(DiskPosition position) {
     return CompletableFuture.completedFuture(null);
   }

@@ -21,10 +21,10 @@ public interface BrokerIdentity {
   /** Writes down who forms the cluster; durable when it returns. */
   void setFormedWith(SortedMap<Integer, String> incarnations);
 
-  /** Something small that was kept under this name; null if nothing was. */
+  /** The note stored under this name; null if there is none. */
   byte @Nullable [] note(String name);
 
-  /** Keeps something small; durable when it returns. One thread at a time for a name. */
+  /** Stores a small note durably. One thread at a time per name. */
   void keepNote(String name, byte[] content);
 
   /**

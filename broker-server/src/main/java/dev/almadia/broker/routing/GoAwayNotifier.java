@@ -19,12 +19,12 @@ public final class GoAwayNotifier {
   private boolean saidStopping;
   private long stopsAtNanos;
 
-  /** Of a stream of this broker. */
+  /** Creates the notifier for one stream. */
   public GoAwayNotifier(BrokerContext broker) {
     this.broker = broker;
   }
 
-  /** What to say now; null if there is no need. To be asked a few times a second. */
+  /** The going_away message to send now; null if none is due. Called a few times a second. */
   public @Nullable GoingAway turn() {
     if (broker.isShuttingDown()) {
       if (saidStopping) {

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 public final class ImageWaits {
   private static final long MAX_WAIT_MS = 5000;
 
-  /** One that waits. */
+  /** A pending wait. */
   private record Wait(Predicate<MetadataImage> wanted, CompletableFuture<Void> done) {}
 
   private final Supplier<MetadataImage> images;

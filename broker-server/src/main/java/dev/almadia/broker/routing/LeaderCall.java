@@ -124,7 +124,7 @@ public final class LeaderCall<R> {
     GroupView seen = groupId < 0 ? null : broker.groups().view(groupId);
     boolean isForwarded = hop == Hop.FORWARDED;
     if (isForwarded && seen != null && isNewLeader(seen) && !waitedForConfirmation) {
-      // It is a moment from serving; sent back, the call would come again much later.
+      // The leader is about to serve. A refused call would be retried much later.
       waitedForConfirmation = true;
       resumeWithNextLeader(seen, CONFIRMATION_MS);
       return;

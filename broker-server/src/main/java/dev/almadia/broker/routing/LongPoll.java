@@ -36,7 +36,7 @@ public final class LongPoll {
     this.next = next;
   }
 
-  /** Begins a wait. What follows runs on any thread, also the shard's, and must not block. */
+  /** Starts a wait. The callback runs on any thread, including the shard's, and must not block. */
   public static void await(
       BrokerContext broker,
       long groupId,
@@ -60,7 +60,7 @@ public final class LongPoll {
       // It ended before the listener was there; a subscription's context lives long.
       context.removeListener(poll.onCancel);
     }
-    // What came between the caller's look at the view and the listener.
+    // Catches a change between the caller's view and the listener's registration.
     GroupView now = broker.groups().view(groupId);
     if (now == null || wanted.test(now)) {
       poll.end();

@@ -128,7 +128,7 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
   static BrokerError errorOf(int self, String topic, int partition, ProposalFailure failure) {
     return switch (failure) {
       case NOT_LEADER, NOT_READY, NO_SUCH_GROUP -> Errors.noLeader(topic, partition);
-      // They are written as long as there is any room, so nobody refuses them for want of it.
+      // Commands are written while any space is left, so they are not refused for a full disk.
       case OVERLOADED, FULL -> Errors.throttled("queue of " + topic, 0);
       case STOPPING -> Errors.stopping(self);
       case OUTCOME_UNKNOWN ->

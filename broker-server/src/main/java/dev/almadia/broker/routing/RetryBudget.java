@@ -13,7 +13,7 @@ public final class RetryBudget {
   private static final long FIRST_PAUSE_MS = 20;
   private static final int DOUBLINGS_MAX = 3;
 
-  /** Kept from the call's deadline, so that the answer still arrives. */
+  /** Subtracted from the call's deadline, so that the response still arrives in time. */
   private static final long MARGIN_MS = 100;
 
   private final BrokerContext broker;

@@ -37,7 +37,7 @@ public final class TopicLookup {
     }
     TopicImage topic = broker.image().topic(name);
     if (topic != null && call.topicId() != 0 && topic.topicId() != call.topicId()) {
-      // One of the two brokers has not heard yet that the name is another topic's now.
+      // One of the two brokers does not know yet that the topic was recreated.
       return Later.refused(TopicNames.notFound(broker.image(), name));
     }
     if (topic != null) {

@@ -76,9 +76,9 @@ final class CandidateStep {
   }
 
   /**
-   * Back to following; the next attempt comes after the pause drawn for this one. A quick campaign
-   * mostly loses to another one of the same moment, or to a voter that has not noticed the cause
-   * yet: a random pause of a few ticks settles both.
+   * Becomes a follower again, and retries after the pause drawn for this attempt. A quick campaign
+   * usually loses to a simultaneous one, or to a voter that has not noticed the cause yet. A random
+   * pause of a few ticks resolves both.
    */
   private void lose() {
     roles.becomeFollower(0);

@@ -60,7 +60,7 @@ public final class Entry {
     return checksum(groupId, id, kind.number(), nextOffset, maxTimestampMs, payload);
   }
 
-  /** The same for an entry whose kind this version may not know. */
+  /** Computes the checksum of an entry whose kind this version may not know. */
   public static int checksum(
       long groupId,
       EntryId id,
@@ -108,7 +108,7 @@ public final class Entry {
     return header.term();
   }
 
-  /** What it is for. */
+  /** The entry's kind. */
   public EntryKind kind() {
     return header.kind();
   }

@@ -34,7 +34,7 @@ final class FollowerStep {
     this.candidateStep = candidateStep;
   }
 
-  /** Any role but the leader's: counts the silence. */
+  /** Counts a tick without a message from the leader. Not called on a leader. */
   void tick() {
     state.silentTicks++;
     if (state.silentTicks >= state.campaignAfterTicks && state.role != Role.LEARNER) {
@@ -175,7 +175,7 @@ final class FollowerStep {
     state.silentTicks = 0;
   }
 
-  /** Whether it can come from a leader at all; what cannot is dropped, not believed. */
+  /** Whether a correct leader could have sent the request. Other requests are dropped. */
   private static boolean isWellFormed(AppendRequest request) {
     long index = request.prev().index();
     long term = request.prev().term();
@@ -198,10 +198,9 @@ final class FollowerStep {
   }
 
   /**
-   * Whether the entry before the request's is also here. Below the commit index there is nothing to
-   * compare: this leader has every committed entry. The record offset must then agree too; where it
-   * does not, the replicas disagree about the past, and nothing after may be believed (bug class
-   * 32).
+   * Whether this log has the request's previous entry. Below the commit index no comparison is
+   * needed, because the leader has every committed entry. The record offset must match too.
+   * Otherwise the logs have diverged, and no later entry can be trusted (bug class 32).
    */
   private boolean fits(AppendRequest request) {
     EntryId prev = request.prev();
@@ -221,9 +220,9 @@ final class FollowerStep {
   }
 
   /**
-   * Skips what is here, whatever its place in the request, and truncates only in front of an entry
-   * that truly differs: a late or doubled request must never shorten the log, since what it does
-   * not mention may be acknowledged and committed (bug class 7).
+   * Skips entries that the log already has, and truncates only at a conflicting entry. A late or
+   * duplicate request must never shorten the log: entries beyond it may be acknowledged and
+   * committed (bug class 7).
    */
   private void takeEntries(AppendRequest request) {
     long commitIndex = state.log.commitIndex();

@@ -18,7 +18,7 @@ public final class InvariantViolation extends Error {
     super(message, cause);
   }
 
-  /** The same with the state in which it was found. */
+  /** Returns a copy with the state in which the violation was found. */
   InvariantViolation in(String state) {
     return new InvariantViolation(getMessage() + " in " + state, this);
   }

@@ -64,7 +64,9 @@ final class LeaderState {
         : ticks;
   }
 
-  /** The same for a calm group that may beat in so many ticks. */
+  /**
+   * Like {@link #ticksToBeat}, for a calm Raft group that may send heartbeats in this many ticks.
+   */
   static int ticksToCalmBeat(long nowTick, int ticks, int calmHeartbeatTicks) {
     int beyond = (int) ((nowTick + ticks) % calmHeartbeatTicks);
     return beyond == 0 ? ticks : ticks + calmHeartbeatTicks - beyond;

@@ -33,7 +33,7 @@ final class LeaderStep {
     readRoundOf = this::readRoundOf;
   }
 
-  /** Its first entry goes out; it doubles as the first sign of life. */
+  /** Sends the term's first entry, which also serves as the first heartbeat. */
   void onElected() {
     replication.sendToAll();
   }
@@ -104,7 +104,7 @@ final class LeaderStep {
     replication.sendToAll();
   }
 
-  /** A target came. */
+  /** Handles a new membership target. */
   void onTarget() {
     maybeChangeMembers();
   }
@@ -188,10 +188,10 @@ final class LeaderStep {
   }
 
   /**
-   * Hands leadership over: no more proposals, the target gets everything, and is then told to
-   * campaign. If nothing came of it within an election timeout, the leader goes on. A target that
-   * does not answer is not waited for: all that time nothing could be written. Nor is one that is
-   * about to lose its vote.
+   * Transfers leadership: refuses proposals, lets the target catch up, then tells it to campaign.
+   * The leader resumes if that takes more than an election timeout. An unresponsive target is
+   * ignored, because waiting for it would block writes. So is a target that is about to lose its
+   * vote.
    */
   void onTransferTo(int target) {
     LeaderState leader = state.leader();
@@ -282,9 +282,9 @@ final class LeaderStep {
   }
 
   /**
-   * Hands over once the target has everything and everything is committed. Without the second, what
-   * the target and nobody else has on disk would be acknowledged by nobody: the next leader commits
-   * it, and its producers hear that the outcome is unknown.
+   * Hands over once the target has all entries and all are committed. Otherwise the next leader
+   * would commit entries that only it has on disk, and their producers would get an unknown
+   * outcome.
    */
   private void maybeHandOver(LeaderState leader) {
     ReplicaProgress target = leader.peer(leader.transferTarget);
@@ -323,8 +323,8 @@ final class LeaderStep {
   }
 
   /**
-   * A new configuration is in force at once, so it is sent, and what waits is counted anew: with
-   * fewer voters a round of reads may be confirmed already, and nobody may be left to answer.
+   * A new configuration applies at once, so this sends it and rechecks all pending quorums. With
+   * fewer voters a read round may already be confirmed, and no further response may come.
    */
   private void maybeChangeMembers() {
     if (members.maybeChange()) {
@@ -344,8 +344,8 @@ final class LeaderStep {
   }
 
   /**
-   * Does not touch the timer: with a read in every interval, the periodic work behind it (check of
-   * the quorum, retries) would never be done.
+   * Sends heartbeats without resetting the timer. Otherwise a read in every interval would starve
+   * the periodic work (quorum check, retries).
    */
   private void beat(LeaderState leader) {
     for (int i = 0; i < leader.peers.size(); i++) {

@@ -57,7 +57,7 @@ final class MemberStep {
     return false;
   }
 
-  /** Whether this leader has to go: its group is committed to do without its vote. */
+  /** Whether this leader must resign because it is not a voter in the committed configuration. */
   boolean isOutside() {
     return !state.quorum.isVoter(state.selfId()) && state.configIndex() <= state.log.commitIndex();
   }

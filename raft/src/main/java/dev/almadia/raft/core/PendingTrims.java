@@ -25,7 +25,7 @@ final class PendingTrims {
     pending.clear();
   }
 
-  /** Highest index that is to go, 0 if none. */
+  /** The highest index to be trimmed; 0 if none. */
   long newestIndex() {
     return pending.isEmpty() ? 0 : pending.getLast().start().index();
   }

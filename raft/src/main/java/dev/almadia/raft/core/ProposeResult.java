@@ -14,7 +14,7 @@ public record ProposeResult(Outcome outcome, long firstIndex) {
     ACCEPTED,
     /** This replica does not lead, or not in the expected term. */
     NOT_LEADER,
-    /** It hands leadership over at the moment. */
+    /** A leadership transfer is in progress. */
     TRANSFERRING,
     /** Too many bytes are uncommitted. */
     OVERLOADED,

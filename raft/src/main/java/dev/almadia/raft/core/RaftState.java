@@ -238,14 +238,11 @@ final class RaftState {
   }
 
   /**
-   * Whether it votes in the configuration in force, or in one that may still be: a leader that fell
-   * before the configuration without it was committed may have the longest log, and then nobody
-   * else can be elected (Raft thesis, 4.2.2):
-   *
-   * <pre>
-   *   1 (leads)  1 2 {2} from {1,2} 3 4 {2}     2 is asked by nobody, and gets no vote of 1
-   *   2          1 2 {2} from {1,2}
-   * </pre>
+   * Whether this replica votes in the active configuration, or in one that may still apply. A
+   * leader that failed before its removal was committed may have the longest log. Then no other
+   * replica can be elected (Raft thesis, 4.2.2). For example, leader 1 appends the change from the
+   * joint configuration to {2}, and fails before 2 has it. Replica 2 still needs the vote of 1, and
+   * does not get it with its shorter log.
    */
   boolean mayCampaign() {
     return configs.isVoter(selfId(), log.commitIndex());

@@ -76,9 +76,9 @@ final class Roles {
   }
 
   /**
-   * Campaigns in a new term. The requests leave, and the own vote counts, only when term and vote
-   * are durable: a candidate that forgot its vote in a crash would vote again in the same term (bug
-   * class 2). So the own vote is a message to itself behind the write.
+   * Campaigns in a new term. Requests are sent, and the own vote counts, only once term and vote
+   * are durable. A candidate that lost its vote in a crash would vote again in the same term (bug
+   * class 2). So the replica sends its vote to itself after the write.
    */
   void becomeCandidate(boolean transfer) {
     Invariant.check(state.mayCampaign(), "a learner campaigns");
@@ -117,9 +117,9 @@ final class Roles {
   }
 
   /**
-   * Makes itself leader, whoever else there is, as soon as its own vote is durable. The term is far
-   * above its own: were the others not dead after all, one of them could lead the next one, and
-   * whoever hears both would have two leaders in one term.
+   * Becomes leader without an election, once its own vote is durable. The term jumps far ahead: if
+   * the other replicas are alive after all, one could win the next term, which would then have two
+   * leaders.
    */
   void force(GroupConfig config) {
     state.enterTerm(state.term() + FORCED_TERMS);

@@ -106,7 +106,7 @@ public final class SteadyState {
         && response.readRound() == readRound;
   }
 
-  /** The same without the memo. */
+  /** Computes the result from the state, without the cached value. */
   boolean isByState(Message message) {
     if (message.term() != state.term() || message.to() != selfId || !state.lostPeers.isEmpty()) {
       return false;
@@ -212,7 +212,7 @@ public final class SteadyState {
     return beats;
   }
 
-  /** The same without the memo. */
+  /** Computes the result from the state, without the cached value. */
   int spareTicksByState() {
     if (state.leading != null) {
       return spareTicksOf(beatsByState());
@@ -246,9 +246,9 @@ public final class SteadyState {
   }
 
   /**
-   * Whether the memo knows all peers, so that all have everything; and this leader votes, and its
-   * members are what they should be. Then a beat, with all peers heard, finds a quorum, sends no
-   * entries (who has everything gets none), and changes no members.
+   * Whether all peers are in the memo and thus caught up, this leader votes, and the membership is
+   * at its target. If all peers were heard, a heartbeat then finds a quorum, sends no entries and
+   * changes no members.
    */
   private boolean isSettled(LeaderState leader) {
     int known = (sender == 0 ? 0 : 1) + (otherSender == 0 ? 0 : 1);

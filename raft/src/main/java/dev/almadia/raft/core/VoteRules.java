@@ -23,10 +23,10 @@ final class VoteRules {
   }
 
   /**
-   * Says what it would do. Changes neither term nor vote nor timer; only, if both campaign at the
-   * same moment, the one with the lesser claim gives way, or both would go on to vote for
-   * themselves. The other still says yes when asked: it may itself be unable to win, and a voter
-   * that held out for itself could keep everybody from winning.
+   * Responds with the vote that it would give, and changes neither term, vote nor timer. If both
+   * replicas campaign at once, the weaker candidate yields; otherwise both would vote for
+   * themselves. The stronger one still grants the pre-vote: it may be unable to win, and refusing
+   * could then block every election.
    */
   void onPreVoteRequest(PreVoteRequest request) {
     boolean isTermFree =
@@ -45,8 +45,8 @@ final class VoteRules {
   }
 
   /**
-   * Votes, if it has not voted for another in this term. Asked again, it says the same again (B15).
-   * The yes leaves behind the write (bug class 1).
+   * Grants the vote unless another candidate got it in this term. A repeated request gets the same
+   * response (B15). A grant is sent only after the write (bug class 1).
    */
   void onVoteRequest(VoteRequest request) {
     if (!isVoteFreeFor(request.from()) || !state.log.isUpToDate(request.last())) {

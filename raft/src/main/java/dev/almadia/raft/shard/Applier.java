@@ -105,7 +105,7 @@ final class Applier {
     bytesSinceSaved = 0;
   }
 
-  /** The machine has everything up to here; 0 if what it has is of no use. */
+  /** The last index that the state machine has applied; 0 if its state is unusable. */
   long appliedIndex() {
     return isLost ? 0 : appliedIndex;
   }
@@ -128,7 +128,7 @@ final class Applier {
         && machine.canRestore(checkpoint.state());
   }
 
-  /** The log begins anew, and with it the state; it is kept by whoever writes the reset. */
+  /** Restarts the state for a log reset. The write of the reset also stores the state. */
   void reset(Effects.Reset reset) {
     Checkpoint checkpoint = reset.checkpoint();
     if (keepsLog || checkpoint == null) {
@@ -139,9 +139,9 @@ final class Applier {
   }
 
   /**
-   * The log ends here for good, and what was behind it is lost: others will come in its place.
+   * Accepts that the entries after this one are lost; new ones will replace them.
    *
-   * @return whether the state was ahead, and is to be kept as one of this place
+   * @return whether the state was ahead, and must be stored as the state at this entry
    */
   boolean endAt(EntryId last) {
     if (isLost || appliedIndex <= last.index()) {
@@ -166,12 +166,12 @@ final class Applier {
     return new Checkpoint(new EntryId(appliedTerm, appliedIndex), machine.checkpoint());
   }
 
-  /** Whether the newest checkpoint is not of the state as it is now. */
+  /** Whether the state has changed since the newest checkpoint. */
   boolean isChanged() {
     return !keepsLog && !isLost && savedIndex != appliedIndex;
   }
 
-  /** Whether there is so much behind the newest checkpoint that another one is worth its bytes. */
+  /** Whether the log has grown enough since the newest checkpoint to justify another one. */
   boolean isCheckpointDue() {
     long pauseBytes = Math.min(PAUSE_BYTES_MAX, PAUSE_STATES * savedBytes);
     return isChanged() && bytesSinceSaved >= Math.max(slot.limits().checkpointBytes(), pauseBytes);

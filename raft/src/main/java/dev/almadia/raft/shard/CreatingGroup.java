@@ -49,7 +49,7 @@ final class CreatingGroup implements RoundOwner {
     }
   }
 
-  /** What waited; the taker releases it. */
+  /** The queued messages; the caller must release them. */
   ArrayDeque<Message> waiting() {
     return waiting;
   }

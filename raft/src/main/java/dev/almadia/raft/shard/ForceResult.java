@@ -16,8 +16,8 @@ public enum ForceResult {
   /** Refused: the group does not run on this broker, or no more. */
   NO_SUCH_GROUP,
   /**
-   * It lost its leadership before the configuration was committed: the other voters did not answer,
-   * or another term is known. It may be in its log, and in force here.
+   * The replica lost leadership before the configuration was committed: the other voters did not
+   * respond, or another term appeared. The configuration may be in the local log, and active.
    */
   NOT_COMMITTED
 }

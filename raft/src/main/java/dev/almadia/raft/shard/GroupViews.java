@@ -49,16 +49,14 @@ final class GroupViews {
     return cells.values().stream().map(AtomicReference::get).filter(Objects::nonNull).toList();
   }
 
-  /**
-   * In the log once, though readers meet it again and again: the first counts until it is solved.
-   */
+  /** Records and logs only the first problem until it is solved, however often readers hit it. */
   void problem(long groupId, String what) {
     if (problems.putIfAbsent(groupId, new Problem(what, false)) == null) {
       LOG.error("Raft group {} is damaged on this broker: {}", groupId, what);
     }
   }
 
-  /** It stands still until the version that wrote it is installed. */
+  /** Keeps the replica stopped until the version that wrote its data is installed. */
   void newer(long groupId, String found) {
     if (problems.putIfAbsent(groupId, new Problem(found, true)) == null) {
       LOG.error(

@@ -32,7 +32,7 @@ final class Outboxes {
   /** Frames of about this size are the cheapest per byte; a larger one delays what follows. */
   private static final long DATA_BYTES_MAX = 1024 * 1024;
 
-  /** A message of this size keeps those behind it waiting at both ends of the wire. */
+  /** A message of this size delays later ones at both sender and receiver. */
   private static final long LARGE_BYTES = 256 * 1024;
 
   /** For one peer. */
@@ -67,13 +67,12 @@ final class Outboxes {
   }
 
   /**
-   * Takes a heartbeat, or an answer to one, that need not leave at once. Each group counts its
-   * interval from its own election; sent as they come, the beats of many groups would leave in a
-   * frame of their own at every tick. Held until the shard's common beat they cost one frame an
-   * interval, and come as regularly as before. A newer one of a group replaces the one that is
-   * held.
+   * Holds a non-urgent heartbeat or heartbeat response until the shard's common heartbeat tick.
+   * Each Raft group times its heartbeats from its own election, so sending them at once would cost
+   * a frame per tick. Held heartbeats cost one frame per interval and are just as regular. A newer
+   * one replaces the one held for its Raft group.
    *
-   * @param to the message's receiver; the message itself, mostly one of long ago, is not looked at
+   * @param to the receiver; the message itself is usually an old, reused object and is not read
    */
   void hold(long groupId, int to, Message message) {
     Outbox box = box(ReplicaId.broker(to));

@@ -78,7 +78,7 @@ final class PersistRound {
   private final Map<Long, Part> parts = new LinkedHashMap<>();
   private long bytes;
 
-  /** Takes what a group wants written and what it says after. */
+  /** Adds a Raft group's writes, and the messages to send after them. */
   void add(RoundOwner owner, Effects effects, boolean entriesSynced) {
     Part part = part(owner);
     HardState hardState = effects.hardState();
@@ -108,7 +108,7 @@ final class PersistRound {
     part.messages.addAll(effects.sendAfterPersist());
   }
 
-  /** Keeps what a group's machine made of entries that are in this round, or were in others. */
+  /** Adds a checkpoint that covers entries of this round or earlier ones. */
   void save(RoundOwner owner, Checkpoint checkpoint) {
     save(part(owner), checkpoint);
   }
@@ -156,7 +156,7 @@ final class PersistRound {
     return part;
   }
 
-  /** What waits was never stored; what is stored goes as a whole. */
+  /** Drops the pending entries, which were never stored, and removes the whole stored log. */
   private void reset(Part part, Effects.Reset reset) {
     dropEntries(part, 0);
     part.truncateFrom = 0;
@@ -247,7 +247,7 @@ final class PersistRound {
     return writes;
   }
 
-  /** It is written (or had nothing to write): tells all groups in it. */
+  /** Notifies the round's Raft groups that it is written, or had nothing to write. */
   int release() {
     for (Part part : parts.values()) {
       part.owner.persisted(part.mark, part.messages);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * time. A group with a large write lets the others go first, once.
  */
 final class PersistRounds {
-  /** To write and sync so much takes several times as long as to sync next to nothing. */
+  /** Writing and syncing this many bytes takes several times as long as a nearly empty sync. */
   private static final long LARGE_BYTES = 256 << 10;
 
   private final LogWriter writer;

@@ -5,7 +5,9 @@ package dev.almadia.raft.shard;
 public enum ProposalFailure {
   /** This replica does not lead. Certainly not in the log. */
   NOT_LEADER,
-  /** It leads, but has not committed in its own term yet, or hands over. Not in the log. */
+  /**
+   * The leader has not committed in its term yet, or is transferring leadership. Not in the log.
+   */
   NOT_READY,
   /** Too much is uncommitted or queued. Not in the log. */
   OVERLOADED,

@@ -43,7 +43,7 @@ final class ReadWaiters {
     }
   }
 
-  /** Answers all that see what they must in this view. The core confirms in order of indexes. */
+  /** Completes the reads whose index this view covers. The core confirms reads in index order. */
   int complete(GroupView view) {
     int completed = 0;
     while (!confirmed.isEmpty() && confirmed.getFirst().index() <= view.appliedIndex()) {

@@ -14,10 +14,10 @@ interface RoundOwner {
   long commitIndex();
 
   /**
-   * What it had in a round is as durable as it asked.
+   * The Raft group's writes in a round have the requested durability.
    *
-   * @param mark of its newest append in the round, null if it had none
-   * @param released messages that waited for it, in order
+   * @param mark the mark of its newest append in the round; null if it had none
+   * @param released messages that waited for the round, in order
    */
   void persisted(@Nullable LogMark mark, List<Message> released);
 }

@@ -120,9 +120,9 @@ final class ShardMailbox {
   }
 
   /**
-   * A request that passed the check of {@code closed} before it was set, and was queued after the
-   * shard's last look, would never hear of its fate: then its own thread comes here. Every request
-   * is polled by exactly one thread.
+   * Fails the remaining requests. A request can pass the check of {@code closed} and be queued
+   * after the shard's last poll. Its own thread then calls this, so that it gets an outcome.
+   * Exactly one thread polls each request.
    */
   private void failRest() {
     for (Request request = requests.poll(); request != null; request = requests.poll()) {

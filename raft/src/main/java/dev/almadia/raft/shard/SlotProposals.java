@@ -23,9 +23,9 @@ final class SlotProposals {
   }
 
   /**
-   * The core has the same bound and would refuse the whole batch; refusing one by one before they
-   * are drafted lets as many pass as fit. Something always does if nothing waits, or an entry
-   * larger than the bound could never be appended.
+   * Applies the core's bound to each proposal before it is drafted, because the core would refuse
+   * the whole batch. One proposal always fits if none is pending; otherwise an entry above the
+   * bound could never be appended.
    */
   @Nullable ProposalFailure roomFor(long costBytes, long acceptedBytes) {
     long waiting = acks.pendingBytes() + acceptedBytes;

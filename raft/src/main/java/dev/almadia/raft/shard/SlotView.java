@@ -34,7 +34,7 @@ final class SlotView {
     return view;
   }
 
-  /** The next view is another in any case. */
+  /** Forces a new view at the next update. */
   void configChanged() {
     configChanged = true;
   }

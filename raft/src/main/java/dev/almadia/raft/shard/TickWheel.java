@@ -15,7 +15,7 @@ final class TickWheel {
 
   /** Somebody who wants to be looked at later. */
   interface Sleeper {
-    /** It is that tick. */
+    /** Called when the scheduled tick is reached. */
     void wake(long tick);
   }
 

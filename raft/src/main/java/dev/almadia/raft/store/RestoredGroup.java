@@ -21,17 +21,17 @@ public record RestoredGroup(
     @Nullable String damage,
     int selfId,
     @Nullable String newer) {
-  /** A sound one. */
+  /** An intact Raft group. */
   public RestoredGroup(long groupId, RestoredLog log) {
     this(groupId, log, null, log.selfId(), null);
   }
 
-  /** A damaged one. */
+  /** A damaged Raft group. */
   public RestoredGroup(long groupId, String damage, int selfId) {
     this(groupId, null, damage, selfId, null);
   }
 
-  /** One that a newer version wrote. */
+  /** A Raft group whose data a newer version wrote. */
   public static RestoredGroup newer(long groupId, String found, int selfId) {
     return new RestoredGroup(groupId, null, null, selfId, found);
   }

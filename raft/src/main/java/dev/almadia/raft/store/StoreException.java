@@ -17,7 +17,7 @@ public final class StoreException extends RuntimeException {
     CORRUPT,
     /** Whole, but written by a newer version; no damage. Nothing may be deleted for it. */
     NEWER_VERSION,
-    /** No such group, or the index is before the log start or behind its end. */
+    /** The Raft group does not exist, or the index is before the log's start or after its end. */
     NOT_FOUND,
     /** The directory belongs to something else: other cluster, other broker, newer format. */
     WRONG_DIRECTORY,

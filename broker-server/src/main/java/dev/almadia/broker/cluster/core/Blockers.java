@@ -248,7 +248,7 @@ final class Blockers {
         "it continues when a majority of the old and of the new members is connected");
   }
 
-  /** Brokers of everything that is present. */
+  /** The brokers of all the partition's present replicas. */
   private static NavigableSet<Integer> brokersOf(PartitionImage partition) {
     NavigableSet<Integer> brokers = new TreeSet<>();
     partition.present().forEach(replica -> brokers.add(ReplicaId.broker(replica)));

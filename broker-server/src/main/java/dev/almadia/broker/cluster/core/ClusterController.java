@@ -183,7 +183,7 @@ public final class ClusterController {
         || placed.partition().target().size() != placed.topic().replicationFactor();
   }
 
-  /** By broker: partitions that are on their way to it. */
+  /** The number of incoming replica moves, by broker. */
   private static NavigableMap<Integer, Integer> coming(MetadataImage image, ClusterFacts facts) {
     NavigableMap<Integer, Integer> coming = new TreeMap<>();
     for (PartitionOfTopic placed : image.partitionsByGroup().values()) {

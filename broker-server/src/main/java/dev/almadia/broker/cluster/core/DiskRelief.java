@@ -77,7 +77,7 @@ public final class DiskRelief {
     }
   }
 
-  /** Takes note of what brokers tell of their disks; one that is missing did not answer. */
+  /** Records the brokers' disk reports; a missing broker did not respond. */
   public void look(NavigableMap<Integer, Disk> disks, long nowMillis) {
     shortSince.keySet().retainAll(disks.keySet());
     disks.forEach(
@@ -128,8 +128,8 @@ public final class DiskRelief {
   }
 
   /**
-   * Ends the present step if there is room again: somebody has deleted something, or the first
-   * moves were enough. What is still being copied goes back. Null if nothing is to be ended.
+   * Ends the current step if a deletion or the first moves freed enough space. Moves in progress
+   * are reverted. Returns null if there is nothing to end.
    */
   public @Nullable MetadataCommand end(
       MetadataImage image, NavigableMap<Integer, Disk> disks, long wallMillis) {
@@ -262,7 +262,7 @@ public final class DiskRelief {
     return report == null ? 0 : report.logBytes();
   }
 
-  /** Of these, the smallest that is enough; else the largest. */
+  /** The smallest replica that frees enough space, or else the largest. */
   private static int best(List<PartitionOfTopic> ascending, ClusterFacts facts, long wantedBytes) {
     for (int i = 0; i < ascending.size(); i++) {
       if (bytesOf(ascending.get(i), facts) >= wantedBytes) {

@@ -27,9 +27,9 @@ public final class DiskRollbackDetector {
   private DiskRollbackDetector() {}
 
   /**
-   * What the disk knows of itself after another start.
+   * The disk's runs with a new start added.
    *
-   * @param openedRound last round that was there
+   * @param openedRound the last round found at the start
    */
   public static DiskRuns started(DiskRuns before, long runId, long openedRound) {
     int from = Math.max(0, before.getRunsCount() - RUNS_MAX + 1);
@@ -65,7 +65,7 @@ public final class DiskRollbackDetector {
         .build();
   }
 
-  /** The newer one of what was told of a disk; a disk of another incarnation is another one. */
+  /** The newer of two reported disk positions. A different incarnation is a different disk. */
   public static DiskPosition newest(DiskPosition known, DiskPosition told) {
     boolean isOlder =
         known.getIncarnation().equals(told.getIncarnation())

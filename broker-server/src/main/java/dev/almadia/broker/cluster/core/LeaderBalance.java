@@ -52,7 +52,7 @@ final class LeaderBalance {
     return new HandOver(partition.groupId(), leader, preferred);
   }
 
-  /** It is connected and, as far as the leader has said, holds the log up to its end. */
+  /** Whether the broker is connected and, by the leader's report, has the whole log. */
   private boolean canLead(PartitionImage partition, int replica) {
     if (!facts.isConnected(ReplicaId.broker(replica))) {
       return false;

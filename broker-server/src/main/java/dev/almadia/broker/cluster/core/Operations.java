@@ -48,10 +48,9 @@ public final class Operations {
   }
 
   /**
-   * Which operations come behind a page: those that are older than its last one, which the token
-   * names.
+   * Parses a page token, which names the previous page's last operation. Older ones follow it.
    *
-   * @return exclusive end of their ids
+   * @return the exclusive upper bound of the next page's ids
    */
   public static Decision<Long> endOf(String pageToken) {
     if (pageToken.isEmpty()) {
@@ -130,7 +129,7 @@ public final class Operations {
         .build();
   }
 
-  /** By the speed so far, in bytes if they are known; -1 as long as nothing is done. */
+  /** Extrapolates the speed so far, in bytes if known; -1 until there is progress. */
   private static long etaSeconds(OperationProgress progress, long tookMillis) {
     if (progress.isDone() || progress.done() == progress.total()) {
       return 0;
@@ -203,7 +202,9 @@ public final class Operations {
     return end.setDone(moved).setMessage(stay).build();
   }
 
-  /** Null if the partition stays as it is: not begun, done, or something else became of it. */
+  /**
+   * The target that reverts a move; null if the move has not started, is done or was superseded.
+   */
   private static @Nullable GroupTarget backOf(
       @Nullable PartitionOfTopic placed, Move move, boolean backInAnyCase) {
     if (placed == null

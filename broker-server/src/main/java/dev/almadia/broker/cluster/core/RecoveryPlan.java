@@ -148,7 +148,7 @@ public record RecoveryPlan(List<RaftGroup> groups, String confirm) {
         + best.lastTerm();
   }
 
-  /** Fits these brokers, these survivors and these ends of their logs, and nothing else. */
+  /** A confirmation token that is valid only for these brokers, survivors and log ends. */
   private static String confirm(NavigableSet<Integer> lost, NavigableMap<Long, RaftGroup> groups) {
     StringBuilder all = new StringBuilder(lost.toString());
     for (RaftGroup group : groups.values()) {

@@ -74,7 +74,7 @@ final class VoterSelector {
             image.brokers().values().stream().filter(broker -> !broker.isDecommissioning()).count();
   }
 
-  /** The one that helps zones most, active before draining; 0 if nobody is left. */
+  /** The broker that improves the zone spread most, active before draining; 0 if none is left. */
   private int best(List<Integer> chosen) {
     int best = 0;
     int bestRank = Integer.MAX_VALUE;
@@ -102,7 +102,9 @@ final class VoterSelector {
     return broker == null ? "" : broker.zone();
   }
 
-  /** One that is not connected, else one of the fullest zone; the last chosen first. */
+  /**
+   * The voter to remove: a disconnected one, else one in the fullest zone; the last chosen first.
+   */
   private int leastUseful(List<Integer> chosen) {
     int worst = chosen.get(chosen.size() - 1);
     int worstRank = -1;
@@ -117,7 +119,7 @@ final class VoterSelector {
     return worst;
   }
 
-  /** At most one replacement, and only when the group has got where it was to be before. */
+  /** Replaces at most one voter, and only after the Raft group has reached its previous target. */
   private void improveZones(List<Integer> chosen) {
     if (!image.metadataGroup().isSettled()) {
       return;

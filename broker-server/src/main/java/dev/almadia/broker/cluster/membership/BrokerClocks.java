@@ -140,10 +140,10 @@ public final class BrokerClocks {
   }
 
   /**
-   * The time by which ages are judged: that a record is older than its limit is certain by it.
+   * The time for retention. A record that has expired by this time has certainly expired.
    *
    * @param limitMs how long records are kept
-   * @return milliseconds since 1970; 0 before enough clocks are known: then nothing is old
+   * @return milliseconds since 1970; 0 until enough clocks are known, so that nothing expires
    */
   public long agingMillis(long limitMs) {
     Now known = now;

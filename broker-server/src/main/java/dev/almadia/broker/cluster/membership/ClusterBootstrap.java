@@ -119,12 +119,12 @@ public final class ClusterBootstrap implements AutoCloseable {
   private boolean entered;
 
   /**
-   * What it works with.
+   * The dependencies of the bootstrap.
    *
-   * @param identity of this broker's disk
-   * @param diskRuns what the disk knows of itself
-   * @param registration what the cluster is told of this broker
-   * @param seeds internal addresses of other brokers, to ask; may grow
+   * @param identity the identity of this broker's disk
+   * @param diskRuns the runs recorded on the disk
+   * @param registration this broker's registration
+   * @param seeds internal addresses of the brokers to query; may grow
    * @param initialBrokers brokers that form the cluster, with their addresses; empty to join only
    */
   public record Parts(
@@ -366,7 +366,7 @@ public final class ClusterBootstrap implements AutoCloseable {
     }
   }
 
-  /** Ends of calls. Another broker's old address may be this one's new one. */
+  /** Runs when a call completes. This broker's new address may be another broker's old one. */
   private void note(int seed, Endpoint endpoint, @Nullable AskClusterResponse answer) {
     answered.values().removeIf(endpoint::equals);
     if (answer != null && answer.getBrokerId() != asker.brokerId()) {

@@ -57,7 +57,7 @@ public final class ClusterMembership {
     this.fatal = fatal;
   }
 
-  /** What it works with. */
+  /** The dependencies of the membership. */
   public record Parts(
       BrokerContext context, BrokerIdentity identity, Router router, Forwarder forwarder) {}
 
@@ -118,7 +118,7 @@ public final class ClusterMembership {
     }
   }
 
-  /** A UUID, drawn from the broker's own chance. */
+  /** A UUID from the broker's random source. */
   private String newClusterId() {
     long high = (draw() & ~VERSION_MASK) | VERSION_4;
     long low = (draw() >>> 2) | VARIANT;

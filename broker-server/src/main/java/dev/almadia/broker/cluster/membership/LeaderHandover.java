@@ -53,9 +53,9 @@ public final class LeaderHandover {
   }
 
   /**
-   * Looks how far it is and asks for what is missing; to be called every few milliseconds.
+   * Checks the progress and requests the remaining transfers. Call it every few milliseconds.
    *
-   * @return whether nothing is left that somebody else could lead
+   * @return whether this broker leads nothing that another one could lead
    */
   public boolean turn() {
     List<GroupView> led = led();
@@ -107,7 +107,7 @@ public final class LeaderHandover {
         .ifPresent(peer -> context.groups().transferLeadership(view.groupId(), peer.brokerId()));
   }
 
-  /** One that is to leave comes last. */
+  /** A broker's rank as a successor; a leaving replica ranks last. */
   private static int place(List<Integer> order, int brokerId) {
     int place = order.indexOf(brokerId);
     return place < 0 ? order.size() : place;

@@ -114,10 +114,10 @@ public final class PeerDiskPositions {
   }
 
   /**
-   * What a broker's disk has forgotten of what this one remembers; 0 if nothing.
+   * Checks a peer's disk for a rollback against the position stored here.
    *
-   * @param disk what it says of itself
-   * @return the last round that it had confirmed
+   * @param disk the runs that the peer reports
+   * @return the last round that the disk had confirmed and now lacks; 0 if it lacks none
    */
   public long forgottenRound(int brokerId, String incarnation, DiskRuns disk) {
     DiskPosition position = known.get(brokerId);

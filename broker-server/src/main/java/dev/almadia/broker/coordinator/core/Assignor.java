@@ -76,7 +76,9 @@ final class Assignor {
     return chosen;
   }
 
-  /** Whether a member keeps the n-th of those that it has: its share, spread evenly over them. */
+  /**
+   * Whether a member keeps its n-th partition. Its share is spread evenly over those that it holds.
+   */
   private static boolean isKept(int nth, int held, int share) {
     return (nth + 1L) * share / held > (long) nth * share / held;
   }

@@ -21,7 +21,7 @@ public final class GroupErrors {
         shown);
   }
 
-  /** The group has members, and is not deleted under them. */
+  /** The group cannot be deleted because it has members. */
   public static BrokerError groupNotEmpty(String group, int members) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,
@@ -109,7 +109,7 @@ public final class GroupErrors {
         SafeText.of(ownerId));
   }
 
-  /** There are as many as there may be. */
+  /** A limit of consumer groups was reached. */
   static BrokerError limit(String group, String resource, long limit) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_GROUP_LIMIT,

@@ -99,7 +99,7 @@ public final class GroupMachine implements StateMachine {
     ConsumerGroup known = table.find(group);
     String cause = table.fencingCause(group, memberId, memberEpoch);
     if (cause == null && known != null && known.isAway(memberId)) {
-      // Its partitions wait for it to join again. To answer would let it believe that it has them.
+      // The member must rejoin first. A normal response would imply that it owns its partitions.
       cause = "expired";
     }
     if (cause != null || known == null) {

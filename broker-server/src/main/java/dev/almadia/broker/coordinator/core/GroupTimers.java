@@ -88,7 +88,7 @@ final class GroupTimers {
     checkPause(group, now, wanted);
     if (!isPlanned(group, topics)) {
       if (image.revision() < group.assignedMetadataRevision()) {
-        // This broker's metadata are behind: what it does not know of is not gone.
+        // The local metadata lags, so an unknown topic may still exist.
         dueBy(now.monotonicMs() + GroupReconciler.METADATA_CHECK_MS);
       } else if (!plan(group, image, wanted)) {
         plannedRevision = group.revision();
@@ -112,7 +112,7 @@ final class GroupTimers {
     return fresh;
   }
 
-  /** Whether it is time; if not, the group is looked at then. */
+  /** Whether the deadline has passed. If not, schedules a check of the group for it. */
   private boolean isOver(long deadlineMs, long nowMs) {
     if (deadlineMs > nowMs) {
       dueBy(deadlineMs);
@@ -219,7 +219,10 @@ final class GroupTimers {
     return !gone.isEmpty() || assignment != null;
   }
 
-  /** A topic's id is the revision that made it: one above the image's is only not seen yet. */
+  /**
+   * A topic's id is the revision that created it. An id above the image's revision is new, not
+   * deleted.
+   */
   private static boolean isGone(GroupSource source, MetadataImage image) {
     TopicImage topic = image.topic(source.getTopic());
     return source.getTopicId() <= image.revision()

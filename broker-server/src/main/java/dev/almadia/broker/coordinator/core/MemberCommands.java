@@ -76,7 +76,7 @@ public final class MemberCommands {
     waiting.add(new Transaction(start));
   }
 
-  /** Lets a partition go, behind all commits that were asked for before. */
+  /** Queues the release of a partition after all queued commits. */
   public void letGo(long sessionId, Consumer<GroupResult> answer) {
     waiting.add(new Release(sessionId, answer));
   }
@@ -160,7 +160,7 @@ public final class MemberCommands {
     return release;
   }
 
-  /** What the command under way did. Answers, in the order in which they were asked for. */
+  /** Completes the command in flight, and runs the callbacks in request order. */
   public void done(GroupResult result) {
     List<Request> done = inFlight;
     Map<Long, OffsetResult> results = results(result);
@@ -180,7 +180,7 @@ public final class MemberCommands {
     }
   }
 
-  /** What the command under way failed with for good. */
+  /** Fails the command in flight permanently. */
   public void failed(Failure failure) {
     done(GroupResult.newBuilder().setFailure(failure).build());
   }

@@ -26,17 +26,16 @@ import java.util.Set;
  */
 final class MinCostFlow {
   /**
-   * Cost of each step: of ways that cost the same the shorter one is taken, so none is a circle.
+   * Cost of each arc. It makes the shorter of two equally cheap paths win, which prevents cycles.
    */
   private static final long STEP = 1;
 
   /**
-   * Cost of a partition that comes to a member in another zone than its leader: above any way's
-   * steps.
+   * Cost of assigning a partition outside its leader's zone; exceeds the step costs of any path.
    */
   private static final long FAR = 1L << 12;
 
-  /** Cost of a move: above that of all partitions of a group being far. */
+  /** Cost of a move; exceeds that of assigning all of a group's partitions across zones. */
   private static final long MOVE = FAR << 15;
 
   /** Cost of unevenness: above that of all partitions of a group being moved. */
@@ -66,7 +65,7 @@ final class MinCostFlow {
   /** Per arc from a pool: what one more costs. */
   private final long[] price;
 
-  /** Per node: what comes in and does not flow on; below 0 if something is missing. */
+  /** Per node: inflow minus outflow; negative for a deficit. */
   private final int[] surplus;
 
   /** Per node: what the cheapest way to it costs. */
@@ -154,7 +153,7 @@ final class MinCostFlow {
     return Arrays.stream(arcsOf[pool]).map(arc -> flow[arc]).toArray();
   }
 
-  /** Takes all surplus to where something is missing. */
+  /** Moves all surplus to the nodes with a deficit. */
   void settle() {
     while (arcVisits < ARC_VISITS_MAX && findPaths()) {
       Arrays.fill(isTried, false);
@@ -170,8 +169,8 @@ final class MinCostFlow {
   }
 
   /**
-   * Finds what the cheapest way from any surplus to each node costs (Bellman and Ford); whether one
-   * leads to where something is missing.
+   * Computes the cheapest path from any surplus to each node (Bellman-Ford). Returns whether a
+   * deficit is reachable.
    */
   private boolean findPaths() {
     NodeQueue open = new NodeQueue(sink + 1);
@@ -198,8 +197,8 @@ final class MinCostFlow {
   }
 
   /**
-   * Takes up to this much from a node to where something is missing, by steps of cheapest ways
-   * only; says how much it was.
+   * Pushes up to this amount from a node to deficits along cheapest paths. Returns the amount
+   * pushed.
    */
   private int push(int node, int amount) {
     if (surplus[node] < 0) {
@@ -223,7 +222,7 @@ final class MinCostFlow {
     return amount - left;
   }
 
-  /** What a unit more costs if it goes by this arc from this end of it, which may be back. */
+  /** The marginal cost of sending a unit from this node over this arc, forwards or backwards. */
   private long costOf(int arc, int node) {
     boolean isBack = node != fromOf[arc];
     if (arc >= drainArc) {
@@ -247,7 +246,7 @@ final class MinCostFlow {
     return flow[arc] < home[arc] ? home[arc] - flow[arc] : Integer.MAX_VALUE;
   }
 
-  /** What a search that was cut short has left over goes to who has least. */
+  /** Gives the partitions that an aborted search left over to the least loaded members. */
   private void placeRest(int pool) {
     int[] loads = new int[surplus[pool] > 0 ? sink : 0];
     for (int arc = 0; arc < drainArc && surplus[pool] > 0; arc++) {
@@ -263,7 +262,7 @@ final class MinCostFlow {
     }
   }
 
-  /** Nodes to look from, each once at most. */
+  /** The nodes to visit; each is queued at most once. */
   private static final class NodeQueue {
     private final int[] nodes;
     private final boolean[] isIn;

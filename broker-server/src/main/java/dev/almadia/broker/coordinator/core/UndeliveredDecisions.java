@@ -24,7 +24,7 @@ public final class UndeliveredDecisions {
 
   private int ranges;
 
-  /** Adds a part behind all earlier decisions. */
+  /** Adds a part after all earlier decisions. */
   public void add(DecisionPart part) {
     queues.computeIfAbsent(part.getParticipant(), unused -> new ArrayDeque<>()).addLast(part);
     pending.computeIfAbsent(part.getId(), unused -> new TreeSet<>()).add(part.getParticipant());

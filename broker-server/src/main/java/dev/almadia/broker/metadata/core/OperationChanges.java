@@ -180,8 +180,7 @@ final class OperationChanges {
   }
 
   /**
-   * Ends an operation. Groups that are to go back do, unless something else has become of them in
-   * the meantime; then they stay where they are.
+   * Ends an operation and reverts the given Raft groups, except those that have changed meanwhile.
    */
   static Decision<Ok> end(ImageEdit edit, EndOperation command) {
     OperationImage operation = edit.before().operations().get(command.getOperationId());
@@ -220,14 +219,14 @@ final class OperationChanges {
     };
   }
 
-  /** Ends what runs of this kind about this broker, because something else was asked for. */
+  /** Ends the broker's running operations of this kind, because a new request supersedes them. */
   static void endOfBroker(ImageEdit edit, int brokerId, OperationKind kind, String message) {
     endOfBroker(edit, brokerId, kind, OperationState.OPERATION_STATE_CANCELLED, message);
   }
 
   /**
-   * Ends what runs about a broker that is removed: at once, because another one of the same id may
-   * join before anybody looks.
+   * Ends the operations of a removed broker at once, because a new broker may join with its id
+   * before the next check.
    */
   static void endOfRemoved(ImageEdit edit, int brokerId) {
     OperationState done = OperationState.OPERATION_STATE_DONE;

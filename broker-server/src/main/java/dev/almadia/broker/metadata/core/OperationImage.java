@@ -74,7 +74,7 @@ public record OperationImage(
     return resourceOf(brokerId, topic);
   }
 
-  /** The same of an operation that was not begun. */
+  /** Like {@link #resource}, for an operation that has not started. */
   public static String resourceOf(int brokerId, String topic) {
     if (brokerId != 0) {
       return "brokers/" + brokerId;

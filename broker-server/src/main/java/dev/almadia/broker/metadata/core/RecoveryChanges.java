@@ -10,7 +10,7 @@ import dev.almadia.internal.v1.StartRecovery;
 
 /** Applies the command that starts an unsafe recovery and gives up the lost brokers. */
 final class RecoveryChanges {
-  /** In a note: the whole order, not a group. */
+  /** Marks a note about the whole recovery instead of one Raft group. */
   private static final long WHOLE_ORDER = -1;
 
   private RecoveryChanges() {}

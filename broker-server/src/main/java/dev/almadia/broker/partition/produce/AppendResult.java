@@ -19,7 +19,7 @@ sealed interface AppendResult {
    *     longer known
    */
   record Applied(PartitionResult appended, List<Long> duplicateOffsets) implements AppendResult {
-    /** As it travels between brokers: the other one knows which batches it is about. */
+    /** Encodes the result for the forwarding broker, which knows the batches that it refers to. */
     List<PartitionResult> forwarded() {
       List<PartitionResult> results = new ArrayList<>(1 + duplicateOffsets.size());
       results.add(appended);

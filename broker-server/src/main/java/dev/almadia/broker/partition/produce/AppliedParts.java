@@ -30,10 +30,10 @@ final class AppliedParts {
   }
 
   /**
-   * What became of a write.
+   * Splits a write's result by batch.
    *
-   * @param batches that were written together
-   * @return for each its results; none if it failed
+   * @param batches the batches that were written together
+   * @return the results of each batch; none if the write failed
    */
   static List<List<PartitionResult>> of(AppendResult result, List<Batch> batches) {
     List<List<PartitionResult>> results = new ArrayList<>(batches.size());

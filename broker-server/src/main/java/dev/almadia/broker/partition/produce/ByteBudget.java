@@ -31,27 +31,27 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ByteBudget {
   /**
-   * What is free, divided by this, a connection may hold. Enough for some hundred megabytes a
-   * second; what it holds is what a small write of somebody else may have to wait behind.
+   * A connection may hold 1/SHARE of the free bytes. That allows several hundred MB/s, and bounds
+   * the bytes queued ahead of another connection's small write.
    */
   private static final int SHARE = 16;
 
-  /** Batches below this suffer from big ones. */
+  /** Batches below this size count as small; big ones delay them. */
   private static final int SMALL_BYTES = 64 << 10;
 
-  /** Batches from here on are in the way of small ones, at the disks and between brokers. */
+  /** Batches of at least this size delay small ones, on disks and between brokers. */
   private static final int BIG_BYTES = 512 << 10;
 
   /**
-   * A big batch that was in the way of so many small ones, or more, rests longest. Few, because
-   * batches of a mebibyte are written soon: with eight, two hundred connections had to wait five
-   * times as long for half of their writes.
+   * A big batch that delayed at least this many small ones keeps its bytes longest. The value is
+   * low because 1 MiB batches are written quickly: with 8, the median latency of 200 connections
+   * was five times as high.
    */
   private static final int MANY = 2;
 
   private static final int REST_MAX = 4;
 
-  /** A batch that waited long for a leader was in nobody's way all that time. */
+  /** Caps the extra hold, because a batch delays no others while it waits for a leader. */
   private static final long REST_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** A waiting request for bytes. */
@@ -67,7 +67,7 @@ public final class ByteBudget {
     }
   }
 
-  /** Of a connection that holds something or waits. */
+  /** The state of a connection that holds bytes or waits for them. */
   private static final class Account {
     private final Object caller;
     private final Deque<Turn> waiting = new ArrayDeque<>();
@@ -77,10 +77,14 @@ public final class ByteBudget {
 
     private long smallBatches;
 
-    /** How many small batches had come of others when its last big one was taken. */
+    /**
+     * The count of other connections' small batches when this one's last big batch was admitted.
+     */
     private long smallBeforeBig;
 
-    /** How many small ones of others came between its big ones; half as many count each time. */
+    /**
+     * Other connections' small batches between this one's big batches; decays by half each time.
+     */
     private long smallBetweenBig;
 
     private Account(Object caller, long smallBatches) {
@@ -94,7 +98,7 @@ public final class ByteBudget {
   // All below: under this object's lock.
   private final Map<Object, Account> accounts = new HashMap<>();
 
-  /** Accounts of which somebody waits, the next one first. */
+  /** Accounts with waiting requests, in serving order. */
   private final Deque<Account> waiting = new ArrayDeque<>();
 
   private long taken;
@@ -175,10 +179,10 @@ public final class ByteBudget {
   }
 
   /**
-   * For how long a batch that is written should keep its bytes, in nanoseconds: at most four times
-   * as long as it took, and less the fewer small ones of others come meanwhile.
+   * How long a written batch should keep its bytes, in nanoseconds. It is at most four times the
+   * write's duration, and less if other connections sent few small batches meanwhile.
    *
-   * @param caller who still holds it
+   * @param caller the connection that still holds the bytes
    */
   synchronized long restNanos(Object caller, long bytes, long tookNanos) {
     Account account = accounts.get(caller);
@@ -197,7 +201,7 @@ public final class ByteBudget {
     return taken;
   }
 
-  /** Takes what now can be taken, and says whose turn it was. */
+  /** Grants the waiting requests that fit now, and returns them. */
   private List<Turn> serve() {
     if (waiting.isEmpty()) {
       return List.of();
@@ -232,7 +236,7 @@ public final class ByteBudget {
         || account.heldBytes + bytes <= (bytesMax - taken - bytes) / SHARE;
   }
 
-  /** Whether it would be a second big batch of its connection while others write small ones. */
+  /** Whether this would be the connection's second big batch while others write small ones. */
   private boolean isInTheWay(Account account, long bytes) {
     return bytes >= BIG_BYTES
         && account.heldBigBatches > 0
@@ -241,8 +245,9 @@ public final class ByteBudget {
   }
 
   /**
-   * Whether others write meanwhile. Not only since its last big batch: several come at the same
-   * time, and the second would be taken before anybody else had a chance to write.
+   * Counts other connections' recent small batches, including those before this one's last big
+   * batch. Big batches arrive in bursts, so the second would otherwise be admitted before others
+   * could write.
    */
   private long smallNearBig(Account account) {
     return account.smallBetweenBig + smallOfOthers(account) - account.smallBeforeBig;

@@ -122,8 +122,8 @@ public final class OpenProducerHandler {
     if (session == 0) {
       session = (long) broker.random(SESSION_HALF) * SESSION_HALF + broker.random(SESSION_HALF) + 1;
     }
-    // A partition that has forgotten a transient producer must not take what is still under way
-    // from the epoch before for that of the new one. Calls of one opening begin with the same.
+    // A partition that evicted a transient producer must not mistake the old epoch's writes in
+    // flight for new ones. All calls of one opening start with the same epoch.
     boolean isTransient = producerId.startsWith(ProducerClaim.TRANSIENT);
     return new ProducerEpochEntry(
         producerId, isTransient ? 1 + Math.floorMod(session, SESSION_HALF) : 1, session);
@@ -205,8 +205,8 @@ public final class OpenProducerHandler {
     }
 
     /**
-     * Where others are in the way, all is tried again with an epoch above theirs. The first epoch
-     * is a guess, and so fails at once where the producer was opened before.
+     * Retries all partitions with a higher epoch after a conflict. The first epoch is a guess, so
+     * it fails at once if the producer was opened before.
      */
     private CompletableFuture<OpenProducerResponse> answered(
         List<Decision<PartitionOpening>> answers) {
@@ -305,7 +305,7 @@ public final class OpenProducerHandler {
                       .toList());
     }
 
-    /** An empty answer says that the lead was lost, or nobody knows. */
+    /** An empty answer means that the leadership was lost or the outcome is unknown. */
     private Decision<PartitionOpening> decisionOf(int place, PartitionOpening opened) {
       return opened.hasPosition() || opened.getCurrentEpoch() > 0
           ? Decision.accept(opened)

@@ -60,7 +60,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     private final long batchId;
     private final long bytes;
 
-    /** Of each part; empty where it has no results yet. */
+    /** The results of each part; empty for a part that has none yet. */
     private final List<List<PartitionResult>> results;
 
     /** Number of parts that are queued or in flight. */
@@ -241,14 +241,14 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     sendAcks();
   }
 
-  /** Checks a batch, with the topic's present limits. */
+  /** Checks a batch against the topic's current limits. */
   private void check(ProduceStreamOpener.Opened known, OpaqueProduceStreamBatch batch) {
     TopicImage openedTopic = known.topic();
     TopicImage now = broker.image().topic(openedTopic.name());
     TopicImage present = now != null && now.topicId() == openedTopic.topicId() ? now : openedTopic;
     StreamNumbering numbering = known.numbering();
     int partitions = present.partitions().size();
-    // No other is asked for before this one is taken; a half-close that comes first waits for it.
+    // The next batch is requested once this one is admitted; a half-close waits for that too.
     sync.execute(() -> taking = true);
     new BatchChecker(
             broker,
@@ -302,7 +302,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       waiting.add(new ProduceLane.Waiting(batch, waiting.size(), part, sequences, valid.value()));
     }
     taking = true;
-    // It is here already, so a full budget is waited for; nothing more is asked for.
+    // The batch has already arrived, so it waits for the budget. No more are requested.
     turn =
         budget.take(
             call.caller(), batch.bytes, () -> sync.execute(() -> taken(present, batch, waiting)));

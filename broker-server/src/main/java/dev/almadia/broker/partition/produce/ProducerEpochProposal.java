@@ -86,7 +86,7 @@ final class ProducerEpochProposal implements Proposal {
     respond();
   }
 
-  /** It is there already, or another is in the way: as the log now says. */
+  /** The log shows that the opening is a duplicate or conflicts with another one. */
   @Override
   public void onSettled() {
     BrokerError known = refusal;
@@ -126,7 +126,7 @@ final class ProducerEpochProposal implements Proposal {
     if (isRefused && known != null && pendingMark >= 0) {
       known.rollBack(term, pendingMark);
     }
-    // The same opening may be there twice, so it does not matter whether it is there now.
+    // An opening is idempotent, so an unknown outcome does not matter.
     reply.complete(PartitionOpening.getDefaultInstance());
   }
 }

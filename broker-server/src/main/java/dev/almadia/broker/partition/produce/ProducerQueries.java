@@ -40,7 +40,10 @@ import java.util.stream.IntStream;
 public final class ProducerQueries {
   private static final int PAGE_MAX = 1_000;
 
-  /** Most that all leaders together tell for one page: it is held in memory until all have. */
+  /**
+   * Most producers that all leaders together return for a page; they are buffered until all
+   * respond.
+   */
   private static final int HELD_MAX = 50_000;
 
   private final Leaders leaders;
@@ -73,9 +76,7 @@ public final class ProducerQueries {
     return response.build();
   }
 
-  /**
-   * One page of those that there are. A page may have fewer than asked for, and not be the last.
-   */
+  /** Lists one page of producers. A short page need not be the last. */
   public CompletableFuture<ListProducersResponse> list(
       ListProducersRequest request, CallContext call) {
     int asked = request.getPageSize();
@@ -98,8 +99,8 @@ public final class ProducerQueries {
   }
 
   /**
-   * The lowest names of all. Each partition told as many as the page has, so that all of it is
-   * known of these.
+   * Takes the lowest producer ids. Their data is complete, because each partition was asked for a
+   * full page.
    */
   private static ListProducersResponse page(List<KnownProducers> all, int limit) {
     NavigableMap<String, ProducerInfo.Builder> byName = new TreeMap<>();

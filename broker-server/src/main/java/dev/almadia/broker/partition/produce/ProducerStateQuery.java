@@ -23,11 +23,11 @@ final class ProducerStateQuery implements Proposal {
   private static final int COST_BYTES = 64;
 
   /**
-   * What is asked.
+   * The query.
    *
-   * @param producerId one producer, empty for several
-   * @param after those behind this name
-   * @param limit at most so many
+   * @param producerId one producer; empty to list several
+   * @param after list only ids after this one
+   * @param limit most producers to return
    */
   record Question(String producerId, String after, int limit) {}
 
@@ -74,7 +74,7 @@ final class ProducerStateQuery implements Proposal {
     reply.complete(answer.build());
   }
 
-  /** A producer's place, as clients hear of it. */
+  /** A producer's position as reported to clients. */
   static ProducerPosition position(int partition, ProducerState state) {
     return ProducerPosition.newBuilder()
         .setPartition(partition)

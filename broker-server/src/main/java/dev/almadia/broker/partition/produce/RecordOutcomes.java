@@ -25,12 +25,12 @@ final class RecordOutcomes {
     this.duplicates = duplicates;
   }
 
-  /** Of no records. */
+  /** The outcomes of zero records. */
   static RecordOutcomes none(PartitionResult template) {
     return new RecordOutcomes(template, new long[0], new boolean[0]);
   }
 
-  /** Whether these results of a write of so many records say something of single ones. */
+  /** Whether the results of a write with this many records have per-record outcomes. */
   static boolean areOf(List<PartitionResult> results, int count) {
     int records = 0;
     boolean areSingle = false;
@@ -66,7 +66,7 @@ final class RecordOutcomes {
     return all;
   }
 
-  /** Of a whole batch, where these are of its new records. */
+  /** Expands these outcomes of a batch's new records to the whole batch. */
   RecordOutcomes in(Originals originals) {
     long[] all = originals.offsets(offsets);
     boolean[] there = new boolean[all.length];
@@ -77,7 +77,7 @@ final class RecordOutcomes {
     return new RecordOutcomes(template, all, there);
   }
 
-  /** Of some of the records. */
+  /** The outcomes of a range of the records. */
   RecordOutcomes part(int from, int count) {
     return new RecordOutcomes(
         template,
@@ -85,7 +85,10 @@ final class RecordOutcomes {
         Arrays.copyOfRange(duplicates, from, from + count));
   }
 
-  /** One result if all fared alike, else one for those that are new and one for the others. */
+  /**
+   * One result if all records had the same outcome; otherwise one for new records and one for
+   * duplicates.
+   */
   List<PartitionResult> results() {
     List<PartitionResult> results = new ArrayList<>(2);
     add(results, false);

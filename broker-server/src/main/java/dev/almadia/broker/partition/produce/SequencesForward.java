@@ -19,7 +19,9 @@ import java.util.List;
 final class SequencesForward {
   private SequencesForward() {}
 
-  /** As it travels. Of batches that are written together each follows the one before. */
+  /**
+   * Encodes the sequences for forwarding. Each batch of a merged write follows the previous one.
+   */
   static ForwardedSequences of(ProducerWrite write) {
     return ForwardedSequences.newBuilder()
         .setStamp(ByteSlices.share(ProducerStamps.encode(write.stampFrom(0))))
@@ -28,8 +30,8 @@ final class SequencesForward {
   }
 
   /**
-   * As the other broker made it. It may be of another version: what cannot be kept must not get
-   * into the log.
+   * Decodes and validates forwarded sequences. The sender may run another version, and invalid
+   * values must not reach the log.
    *
    * @param recordCount number of records in the request
    */

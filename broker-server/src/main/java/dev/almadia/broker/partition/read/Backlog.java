@@ -43,7 +43,7 @@ record Backlog(long bytes, long appendTimeMs) {
   /** Estimates the size of the entries from an index on by evenly spread samples. */
   private static long bytesOf(GroupView view, long fromIndex, LogReader reader) {
     long count = view.commitIndex() - fromIndex + 1;
-    // What is committed and not on this disk yet is taken to be like the rest.
+    // Committed entries that are not on this disk yet are assumed to be of average size.
     long readable = Math.min(view.commitIndex(), view.durableIndex()) - fromIndex + 1;
     int samples = (int) Math.min(SAMPLES_MAX, readable);
     if (samples <= 0) {

@@ -227,7 +227,7 @@ public final class LogReader {
    */
   long indexOf(GroupView view, long offset) {
     long found = reporting(view, () -> broker.store().indexOfOffset(view.groupId(), offset));
-    // 0: the entry is committed and not on this disk yet, so it is behind what is durable here.
+    // 0: the entry is committed but not on this disk yet, so it follows the last durable one.
     return found == 0 ? Math.max(view.firstIndex(), view.durableIndex() + 1) : found;
   }
 

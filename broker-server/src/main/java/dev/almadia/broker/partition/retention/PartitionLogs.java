@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * without a read. Any thread, but methods that read the store must run on the read pool.
  */
 public final class PartitionLogs {
-  /** By less than this times of leaders differ. */
+  /** The clock skew between leaders stays below this. */
   private static final long FUTURE_MS_MIN = 1000;
 
   private final BrokerContext broker;
@@ -34,9 +34,9 @@ public final class PartitionLogs {
   /**
    * The first batch of a log.
    *
-   * @param startOffset where the log started then
-   * @param batch with the time that counts
-   * @param timeBounds what is known of the batches behind it
+   * @param startOffset the log start when the batch was read
+   * @param batch the batch with its effective append time
+   * @param timeBounds bounds on the append times of later batches
    * @param neededIndex the lowest index that this batch or a later one names
    */
   private record First(

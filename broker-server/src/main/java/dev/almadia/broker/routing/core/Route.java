@@ -11,9 +11,9 @@ public sealed interface Route {
   /** On another broker, which is thought to lead. */
   record Forward(int brokerId, long groupId) implements Route {}
 
-  /** Nowhere at the moment; a later try may find a leader. The error says so if it may not wait. */
+  /** There is no leader now, but a retry may find one. A call that cannot wait gets the error. */
   record NoLeader(BrokerError error) implements Route {}
 
-  /** Nowhere, and trying again changes nothing. */
+  /** The call is refused, and a retry cannot help. */
   record Refused(BrokerError error) implements Route {}
 }

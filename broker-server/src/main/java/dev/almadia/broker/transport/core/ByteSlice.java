@@ -31,7 +31,7 @@ public record ByteSlice(byte[] array, int offset, int length) {
     return new ByteSlice(array, offset + from, to - from);
   }
 
-  /** Behind the last byte, as an index of the array. */
+  /** The array index after the last byte. */
   public int end() {
     return offset + length;
   }

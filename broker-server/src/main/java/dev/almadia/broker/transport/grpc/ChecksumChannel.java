@@ -42,7 +42,7 @@ public final class ChecksumChannel extends ManagedChannel {
     this.onDamage = onDamage;
   }
 
-  /** Whether bits flipped on it; new calls should go over another connection. */
+  /** Whether a message on this channel was corrupted; new calls should use another connection. */
   public boolean isSpoiled() {
     return spoiled;
   }

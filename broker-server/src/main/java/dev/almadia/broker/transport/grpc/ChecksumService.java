@@ -155,7 +155,7 @@ final class ChecksumService {
       this.checksum = checksum;
     }
 
-    /** Ends the call; the handler is not asked, and not heard any more. */
+    /** Ends the call without invoking the handler, and ignores the handler's further output. */
     private void refuse() {
       isRefused = true;
       if (isClosed.compareAndSet(false, true)) {

@@ -107,7 +107,7 @@ public final class DataMethods {
         .build();
   }
 
-  /** ConsumerService, the same. */
+  /** ConsumerService with its generated schema, so that reflection shows typed records. */
   public static ServiceDescriptor consumerService() {
     return ServiceDescriptor.newBuilder(ConsumerServiceGrpc.SERVICE_NAME)
         .setSchemaDescriptor(ConsumerServiceGrpc.getServiceDescriptor().getSchemaDescriptor())

@@ -64,7 +64,7 @@ final class ErrorInterceptor implements ServerInterceptor {
     private final IncidentLog incidents;
     private boolean closed;
 
-    /** Its handler, or what stands before it, threw: nothing more is given to it. */
+    /** Whether the handler or an interceptor threw; it then gets no more events. */
     private boolean broken;
 
     MappingCall(ServerCall<Q, R> call, IncidentLog incidents) {

@@ -50,7 +50,7 @@ public final class Forwarder {
 
   private static final long RETRY_AFTER_MS = 50;
 
-  /** How often a call is sent again at once, because bits flipped on its way or on the way back. */
+  /** Most immediate resends of a call whose request or response was corrupted. */
   private static final int RESENDS_MAX = 4;
 
   /** Whether a call changes something. */
@@ -226,8 +226,8 @@ public final class Forwarder {
   }
 
   /**
-   * Whether the other broker found that bits had flipped, and so did nothing. One that knows no
-   * checksums of messages finds it by that of the records, which was right when they left here.
+   * Whether the peer rejected the request as corrupted, without applying it. A peer without message
+   * checksums detects that by the records' checksum, which was valid when they were sent.
    */
   private static boolean isDamagedRequest(Status status, @Nullable BrokerError known) {
     return (status.getCause() instanceof DamagedMessageException damage && damage.isRequest())

@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 final class IncidentLog {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Faults that are told apart; the one that came first is forgotten for a new one. */
+  /** Most distinct faults that are tracked; a new one evicts the oldest. */
   private static final int FAULTS_MAX = 100;
 
   /** How a fault was logged last, and how often it came since. */
@@ -39,7 +39,10 @@ final class IncidentLog {
     this.log = log;
   }
 
-  /** Fails the command if its output was cut short, whatever its own exit code. */
+  /**
+   * Logs a fault and returns its incident id. A repeat within the pause is only counted, and gets
+   * the same id.
+   */
   String add(@Nullable String method, Throwable thrown) {
     String incident = UUID.randomUUID().toString().substring(0, 8);
     long since;

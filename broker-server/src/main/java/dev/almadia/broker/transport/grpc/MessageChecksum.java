@@ -44,7 +44,7 @@ final class MessageChecksum {
   static final Metadata.Key<String> CALL =
       Metadata.Key.of("almadia-call", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** In headers: what follows has checksums. Said twice, because one of them may be damaged. */
+  /** The header that announces checksums. It is sent twice, because one copy may be corrupted. */
   private static final Metadata.Key<String> MARK =
       Metadata.Key.of("almadia-checked", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -160,7 +160,7 @@ final class MessageChecksum {
     }
   }
 
-  /** A message on its way out. Transports drain it; who reads it instead gets the same. */
+  /** An outgoing message. Transports drain it; reading it yields the same bytes. */
   private final class Outgoing extends InputStream implements KnownLength, Drainable {
     private final InputStream message;
     private @Nullable InputStream read;
@@ -247,7 +247,7 @@ final class MessageChecksum {
     }
   }
 
-  /** A message that came in, without its checksum; whoever reads it makes the same anew. */
+  /** An incoming message without its checksum, which is recomputed as the message is read. */
   private final class Incoming extends InputStream implements KnownLength {
     private final InputStream stream;
     private final CRC32C crc = begin();

@@ -128,9 +128,7 @@ final class RecordPieces {
     joined = null;
   }
 
-  /**
-   * Puts the joined records behind the message: a parser merges what it has, and keeps the last.
-   */
+  /** Appends the joined records to the message. A parser merges fields and keeps the last value. */
   private static byte[] withRecords(
       byte[] message, Place place, int contentTag, ByteArrayOutputStream joined)
       throws IOException {

@@ -89,7 +89,7 @@ final class DataMarshaller implements Marshaller<DataRequest> {
     return frame.build();
   }
 
-  /** What is left of a message. Never reads, nor makes room for, more than that. */
+  /** The unread rest of a message. Never reads or allocates more than its length. */
   private static final class Wire {
     private final InputStream in;
     private int left;

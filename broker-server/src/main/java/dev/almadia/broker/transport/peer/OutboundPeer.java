@@ -43,7 +43,7 @@ final class OutboundPeer {
   private static final long BACKOFF_MAX_MS = 1000;
   private static final long HELLO_TIMEOUT_MS = 5000;
 
-  /** A peer that is up answers sooner: an older attempt goes to an address where nobody is. */
+  /** A live peer responds within this time, so an older attempt targets a dead address. */
   private static final long HANGING_NANOS = 1_000_000_000L;
 
   private static final long PING_SECONDS = 10;

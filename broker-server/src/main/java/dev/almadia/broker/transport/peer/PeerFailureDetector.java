@@ -86,8 +86,8 @@ public final class PeerFailureDetector {
   }
 
   /**
-   * Looks who was heard since the last turn, and gives signs where Raft gave none. To be called
-   * regularly.
+   * Checks which peers were heard since the last turn, and sends keep-alives where Raft sent
+   * nothing. Call it regularly.
    *
    * @param others the other brokers of the cluster
    */

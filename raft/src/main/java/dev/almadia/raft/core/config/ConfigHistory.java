@@ -41,7 +41,7 @@ public final class ConfigHistory {
     return placed.get(at);
   }
 
-  /** Whether the replica votes in the newest at or below an index, or in one behind that. */
+  /** Whether the replica votes in the configuration in force at this index, or in a later one. */
   public boolean isVoter(int replicaId, long index) {
     for (int at = placed.size() - 1; at >= 0; at--) {
       GroupConfig config = placed.get(at).config();

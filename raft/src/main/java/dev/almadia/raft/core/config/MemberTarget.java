@@ -29,7 +29,7 @@ public record MemberTarget(long version, List<Integer> voters, List<Integer> lea
     learners = learners.stream().sorted().toList();
   }
 
-  /** Of version 0. */
+  /** Creates a target with version 0. */
   public MemberTarget(List<Integer> voters, List<Integer> learners) {
     this(0, voters, learners);
   }

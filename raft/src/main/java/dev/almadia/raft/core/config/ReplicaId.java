@@ -44,7 +44,7 @@ public final class ReplicaId {
     return replicaId >>> LIFE_SHIFT;
   }
 
-  /** For people: the broker id, with the life behind a dot unless it is the first. */
+  /** Formats the id for display: the broker id, then a dot and the life unless it is the first. */
   public static String show(int replicaId) {
     return life(replicaId) == 0
         ? String.valueOf(broker(replicaId))

@@ -237,7 +237,7 @@ public final class RaftLog {
     return index == base.index() ? baseNextOffset : startOffset;
   }
 
-  /** Cost of all entries behind an index, -1 if some of them are not in memory. */
+  /** Cost of all entries after an index; -1 if some are not in memory. */
   public long costAfter(long index) {
     if (index < base.index()) {
       return -1;

@@ -14,7 +14,7 @@ import java.util.List;
  * <p>Terms never fall along a log, so both arrays ascend.
  */
 public final class TermRuns {
-  /** Term of an index that this log cannot know: before its start or behind its end. */
+  /** The term of an index before the log's start or after its end. */
   public static final long UNKNOWN = -1;
 
   private static final int INITIAL_RUNS = 4;

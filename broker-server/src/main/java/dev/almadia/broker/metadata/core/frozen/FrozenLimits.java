@@ -37,15 +37,14 @@ public final class FrozenLimits {
   public static final int TRANSIENT_PRODUCERS_MAX = 1_000;
 
   /**
-   * Newest runs of sequences that a partition remembers of a producer: it resends what it has not
-   * heard of, which is what fits into a window, mostly a run or two. The offset of an older
-   * duplicate is not known any more.
+   * Recent sequence runs that a partition keeps per producer. A producer resends only its
+   * unacknowledged window, usually one or two runs. An older duplicate's offset is unknown.
    */
   public static final int RUNS_OF_PRODUCER_MAX = 16;
 
   /**
-   * Newest spans without a hole that a partition remembers of a producer. A new one begins where a
-   * stream begins behind records of which the partition does not know whether some were for it.
+   * Recent gapless spans that a partition keeps per producer. A new span starts when a stream
+   * starts after records that may or may not have been routed to this partition.
    */
   public static final int SPANS_OF_PRODUCER_MAX = 16;
 

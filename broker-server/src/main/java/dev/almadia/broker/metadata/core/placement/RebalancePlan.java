@@ -124,7 +124,7 @@ public final class RebalancePlan {
     }
   }
 
-  /** From the fullest to the emptiest that zones allow. */
+  /** Moves one replica from the fullest broker to the emptiest that the zones allow. */
   private boolean moveOne() {
     Integer[] order = new Integer[usable.length];
     Arrays.setAll(order, i -> i);

@@ -117,7 +117,7 @@ public final class ReplicaPlacement {
     return fitted;
   }
 
-  /** The one that leads the fewest comes first; one that holds the log already before others. */
+  /** Puts the broker with the fewest leaderships first, preferring one that already has the log. */
   private void lead(List<Integer> fitted, List<Integer> present) {
     Integer best = null;
     for (Integer id : fitted) {

@@ -8,7 +8,7 @@ package dev.almadia.broker.metadata.core.topics;
 public final class NamePattern {
   private NamePattern() {}
 
-  /** Whether this is more than a name. */
+  /** Whether the text is a pattern rather than a plain name. */
   public static boolean isPattern(String text) {
     return text.indexOf('*') >= 0 || text.indexOf('?') >= 0;
   }

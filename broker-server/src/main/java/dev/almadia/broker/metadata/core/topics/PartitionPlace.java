@@ -18,7 +18,7 @@ public record PartitionPlace(String topic, int partition) implements Comparable<
   private static final Comparator<PartitionPlace> ORDER =
       Comparator.comparing(PartitionPlace::topic).thenComparingInt(PartitionPlace::partition);
 
-  /** As it travels: topic and number with a slash between. */
+  /** The page token: topic, slash, partition number. */
   public String token() {
     return topic + "/" + partition;
   }

@@ -116,7 +116,7 @@ public final class TopicQueries {
     return new Page<>(items, "");
   }
 
-  /** Token of the page that begins behind this partition. */
+  /** Token of the page that starts after this partition. */
   public static String tokenAfter(PartitionOfTopic last) {
     return new PartitionPlace(last.topic().name(), last.partition().partition()).token();
   }

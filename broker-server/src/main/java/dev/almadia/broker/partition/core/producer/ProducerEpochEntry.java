@@ -29,9 +29,9 @@ public record ProducerEpochEntry(String producerId, long epoch, long session) {
   }
 
   /**
-   * From a message.
+   * Decodes a message.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if it is invalid
    */
   public static ProducerEpochEntry of(ProducerOpening message) {
     return new ProducerEpochEntry(

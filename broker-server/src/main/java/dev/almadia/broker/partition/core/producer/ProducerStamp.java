@@ -24,7 +24,7 @@ public record ProducerStamp(
     checkComplete(routed, completeFrom, segments.get(0));
   }
 
-  /** Checks that a sender speaks of what is before its records. */
+  /** Checks that the range that a sender vouches for does not start after its records. */
   static void checkComplete(boolean routed, long completeFrom, Segment first) {
     if (routed && (completeFrom < 1 || completeFrom > first.firstSequence())) {
       throw new IllegalArgumentException(

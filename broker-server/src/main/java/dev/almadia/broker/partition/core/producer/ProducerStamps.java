@@ -43,7 +43,7 @@ public final class ProducerStamps {
     end = bytes.end();
   }
 
-  /** The bytes. */
+  /** Encodes a stamp. */
   // hot path
   public static ByteSlice encode(ProducerStamp stamp) {
     WireWriter out = new WireWriter(HEAD_BYTES + stamp.segments().size() * RANGE_BYTES);
@@ -67,18 +67,17 @@ public final class ProducerStamps {
     return out.slice();
   }
 
-  /** Of a field with its tag. */
+  /** The encoded size of a field, including its tag. */
   private static int bytesOf(long value) {
     return value == 0 ? 0 : 1 + WireWriter.varintBytes(value);
   }
 
   /**
-   * The stamp.
+   * Decodes a stamp.
    *
-   * @throws NewerVersionException if it has a field that this version does not know: it may say
-   *     that the batch counts otherwise
-   * @throws IllegalStateException if the bytes are none: they passed their checksum, so the broker
-   *     that made them had a defect
+   * @throws NewerVersionException for an unknown field, which may change the batch's meaning
+   * @throws IllegalStateException if the bytes are malformed: they passed their checksum, so the
+   *     broker that wrote them had a defect
    */
   public static ProducerStamp decode(ByteSlice bytes) {
     try {

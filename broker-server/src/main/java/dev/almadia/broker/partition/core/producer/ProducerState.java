@@ -30,11 +30,11 @@ public record ProducerState(
     List<Span> complete) {
   /** How a producer numbers its records. */
   public enum Numbering {
-    /** It has none here yet. */
+    /** The producer has no records in this partition yet. */
     NONE,
-    /** It names the partition: without gaps in each. */
+    /** The producer names the partition; sequences are consecutive within each partition. */
     NAMED,
-    /** The broker chooses the partition: without gaps over all of them. */
+    /** The broker chooses the partition; sequences are consecutive across all partitions. */
     ROUTED
   }
 
@@ -61,7 +61,7 @@ public record ProducerState(
     }
   }
 
-  /** Of a producer that was never seen. */
+  /** The state of an unknown producer. */
   static final ProducerState NEW =
       new ProducerState(0, 0, Numbering.NONE, 0, -1, 0, List.of(), List.of());
 
@@ -121,13 +121,9 @@ public record ProducerState(
   }
 
   /**
-   * Nothing is missing between the last sequence and what is appended if the sender vouches for all
-   * of that. If it does not, some of it may have been sent here, and lost:
-   *
-   * <pre>
-   *   last is 10; a stream that began with 21 brings 25..27: of 11..20 nobody knows anything, and
-   *   21..27 is complete
-   * </pre>
+   * Extends the last span if the sender vouches for all sequences since its end. Otherwise some may
+   * have been sent here and lost. For example, the last sequence is 10, and a stream that started
+   * at 21 appends 25..27. Then 11..20 is unknown and 21..27 is complete.
    */
   private List<Span> withSpan(long completeFrom, long last) {
     List<Span> spans = new ArrayList<>(complete);
@@ -150,7 +146,7 @@ public record ProducerState(
         && before.count() + (long) segment.count() <= Integer.MAX_VALUE;
   }
 
-  /** Whether these records, which are not behind the last, are certainly here. */
+  /** Whether these records are certainly in the log. They must not exceed the last sequence. */
   boolean isComplete(Segment segment) {
     for (Span span : complete) {
       if (span.first() <= segment.firstSequence() && segment.lastSequence() <= span.last()) {

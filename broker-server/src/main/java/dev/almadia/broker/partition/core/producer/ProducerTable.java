@@ -37,7 +37,7 @@ final class ProducerTable {
     this.transientMax = transientMax;
   }
 
-  /** Whether nobody needs to know a producer of this name later. */
+  /** Whether this id names a transient producer, which may be evicted. */
   static boolean isTransient(String producerId) {
     return producerId.startsWith(ProducerClaim.TRANSIENT);
   }
@@ -65,7 +65,7 @@ final class ProducerTable {
     return lasting.size() + transients.size();
   }
 
-  /** The lowest names behind one, in the order of their characters. */
+  /** The next producer ids after this one, in lexicographic order. */
   List<String> idsAfter(String producerId, int limit) {
     Stream<String> behind = lasting.tailMap(producerId, false).keySet().stream().limit(limit);
     Stream<String> others = transients.keySet().stream().filter(id -> id.compareTo(producerId) > 0);

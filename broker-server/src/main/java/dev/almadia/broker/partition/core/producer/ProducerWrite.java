@@ -34,7 +34,7 @@ public record ProducerWrite(
     ProducerStamp.checkComplete(routed, completeFrom, parts.get(0).segment());
   }
 
-  /** A write of one batch. Of what is not in it nothing is known if it is routed. */
+  /** A write of one batch. If it is routed, it says nothing about sequences outside the batch. */
   public static ProducerWrite of(
       String producerId, long epoch, boolean routed, Segment segment, long previousSequence) {
     return new ProducerWrite(

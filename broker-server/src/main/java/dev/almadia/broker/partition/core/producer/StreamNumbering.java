@@ -66,16 +66,16 @@ public final class StreamNumbering {
   }
 
   /**
-   * Of a stream that opened the producer.
+   * Creates the numbering for a stream that opened the producer.
    *
-   * @param partitions those in which it opened it; empty for all
-   * @param lastSequence the highest sequence in these
+   * @param partitions the partitions in which the producer was opened; empty for all
+   * @param lastSequence the highest sequence in those partitions
    */
   public static StreamNumbering opened(Owner owner, List<Integer> partitions, long lastSequence) {
     return new StreamNumbering(owner, partitions, lastSequence + 1);
   }
 
-  /** Of a stream that goes on with an epoch that was opened before. */
+  /** Creates the numbering for a stream that continues an existing epoch. */
   public static StreamNumbering attached(Owner owner) {
     return new StreamNumbering(owner, List.of(), Long.MAX_VALUE);
   }
@@ -182,11 +182,11 @@ public final class StreamNumbering {
   }
 
   /**
-   * What goes to a partition of the batch that was taken last. To be called once for each, because
-   * what comes next there follows it.
+   * Returns one partition's part of the last accepted batch. Call it once per partition, because it
+   * advances that partition's last sequence.
    *
-   * @param recordIndexes numbers of the records in the batch, ascending; empty if the client named
-   *     the partition, and so all of them
+   * @param recordIndexes positions of the records in the batch, ascending; empty for all, if the
+   *     client named the partition
    * @param count number of records
    */
   public ProducerWrite.Part part(int partition, int[] recordIndexes, int count) {

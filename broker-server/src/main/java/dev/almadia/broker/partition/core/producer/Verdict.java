@@ -11,11 +11,11 @@ public sealed interface Verdict {
     FENCED,
     /** The producer was not opened with this epoch. */
     UNKNOWN_EPOCH,
-    /** The producer numbers its records in the other way here. */
+    /** The producer has used the other numbering in this partition. */
     NUMBERING_MIXED,
     /**
-     * Later records are there, and these are not, or some of them: it is not the batch that was
-     * sent, or it comes too late.
+     * The log has later records but lacks some or all of these. The batch differs from the
+     * original, or arrived too late.
      */
     REGRESSED,
     /** Records before these are missing. */
@@ -25,17 +25,16 @@ public sealed interface Verdict {
   }
 
   /**
-   * The first parts are there already, the others are to be appended.
+   * Append all parts except the leading duplicates.
    *
-   * @param offsets of the first records of the parts that are there, -1 where not known any more;
-   *     as many as there are such parts
+   * @param offsets first offset of each duplicate part; -1 if it is no longer known
    */
   record Append(List<Long> offsets) implements Verdict {}
 
   /**
-   * All is there already, or on its way into the log.
+   * All parts are duplicates of applied or pending entries.
    *
-   * @param offsets of the first records of the parts, -1 where not known any more
+   * @param offsets first offset of each part; -1 if it is no longer known
    */
   record Duplicate(List<Long> offsets) implements Verdict {}
 

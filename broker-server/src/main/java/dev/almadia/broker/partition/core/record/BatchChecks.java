@@ -173,8 +173,8 @@ public final class BatchChecks {
   }
 
   /**
-   * Most bytes of a compressed batch: what cannot be compressed becomes a little larger, and a
-   * topic may demand that it is tried.
+   * The size limit of a compressed batch. Incompressible data grows slightly, and a topic may
+   * require compression.
    */
   private static long compressedBytesMax(long batchBytesMax) {
     return batchBytesMax + batchBytesMax / COMPRESSED_SLACK + COMPRESSED_SLACK;

@@ -73,7 +73,9 @@ final class CompressedChecks {
         : Decision.accept((RecordSetScanner.Scan.Sound) scan);
   }
 
-  /** Returns the size; if it is more than declared, only how far it went. */
+  /**
+   * Returns the inflated size. If it exceeds the declared size, returns the bytes inflated so far.
+   */
   private static int inflate(CompressedSet set, int declared, RecordSetScanner scanner)
       throws CodecException {
     ByteSlice data = set.data();

@@ -94,10 +94,9 @@ public record CompressedSet(int codecNumber, ByteSlice data, int count, long unc
   }
 
   /**
-   * The serialized RecordSet; so many bytes as declared, which must have been checked, are taken
-   * for it.
+   * Inflates to a serialized RecordSet. Allocates the declared size, which must have been checked.
    *
-   * @throws CodecException if the data is not that
+   * @throws CodecException if the data does not inflate as declared
    */
   public ByteSlice inflate() throws CodecException {
     return ByteSlice.of(

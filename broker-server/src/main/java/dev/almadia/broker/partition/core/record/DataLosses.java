@@ -14,11 +14,11 @@ public final class DataLosses {
   private DataLosses() {}
 
   /**
-   * What a reader loses that goes on at the log's start, after this refusal. Null if the refusal is
-   * about something else: an offset above the end, say, where nothing was removed.
+   * The records that a reader loses by continuing at the log start after this error. Null for
+   * errors that no trim caused, such as an offset above the end.
    *
-   * @param partition of the reader
-   * @param stopOffset where the reader stops; what is behind is no loss to it
+   * @param partition the reader's partition
+   * @param stopOffset the reader's end; later records do not count as lost
    */
   public static @Nullable DataLoss of(BrokerError refusal, int partition, long stopOffset) {
     if (refusal.reason() != ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE) {

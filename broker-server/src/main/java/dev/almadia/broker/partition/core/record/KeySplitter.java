@@ -76,7 +76,7 @@ public final class KeySplitter {
     return parts;
   }
 
-  /** By the last key field of the record, and the last id: those are what a parser keeps. */
+  /** Uses the record's last key field and last id field, as a protobuf parser would. */
   private static int partitionOf(
       WireReader cursor, byte[] array, int end, int partitions, int keyless) {
     int byKey = -1;

@@ -32,8 +32,8 @@ public record ProducedBatch(
   }
 
   /**
-   * A part of it, from {@link KeySplitter}; plain, and compressed anew with the same codec if this
-   * is: the producer chose it, and the topic may demand it.
+   * Makes a batch from a plain {@link KeySplitter} part. It is recompressed with this batch's
+   * codec, if any: the producer chose it, and the topic may require it.
    */
   public ProducedBatch part(KeySplitter.Part part) {
     if (part.recordIndexes().length == count) {

@@ -134,7 +134,7 @@ public final class RecordFilter {
     return keyFits && missing == 0;
   }
 
-  /** A bit for each wanted header that is this one; passes over it. */
+  /** Consumes one header, and returns a bit for each filter header that it matches. */
   private int headersLike(WireReader cursor, byte[] array, int end) {
     int nameStart = end;
     int nameEnd = end;
@@ -165,7 +165,7 @@ public final class RecordFilter {
     return like;
   }
 
-  /** Where the content ends that begins at the cursor, behind its length. */
+  /** Reads the length at the cursor, and returns the end of the field's content. */
   private static int contentEnd(WireReader cursor, int end) {
     int length = cursor.length(end);
     return cursor.at() + length;

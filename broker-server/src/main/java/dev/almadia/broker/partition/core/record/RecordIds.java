@@ -14,7 +14,7 @@ public final class RecordIds {
 
   private static final int[] NO_REPEATS = {};
 
-  /** Nobody looked for ids, because the topic remembered none when the batch was checked. */
+  /** The ids were not read, because deduplication was off when the batch was checked. */
   public static final RecordIds NOT_READ =
       new RecordIds(false, new int[0], new long[0], NO_REPEATS);
 
@@ -25,7 +25,7 @@ public final class RecordIds {
   private final int[] positions;
   private final long[] digests;
 
-  /** Per id the number of the first one that is the same; empty if all of them differ. */
+  /** For each id, the index of its first occurrence; empty if all ids differ. */
   private final int[] firsts;
 
   private RecordIds(boolean isRead, int[] positions, long[] digests, int[] firsts) {
@@ -49,7 +49,7 @@ public final class RecordIds {
     return positions.length == 0 ? NONE : new RecordIds(true, positions, digests, firsts(digests));
   }
 
-  /** As {@link #of}, of a batch that is in the log: nobody asks which of them are the same. */
+  /** Like {@link #of}, for a stored batch. Does not look for duplicates within the batch. */
   public static RecordIds stored(int[] positions, long[] digests) {
     return positions.length == 0 ? NONE : new RecordIds(true, positions, digests, NO_REPEATS);
   }
@@ -151,7 +151,7 @@ public final class RecordIds {
     return digests[2 * id + 1];
   }
 
-  /** Which one of the batch's ids is the first that is the same; this one if none is before it. */
+  /** The index of this id's first occurrence in the batch, which may be its own. */
   public int firstOf(int id) {
     return firsts.length == 0 ? id : firsts[id];
   }

@@ -38,7 +38,9 @@ public final class RecordSetScanner {
   private static final int RECORD_FIELDS = 5;
   private static final int HEADER_FIELDS = 2;
 
-  /** What is held of a set in pieces at first, and what it grows to: a record and a piece. */
+  /**
+   * Initial buffer size for a set that arrives in pieces. It grows to one record plus one piece.
+   */
   private static final int PIECES_BYTES = 64 << 10;
 
   private static final int GROWN_BYTES_MAX = RECORD_BYTES_MAX + PIECES_BYTES;
@@ -46,8 +48,8 @@ public final class RecordSetScanner {
   /** Most bytes before the content of a record: tag and length. */
   private static final int RECORD_HEAD_BYTES_MAX = 20;
 
-  // What is here of the set, up to filled. The set begins and ends at these indexes of the array:
-  // outside of it where its beginning was passed, or its end did not come yet.
+  // The array holds the set's bytes up to filled. The set's start and end are array indexes. They
+  // lie outside the array if the start was discarded or the end has not arrived.
   private byte[] array;
   private int filled;
   private int setStart;
@@ -62,7 +64,7 @@ public final class RecordSetScanner {
   /** Null if nobody asks for ids. */
   private final @Nullable RecordIdReader ids;
 
-  // Of the record that is scanned; it has none if its length is 0.
+  // The current record's id; length 0 means that it has none.
   private int idOffset;
   private int idLength;
 
@@ -262,7 +264,7 @@ public final class RecordSetScanner {
     cursor.moveTo(from + length);
   }
 
-  /** Fields of later versions may pass; known ones of another type are garbage. */
+  /** Skips a field of a later version. A known field with the wrong wire type is malformed. */
   private void skipUnknown(int tag, int known, int end) {
     if (WireReader.field(tag) <= known) {
       cursor.fail("field " + WireReader.field(tag) + " has the wrong type");
@@ -335,7 +337,7 @@ public final class RecordSetScanner {
       }
     }
 
-    /** A record has an id; of equal length for all, so that long ones cost no memory. */
+    /** Adds a record's id as a fixed-size digest, so that long ids cost no extra memory. */
     void add(int position, byte[] array, int offset, int length) {
       if (size == positions.length) {
         positions = Arrays.copyOf(positions, 2 * size);

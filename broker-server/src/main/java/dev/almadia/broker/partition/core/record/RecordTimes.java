@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * records.
  */
 public final class RecordTimes {
-  /** Clocks and time zones of producers are wrong by less. */
+  /** Producers' clock and time zone errors stay below this. */
   static final long AHEAD_MS_MAX = TimeUnit.DAYS.toMillis(1);
 
   private RecordTimes() {}
@@ -27,7 +27,7 @@ public final class RecordTimes {
         : timestampMs;
   }
 
-  /** No record of a batch stands for a later time, if this is the highest timestamp given. */
+  /** The upper bound of a batch's record times, given its highest producer timestamp. */
   static long highest(long timestampMs, long appendTimeMs) {
     return Math.min(timestampMs, appendTimeMs + AHEAD_MS_MAX);
   }

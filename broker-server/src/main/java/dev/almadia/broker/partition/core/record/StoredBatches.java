@@ -36,7 +36,7 @@ public final class StoredBatches {
 
   private StoredBatches() {}
 
-  /** Only a newer version knows what such a batch says, and to whom it may be shown. */
+  /** Refuses unknown fields, which may change a batch's meaning or visibility. */
   private static void checkKnown(int tag, WireReader cursor) {
     int field = WireReader.field(tag);
     if (field >= Integer.SIZE || (FIELDS >>> field & 1) == 0) {
@@ -129,8 +129,8 @@ public final class StoredBatches {
   }
 
   /**
-   * How much of a stored batch readers get: what is for brokers stands behind all else, and would
-   * make messages too large that are small enough for readers.
+   * The length of the prefix that readers get. Broker-only fields come last, and could push a
+   * response over the reader's size limit.
    */
   public static int publicBytes(byte[] payload, Stored batch) {
     int end = before(payload, payload.length, KEPT_FROM_TAG, batch.transaction().keptFrom());
@@ -143,7 +143,7 @@ public final class StoredBatches {
     return before(payload, end - value.length(), tag, value.length());
   }
 
-  /** Where a field begins that ends here. A field with the value 0 is not written. */
+  /** The start of the field that ends at this index. A field with the value 0 is not written. */
   private static int before(byte[] payload, int end, int tag, long value) {
     if (value == 0) {
       return end;
@@ -340,9 +340,9 @@ public final class StoredBatches {
   }
 
   /**
-   * The part of a batch from an offset on, as far as it fits, at least one record. A compressed one
-   * stays whole. A part does not say who produced it: sequences are of the whole. Nor has it what
-   * is for brokers.
+   * Slices a batch from an offset, within the limits but with at least one record. A compressed
+   * batch stays whole. A slice omits the broker-only fields and the producer, whose sequences
+   * describe the whole batch.
    *
    * @param fromOffset offset in the batch
    * @param recordsMax most records, at least 1

@@ -9,7 +9,7 @@ package dev.almadia.broker.partition.core.recordid;
  * @param windowMs length of the window; 0 turns deduplication off
  */
 public record DedupSetting(long revision, long windowMs) {
-  /** Of a topic that never remembered any. */
+  /** The setting of a topic that never had deduplication. */
   public static final DedupSetting NEVER = new DedupSetting(0, 0);
 
   /** Checks the bounds. */
@@ -24,7 +24,7 @@ public record DedupSetting(long revision, long windowMs) {
     return other.revision > revision ? other : this;
   }
 
-  /** Whether ids are known at all. */
+  /** Whether deduplication by record id is on. */
   boolean isOn() {
     return windowMs > 0;
   }

@@ -16,7 +16,8 @@ final class IdRing {
   private static final int LEAST_PLACES = 16;
 
   /**
-   * The ring is made smaller when so little of it is used, so that a burst is not paid for ever.
+   * The ring shrinks when only 1/SHRINK_FACTOR is used, so that a burst does not hold memory
+   * forever.
    */
   private static final int SHRINK_FACTOR = 8;
 
@@ -56,7 +57,7 @@ final class IdRing {
     return times[place];
   }
 
-  /** Place of the newest of these; {@link #NONE} if there is none. */
+  /** The ring position of this id's newest occurrence; {@link #NONE} if it is absent. */
   int find(long high, long low) {
     if (size == 0) {
       return NONE;
@@ -71,7 +72,7 @@ final class IdRing {
     }
   }
 
-  /** Adds one at the end, which is not from before the others. */
+  /** Appends an id. Its time must not be earlier than the others. */
   void add(long high, long low, long offset, long timeMs) {
     if (size == highs.length) {
       resize(Math.max(LEAST_PLACES, 2 * size));
@@ -107,7 +108,9 @@ final class IdRing {
     }
   }
 
-  /** Drops the newest ones; what they hid is found again. Takes as long as there are ids. */
+  /**
+   * Drops the newest ids, which uncovers older equal ones. Takes time linear in the ring's size.
+   */
   void dropNewest(int count) {
     size -= count;
     if (size == 0) {
@@ -127,7 +130,7 @@ final class IdRing {
     size = 0;
   }
 
-  /** How many are from before a time or of it; they are the oldest. */
+  /** The number of ids at or before this time; they are the oldest. */
   int countUpTo(long timeMs) {
     int low = 0;
     int high = size;
@@ -156,7 +159,7 @@ final class IdRing {
     return slot;
   }
 
-  /** Frees a slot, and moves up what could not be found any more behind a hole. */
+  /** Frees a slot, and shifts later slots back so that the hole does not hide them from probes. */
   private void vacate(int slot) {
     int mask = table.length - 1;
     int hole = slot;

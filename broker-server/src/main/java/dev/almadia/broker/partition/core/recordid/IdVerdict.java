@@ -6,7 +6,7 @@ public sealed interface IdVerdict {
   /** No record is known: all are to be appended. */
   record Append() implements IdVerdict {}
 
-  /** Nobody has read the batch's ids, and they matter. */
+  /** The batch's ids are needed but were not read. */
   record Unread() implements IdVerdict {}
 
   /**
@@ -17,11 +17,10 @@ public sealed interface IdVerdict {
   record Known(Originals originals) implements IdVerdict {}
 
   /**
-   * More ids than may be remembered.
+   * The partition has no room for more ids.
    *
-   * @param windowMs how long they are
-   * @param oldestMs when the oldest of them was appended, in milliseconds since 1970; -1 if there
-   *     is none
+   * @param windowMs how long ids are kept
+   * @param oldestMs append time of the oldest id, in milliseconds since 1970; -1 if there is none
    */
   record Full(long windowMs, long oldestMs) implements IdVerdict {}
 }

@@ -17,10 +17,10 @@ public final class Originals {
   private final int newCount;
 
   /**
-   * Of a batch.
+   * Describes the duplicates of a batch.
    *
-   * @param places for each record the offset of its original, NEW, or {@code -1 - n} if it is the
-   *     same as the record of number n; not to be changed any more
+   * @param places for each record the offset of its original, NEW, or {@code -1 - n} if it
+   *     duplicates record n; must not be modified afterwards
    */
   Originals(long[] places) {
     this.places = places;
@@ -32,17 +32,17 @@ public final class Originals {
     return places.length;
   }
 
-  /** Number of records that are not there. */
+  /** Number of records that are not duplicates. */
   public int newCount() {
     return newCount;
   }
 
-  /** Whether a record is not there. */
+  /** Whether a record is not a duplicate. */
   public boolean isNew(int record) {
     return places[record] == NEW;
   }
 
-  /** Numbers of the records that are not there, ascending. */
+  /** Positions of the records that are not duplicates, ascending. */
   public int[] newRecords() {
     int[] records = new int[newCount];
     int at = 0;
@@ -54,7 +54,7 @@ public final class Originals {
     return records;
   }
 
-  /** Of a batch of which every record is new. */
+  /** Describes a batch without duplicates. */
   public static Originals none(int recordCount) {
     long[] places = new long[recordCount];
     Arrays.fill(places, NEW);
@@ -62,9 +62,9 @@ public final class Originals {
   }
 
   /**
-   * What is known of the batch when more becomes known of its new records.
+   * Adds the duplicates that were later found among the new records.
    *
-   * @param ofNew of a batch of these records
+   * @param ofNew the result for a batch of only the new records
    */
   public Originals with(Originals ofNew) {
     if (ofNew.places.length != newCount) {

@@ -60,7 +60,7 @@ public final class PartitionRecordIds {
     if (!ids.isRead()) {
       return new IdVerdict.Unread();
     }
-    // What is from then or before is not known any more.
+    // Ids from this time or earlier have expired.
     long expiredMs = LogGrowth.timeAfter(timeMs(), limits.nowMs()) - setting.windowMs();
     if (batch.isDeduplicated()) {
       Originals originals = originals(batch, expiredMs);
@@ -86,12 +86,12 @@ public final class PartitionRecordIds {
     }
   }
 
-  /** Of the last entry. */
+  /** The value after the last entry, pending or applied. */
   private DedupSetting setting() {
     return pending.isEmpty() ? index.setting() : pending.getLast().setting();
   }
 
-  /** Of the last entry. */
+  /** The value after the last entry, pending or applied. */
   private long timeMs() {
     return pending.isEmpty() ? index.timeMs() : pending.getLast().timeMs();
   }
@@ -144,7 +144,7 @@ public final class PartitionRecordIds {
     if (setting.isOn()) {
       return new RecordIdStamp(setting, ids);
     }
-    // One entry ends what was remembered; those behind it need not say so again.
+    // One entry clears the remembered ids; later entries need no stamp.
     return before.isOn() ? new RecordIdStamp(setting, RecordIds.NONE) : null;
   }
 

@@ -52,7 +52,7 @@ final class RecordIdIndex {
     return ring;
   }
 
-  /** Whether it is as that of a partition that never heard of ids. */
+  /** Whether the index equals that of a partition that never used record ids. */
   boolean isNew() {
     return setting.equals(DedupSetting.NEVER);
   }

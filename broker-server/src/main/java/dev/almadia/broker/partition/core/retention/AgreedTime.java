@@ -32,7 +32,7 @@ public record AgreedTime(long appendOffsetMs, long agingOffsetMs, boolean isKnow
   public static AgreedTime of(Collection<Long> offsetsMs, int brokers) {
     List<Long> sorted = offsetsMs.stream().sorted().toList();
     int known = sorted.size();
-    // Of so many and one more at least one is right.
+    // Among this many clocks plus one, at least one is right.
     int wrongMax = Math.max(brokers, known) / 2;
     boolean isKnown = brokers > 0 && known > wrongMax;
     return new AgreedTime(

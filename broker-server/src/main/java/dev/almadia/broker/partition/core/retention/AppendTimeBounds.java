@@ -10,7 +10,7 @@ package dev.almadia.broker.partition.core.retention;
  * @param timeMs the bound, milliseconds since 1970
  */
 public record AppendTimeBounds(long endOffset, long timeMs) {
-  /** Nothing is known but what the batches say. */
+  /** No bound beyond the batches' own append times. */
   public static final AppendTimeBounds ITSELF = new AppendTimeBounds(0, 0);
 
   /**
@@ -41,7 +41,7 @@ public record AppendTimeBounds(long endOffset, long timeMs) {
     return new AppendTimeBounds(right.firstOffset(), right.appendTimeMs());
   }
 
-  /** The batch with the time that counts. */
+  /** The batch with its effective append time. */
   public LoggedBatch of(LoggedBatch batch) {
     return batch.nextOffset() > endOffset || batch.appendTimeMs() <= timeMs
         ? batch

@@ -33,7 +33,7 @@ public final class ClockFloor {
    */
   private record Low(long untilMs, long offsetMs) {}
 
-  /** Each is later and higher than the one before: others are the lowest of no stretch. */
+  /** Ascending in both time and offset; any other low could never be the minimum of a period. */
   private final List<Low> lows;
 
   private ClockFloor(List<Low> lows) {

@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
  * terms, so each term starts from the applied values.
  */
 public final class LogGrowth {
-  /** By less than this leaders may differ, and the log's time waits for them. */
+  /** Tolerated clock skew between leaders. Within it, the log's time waits for a slower clock. */
   private static final long AHEAD_MS_MAX = 60_000;
 
   private final BooleanSupplier steadyTime;
@@ -38,10 +38,10 @@ public final class LogGrowth {
   private long bytes;
 
   /**
-   * An empty log.
+   * Creates the state of an empty log.
    *
-   * @param steadyTime whether the time has gone evenly for so long that it is rather the log that
-   *     is wrong where they differ
+   * @param steadyTime whether the clock has been steady long enough to be trusted over the log's
+   *     time
    */
   public LogGrowth(BooleanSupplier steadyTime) {
     this.steadyTime = steadyTime;
@@ -124,7 +124,7 @@ public final class LogGrowth {
     bytes += stagedBytes;
   }
 
-  /** The log did not take a batch. Retention by size would count it again with each retry. */
+  /** Uncounts a batch that the log rejected. Retention by size would otherwise count each retry. */
   public void rollBack(long leaderTerm, long payloadBytes) {
     if (term == leaderTerm) {
       bytes -= payloadBytes + LoggedBatch.OVERHEAD_BYTES;

@@ -8,12 +8,10 @@ package dev.almadia.broker.partition.core.retention;
  * @param bytesMax at most this many of the newest bytes are protected
  */
 public record RetentionHold(long offset, long bytesMax) {
-  /** Nobody is waited for. */
+  /** Retention waits for no reader. */
   public static final RetentionHold NONE = new RetentionHold(Long.MAX_VALUE, 0);
 
-  /**
-   * Whether a batch is kept for the reader. False of all batches before one of which it is false.
-   */
+  /** Whether a batch is kept for the reader. If false, it is false for all earlier batches. */
   public boolean keeps(LoggedBatch batch, RetentionLimits.LogEnd end) {
     return batch.nextOffset() > offset && end.bytes() - batch.endBytes() < bytesMax;
   }

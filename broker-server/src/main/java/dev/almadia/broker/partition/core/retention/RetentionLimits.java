@@ -38,7 +38,7 @@ public record RetentionLimits(long timeMs, long bytes, long records) {
   }
 
   /**
-   * Whether nothing of a batch is to be kept. True of all batches before one of which it is true.
+   * Whether the whole batch is outside the limits. If true, it is true for all earlier batches.
    *
    * @param end where the log ends
    */
@@ -49,9 +49,9 @@ public record RetentionLimits(long timeMs, long bytes, long records) {
   }
 
   /**
-   * An offset near which the first batch is that is kept, if all are alike: to begin a search with.
+   * Estimates the first retained offset as the start of a search, assuming uniform batches.
    *
-   * @param first the log's first batch, which is not kept
+   * @param first the log's first batch, which is not retained
    */
   long likelyStart(LoggedBatch first, LogEnd end) {
     double gone =
@@ -68,7 +68,7 @@ public record RetentionLimits(long timeMs, long bytes, long records) {
     return end <= start ? 0 : Math.max(0, (double) (end - start - limit) / (end - start));
   }
 
-  /** A little more of everything. */
+  /** These limits plus their slack. */
   public RetentionLimits withSlack() {
     long moreBytes = bytes == NONE ? NONE : bytes + Math.min(bytes / SLACK, SLACK_BYTES_MAX);
     return new RetentionLimits(more(timeMs), moreBytes, more(records));

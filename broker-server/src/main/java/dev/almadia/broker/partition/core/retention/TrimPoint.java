@@ -20,10 +20,10 @@ public record TrimPoint(long index, long startOffset, long records, long bytes) 
   private static final int RECORDLESS_ENTRIES_MAX = 1000;
 
   /**
-   * What is outside of the limits: each batch that is wholly so, and no other.
+   * Selects the batches that lie wholly outside the retention limits.
    *
-   * @param end where the limits count from, at or behind the end of the log
-   * @param hold what is kept although it is outside of the limits
+   * @param end the point from which the limits count, at or after the log end
+   * @param hold protects batches even if they are outside the limits
    */
   public static TrimPoint beyond(
       PartitionLog log, RetentionLimits limits, RetentionLimits.LogEnd end, RetentionHold hold) {
@@ -55,11 +55,11 @@ public record TrimPoint(long index, long startOffset, long records, long bytes) 
   }
 
   /**
-   * Searches from a guess, in steps that double, and then between the last two: batches are large,
-   * and to look at one is to read it.
+   * Runs an exponential search from a guess, then a binary search. Each probe reads a batch, which
+   * may be large.
    *
-   * @param guess given the first batch, an offset near which the first one is that stays
-   * @param isTrimmed true of some first batches, and of none behind them
+   * @param guess estimates the first retained offset from the first batch
+   * @param isTrimmed true for a prefix of the batches, false for the rest
    */
   private static TrimPoint of(
       PartitionLog log, ToLongFunction<LoggedBatch> guess, Predicate<LoggedBatch> isTrimmed) {
