@@ -2,9 +2,12 @@
 package dev.almadia.client;
 
 import dev.almadia.internal.v1.OpaqueProduceRequest;
+import dev.almadia.v1.Latest;
+import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +27,7 @@ public final class AlmadiaClient implements AutoCloseable {
   private final UnaryCalls calls;
   private final Duration timeout;
   private final ScheduledThreadPoolExecutor timer;
+  private final TransactionCalls transactionCalls;
 
   private AlmadiaClient(ClientOptions options) {
     this.options = options;
@@ -40,6 +44,8 @@ public final class AlmadiaClient implements AutoCloseable {
               return thread;
             });
     timer.setRemoveOnCancelPolicy(true);
+    this.transactionCalls =
+        new TransactionCalls(calls, timeout, new ProducerPool(this::stagingProducer, timer));
   }
 
   /** Creates a client. Connections open on first use. */
@@ -81,6 +87,57 @@ public final class AlmadiaClient implements AutoCloseable {
   /** Creates a producer for one topic. It sends nothing before the first record. */
   public Producer producer(String topic, ProducerOptions wanted) {
     return Producer.open(new ProducerContext(brokers, timer, topic, options.withListener(wanted)));
+  }
+
+  /** Begins a transaction with the default options. */
+  public Transaction transaction() {
+    return transaction(TransactionOptions.defaults());
+  }
+
+  /**
+   * Begins a transaction. Transactions reuse each other's streams and handles, so a loop needs no
+   * setup of its own.
+   *
+   * @throws AlmadiaException FEATURE_NOT_ENABLED if the cluster's upgrade is not finished
+   */
+  public Transaction transaction(TransactionOptions wanted) {
+    return Transaction.begin(transactionCalls, wanted);
+  }
+
+  private int partitionsOf(String topic) {
+    try {
+      return admin().getTopic(topic).getPartitions();
+    } catch (AlmadiaException e) {
+      if (e.code() != Status.Code.NOT_FOUND) {
+        throw e;
+      }
+      // The broker may not know a new topic yet. Unlike GetTopic, this call lets it catch up.
+      Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
+      return admin().resolveOffsets(topic, List.of(), latest).size();
+    }
+  }
+
+  private Producer stagingProducer(ProducerPool.Key key) {
+    int partitions = partitionsOf(key.topic());
+    Producer producer = producer(key.topic(), key.options());
+    producer.setPartitions(partitions);
+    return producer;
+  }
+
+  /** Joins a consumer group, to read, process and write each record exactly once. */
+  public ExactlyOnceConsumer exactlyOnce(ConsumerOptions wanted) {
+    return exactlyOnce(wanted, TransactionOptions.defaults());
+  }
+
+  /**
+   * As {@link #exactlyOnce(ConsumerOptions)}, with the timeout and producer options of its
+   * transactions.
+   */
+  public ExactlyOnceConsumer exactlyOnce(ConsumerOptions wanted, TransactionOptions output) {
+    return new ExactlyOnceConsumer(
+        context(wanted.withExactlyOnce(), true),
+        transactionCalls,
+        output.withGroup(wanted.membership().getGroup()));
   }
 
   /** As {@link #subscribe(String, List, ReadOptions)} with the defaults. */
@@ -155,6 +212,7 @@ public final class AlmadiaClient implements AutoCloseable {
   /** Cancels all calls in flight and closes the connections, within about two seconds. */
   @Override
   public void close() {
+    transactionCalls.close();
     timer.shutdownNow();
     brokers.close();
   }

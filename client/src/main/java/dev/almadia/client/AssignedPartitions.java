@@ -24,8 +24,12 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +51,7 @@ final class AssignedPartitions {
   private static final int FAILURES_MAX = 100;
 
   /** Most partitions in one commit; the rest goes with the next one. */
-  private static final int COMMIT_MAX = 5_000;
+  static final int COMMIT_MAX = 5_000;
 
   private static final long GIVE_BACK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -73,6 +77,13 @@ final class AssignedPartitions {
   private final Deque<AlmadiaException> failures = new ArrayDeque<>();
 
   private @Nullable ConsumeConnection stream;
+
+  /** Gets the answer to the transaction in flight; null if there is none. */
+  private @Nullable CompletableFuture<Optional<ConsumeCommitted>> transaction;
+
+  /** The answer that refused a transaction. The broker ends the stream after it. */
+  private @Nullable ConsumeCommitted refusal;
+
   private long owedBytes;
   private long lastCommitId;
   private long committedNanos = System.nanoTime();
@@ -137,6 +148,10 @@ final class AssignedPartitions {
     stream = null;
     commitNanos.clear();
     owned.values().forEach(OwnedPartition::disconnected);
+    if (options.isExactlyOnce()) {
+      // Only the next assignment tells whether the last transaction was committed.
+      loseAll(false);
+    }
   }
 
   void assigned(ConsumeAssigned assigned) {
@@ -178,6 +193,11 @@ final class AssignedPartitions {
   }
 
   void committed(ConsumeCommitted committed) {
+    if (committed.hasFailure()) {
+      refusal = committed;
+      return;
+    }
+    endTransaction(committed);
     Long sentNanos = commitNanos.remove(committed.getCommitId());
     if (sentNanos != null) {
       long nanos = System.nanoTime() - sentNanos;
@@ -217,7 +237,7 @@ final class AssignedPartitions {
     OwnedPartition partition = bySession.get(progress.getPartitionSessionId());
     if (partition != null) {
       partition.sawEnd(progress.getHighWatermark());
-      if (!options.isManual()) {
+      if (!options.isManual() || options.isExactlyOnce()) {
         partition.passed(progress.getNextOffset());
       }
     }
@@ -394,9 +414,72 @@ final class AssignedPartitions {
     if (stream == null || commit.getOffsetsCount() == 0) {
       return false;
     }
+    sendCommit(commit);
+    return true;
+  }
+
+  private void sendCommit(ConsumeCommit.Builder commit) {
     commitNanos.put(++lastCommitId, System.nanoTime());
     send(ConsumeRequest.newBuilder().setCommit(commit.setCommitId(lastCommitId)));
-    return true;
+  }
+
+  /** Whether this assignment of the partition still holds. */
+  boolean owns(OwnedPartition partition) {
+    return owned.get(partition.source) == partition;
+  }
+
+  /** The partitions with processed or filtered-out records that are not committed. */
+  List<OwnedPartition> uncommitted() {
+    return owned.values().stream()
+        .filter(one -> !one.isReleased && !one.mark.isCommitted(one.workedOffset))
+        .toList();
+  }
+
+  /**
+   * Sends a transaction with the processed offsets, unless one of its inputs was lost.
+   *
+   * @param inputs the partitions whose records it has processed
+   * @return its answer; empty if it was not sent, or the stream ended first. A refusal is reported
+   *     once the stream has ended. The future completes under the lock
+   */
+  CompletableFuture<Optional<ConsumeCommitted>> commitTransaction(
+      ConsumeCommit.Builder commit, Set<OwnedPartition> inputs) {
+    Set<OwnedPartition> partitions = new LinkedHashSet<>(inputs);
+    for (OwnedPartition partition : uncommitted()) {
+      if (partitions.size() < COMMIT_MAX) {
+        partitions.add(partition);
+      }
+    }
+    if (partitions.isEmpty() || !inputs.stream().allMatch(this::owns)) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    for (OwnedPartition partition : partitions) {
+      commit
+          .addOffsetsBuilder()
+          .setPartitionSessionId(partition.sessionId())
+          .setNextOffset(partition.workedOffset);
+    }
+    sendCommit(commit);
+    transaction = new CompletableFuture<>();
+    return transaction;
+  }
+
+  /** Whether a transaction was sent on this stream and has not succeeded. */
+  boolean isCommitting() {
+    return transaction != null;
+  }
+
+  /** Whether the broker has refused a transaction on this stream. */
+  boolean isRefused() {
+    return refusal != null;
+  }
+
+  private void endTransaction(@Nullable ConsumeCommitted answer) {
+    if (transaction != null) {
+      transaction.complete(Optional.ofNullable(answer));
+    }
+    transaction = null;
+    refusal = null;
   }
 
   private void giveBack(OwnedPartition partition, long freeBytes) {
@@ -449,6 +532,7 @@ final class AssignedPartitions {
    * @param inOrder it left the group by itself
    */
   void loseAll(boolean inOrder) {
+    endTransaction(refusal);
     stream = null;
     for (OwnedPartition partition : new ArrayList<>(owned.values())) {
       if (inOrder) {

@@ -123,7 +123,13 @@ public final class Batches {
     for (int i = 0; i < set.getRecordsCount(); i++) {
       long offset = batch.getFirstOffset() + (dense ? i : batch.getOffsetDeltas(i));
       if (offset >= fromOffset && offset < endOffset) {
-        into.add(new ReadRecord(partition, offset, batch.getAppendTimeMs(), set.getRecords(i)));
+        into.add(
+            new ReadRecord(
+                partition,
+                offset,
+                batch.getAppendTimeMs(),
+                set.getRecords(i),
+                batch.getTransactionId()));
       }
     }
   }

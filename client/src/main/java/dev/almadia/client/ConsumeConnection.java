@@ -30,6 +30,9 @@ final class ConsumeConnection {
   // Written on a gRPC thread, read by a timer.
   private volatile long heardNanos = System.nanoTime();
 
+  /** Whether the stream is half-closed. Another thread may still finish its records. */
+  private boolean hasLeft;
+
   private ConsumeConnection(BrokerConnections.Target target) {
     this.target = target;
     this.call = target.streams().newCall(OpaqueMethods.CONSUME, CallOptions.DEFAULT);
@@ -55,12 +58,15 @@ final class ConsumeConnection {
   }
 
   void send(ConsumeRequest.Builder message) {
-    call.sendMessage(message.build());
+    if (!hasLeft) {
+      call.sendMessage(message.build());
+    }
   }
 
   /** Leaves the group; the broker ends the stream. */
   void leave() {
     send(ConsumeRequest.newBuilder().setLeave(ConsumeLeave.getDefaultInstance()));
+    hasLeft = true;
     call.halfClose();
   }
 

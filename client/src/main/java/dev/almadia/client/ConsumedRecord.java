@@ -14,9 +14,22 @@ import org.jspecify.annotations.Nullable;
  * @param assignment identifies the partition assignment that delivered it; commits are checked
  *     against it
  * @param record the record as it was produced
+ * @param transactionId id of the transaction that committed it; empty if there was none
  */
 public record ConsumedRecord(
-    String topic, int partition, long offset, long appendTimeMs, long assignment, Record record) {
+    String topic,
+    int partition,
+    long offset,
+    long appendTimeMs,
+    long assignment,
+    Record record,
+    String transactionId) {
+  /** A record without a transaction, as released with 0.1.0. */
+  public ConsumedRecord(
+      String topic, int partition, long offset, long appendTimeMs, long assignment, Record record) {
+    this(topic, partition, offset, appendTimeMs, assignment, record, "");
+  }
+
   /** The record's own time, or the append time if it has none; milliseconds since 1970. */
   public long timestampMs() {
     return record.getTimestampMs() != 0 ? record.getTimestampMs() : appendTimeMs;

@@ -188,6 +188,18 @@ public record ConsumerOptions(
     return membership.getDelivery() == DeliveryMode.DELIVERY_MODE_AT_MOST_ONCE;
   }
 
+  /** The options of an {@link ExactlyOnceConsumer}. */
+  ConsumerOptions withExactlyOnce() {
+    check(!isAtMostOnce(), "an exactly-once consumer cannot be at-most-once");
+    return with(membership.toBuilder().setDelivery(DeliveryMode.DELIVERY_MODE_EXACTLY_ONCE))
+        .withManualCommits();
+  }
+
+  /** Whether each commit is a transaction. */
+  boolean isExactlyOnce() {
+    return membership.getDelivery() == DeliveryMode.DELIVERY_MODE_EXACTLY_ONCE;
+  }
+
   /** Whether the application commits. */
   boolean isManual() {
     return commitInterval.isZero();

@@ -55,12 +55,27 @@ public final class GroupConsumer implements AutoCloseable {
 
   /** Creates and starts a consumer. */
   static GroupConsumer open(ConsumerContext context, @Nullable RecordHandler handler) {
+    if (handler != null) {
+      checkNotExactlyOnce(context.options());
+    }
     GroupConsumer consumer = new GroupConsumer(context, handler);
     consumer.membership.begin(consumer);
     if (consumer.threads != null) {
       consumer.threads.start();
     }
     return consumer;
+  }
+
+  GroupMembership membership() {
+    return membership;
+  }
+
+  /** A listener gets the consumer inside an {@link ExactlyOnceConsumer}, and must not move it. */
+  private static void checkNotExactlyOnce(ConsumerOptions options) {
+    if (options.isExactlyOnce()) {
+      throw new IllegalStateException(
+          "exactly-once delivery reads and commits only through AlmadiaClient.exactlyOnce");
+    }
   }
 
   /** The group. */
@@ -93,6 +108,7 @@ public final class GroupConsumer implements AutoCloseable {
    *     poll continues with the other partitions
    */
   public List<ConsumedRecord> poll(Duration atMost) {
+    checkNotExactlyOnce(options);
     if (threads != null) {
       throw new IllegalStateException("poll is not allowed: the consumer has a handler");
     }
@@ -114,13 +130,17 @@ public final class GroupConsumer implements AutoCloseable {
     Polled last = polled;
     polled = null;
     if (last != null) {
-      Chunk chunk = last.chunk();
-      membership.locked(held -> held.finish(chunk.partition(), chunk.nextOffset()));
-      options
-          .listener()
-          .processed(
-              chunk.partition().source, chunk.records().size(), System.nanoTime() - last.nanos());
+      finish(last.chunk(), last.nanos());
     }
+  }
+
+  /** Marks records as processed. Their processing began at {@code startNanos}. */
+  void finish(Chunk chunk, long startNanos) {
+    membership.locked(held -> held.finish(chunk.partition(), chunk.nextOffset()));
+    options
+        .listener()
+        .processed(
+            chunk.partition().source, chunk.records().size(), System.nanoTime() - startNanos);
   }
 
   /**
@@ -130,6 +150,7 @@ public final class GroupConsumer implements AutoCloseable {
    * @throws AlmadiaException COMMIT_STALE if another member now owns one of the partitions
    */
   public void commit() {
+    checkNotExactlyOnce(options);
     Map<OwnedPartition, Long> offsets = new HashMap<>();
     Polled last = polled;
     membership.locked(
@@ -152,6 +173,7 @@ public final class GroupConsumer implements AutoCloseable {
    * @throws AlmadiaException COMMIT_STALE if another member now owns one of the partitions
    */
   public void commit(Collection<ConsumedRecord> records) {
+    checkNotExactlyOnce(options);
     Map<OwnedPartition, Long> offsets = new HashMap<>();
     membership.locked(
         held -> {
@@ -238,6 +260,7 @@ public final class GroupConsumer implements AutoCloseable {
    * @throws IllegalArgumentException if the partition is not assigned to this consumer
    */
   public void seek(TopicPartition partition, Position position) {
+    checkNotExactlyOnce(options);
     membership.locked(held -> held.seek(owned(held, partition), position));
   }
 

@@ -9,6 +9,7 @@ import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -376,12 +377,13 @@ final class GroupMembership implements ConsumeConnection.Listener {
       return;
     }
     callbacks.add(() -> listener.streamFailed(opening.getGroup(), why));
+    boolean isRefusedCommit = assignment.isRefused() && !why.reason().equals("MEMBER_FENCED");
     disconnected();
     failuresInRow++;
     boolean isExpired = EXPIRED.equals(why.metadata().get("cause"));
     boolean mayAskNext = why.isStranger() && failuresInRow < brokers.count();
     boolean isTooLate = !wasJoined && System.nanoTime() - beganNanos > timeout.toNanos();
-    if (isTooLate || !(why.isTransient() || isExpired || mayAskNext)) {
+    if (isTooLate || !(why.isTransient() || isExpired || mayAskNext || isRefusedCommit)) {
       end(why);
       return;
     }
@@ -455,8 +457,25 @@ final class GroupMembership implements ConsumeConnection.Listener {
     if (isLeaving || brokers.leave(from.target(), asked.getEndpointsList()) == null) {
       return;
     }
+    reopen(from, "going elsewhere");
+  }
+
+  /**
+   * Returns to the committed offsets after a failed transaction with these inputs, by reopening the
+   * stream. Does nothing if they belong to an earlier stream.
+   */
+  void rewind(Set<OwnedPartition> inputs) {
+    locked(
+        held -> {
+          if (connection != null && (held.isCommitting() || inputs.stream().anyMatch(held::owns))) {
+            reopen(connection, "a transaction failed");
+          }
+        });
+  }
+
+  private void reopen(ConsumeConnection from, String why) {
     connection = null;
-    from.cancel("going elsewhere");
+    from.cancel(why);
     disconnected();
     connect();
   }

@@ -229,7 +229,8 @@ final class OwnedPartition {
               one.offset(),
               one.appendTimeMs(),
               assignment,
-              one.record()));
+              one.record(),
+              one.transactionId()));
     }
     return records;
   }

@@ -24,8 +24,11 @@ final class PendingBatch {
   /** Partition that all records go to; null if the server chooses. */
   final @Nullable Integer partition;
 
-  /** When its first record was added; System.nanoTime. */
-  final long createdNanos;
+  /** When its first record was added, or when it was sealed in a transaction; System.nanoTime. */
+  long createdNanos;
+
+  /** The transaction that it is staged for; null if none. */
+  @Nullable Receipts transaction;
 
   private final RecordSet.Builder building = RecordSet.newBuilder();
   private final List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
@@ -135,6 +138,7 @@ final class PendingBatch {
         part.firstSequence = firstSequence == 0 ? 0 : firstSequence + i;
         part.maybeApplied = maybeApplied;
         part.unsettled = unsettled;
+        part.transaction = transaction;
         part.routedAmong = routedAmong;
         parts.add(part);
       }
@@ -177,6 +181,9 @@ final class PendingBatch {
     if (problem != null) {
       return ProducerErrors.notMade(problem);
     }
+    if (transaction != null && transaction.failure() != null) {
+      return transaction.failure();
+    }
     return routedAmong == 0 || routedAmong == partitions
         ? null
         : ProducerErrors.otherPartitions(routedAmong, partitions);
@@ -190,7 +197,8 @@ final class PendingBatch {
       int named = result.getRecordIndexesCount();
       int part = named == 0 ? count() : named;
       switch (result.getOutcome()) {
-        case WRITE_OUTCOME_APPLIED, WRITE_OUTCOME_DUPLICATE -> applied += part;
+        case WRITE_OUTCOME_APPLIED, WRITE_OUTCOME_DUPLICATE, WRITE_OUTCOME_STAGED ->
+            applied += part;
         case WRITE_OUTCOME_NOT_APPLIED -> notApplied += part;
         case WRITE_OUTCOME_UNKNOWN, WRITE_OUTCOME_UNSPECIFIED, UNRECOGNIZED -> {
           // All that is left.
@@ -223,8 +231,14 @@ final class PendingBatch {
         failure);
   }
 
-  /** Completes each record's future with its place. Runs the callers' code. */
+  /**
+   * Completes each record's future with its place; staged records have none. Runs the callers'
+   * code.
+   */
   void acknowledge(ProduceStreamAck ack, String where) {
+    if (transaction != null) {
+      return;
+    }
     if (whole != null) {
       whole.complete(ack);
       return;
@@ -285,6 +299,9 @@ final class PendingBatch {
 
   /** Fails every record with what {@link #error} gave. Runs the callers' code. */
   void fail(AlmadiaException error) {
+    if (transaction != null) {
+      transaction.fail(error);
+    }
     futures.forEach(future -> future.completeExceptionally(error));
     if (whole != null) {
       whole.completeExceptionally(error);

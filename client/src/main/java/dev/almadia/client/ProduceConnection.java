@@ -124,6 +124,9 @@ final class ProduceConnection {
   void send(PendingBatch batch) {
     OpaqueProduceStreamBatch.Builder message =
         OpaqueProduceStreamBatch.newBuilder().setBatchId(batch.batchId).setBatch(batch.wire());
+    if (batch.transaction != null) {
+      message.setTransaction(batch.transaction.handle());
+    }
     if (batch.partition != null) {
       message.setPartition(batch.partition);
       if (batch.firstSequence > 0) {

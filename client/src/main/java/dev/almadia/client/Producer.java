@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
-import com.google.protobuf.ByteString;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceStreamAck;
 import dev.almadia.v1.ProducerPosition;
@@ -103,6 +102,16 @@ public final class Producer implements AutoCloseable {
     return producer;
   }
 
+  /** Sets the partition count before the first record, so that the server routes none. */
+  void setPartitions(int count) {
+    locked(() -> accumulator.setPartitions(count));
+  }
+
+  /** Sends the open batches. Later records report to this transaction instead of their futures. */
+  void stageFor(@Nullable Receipts transaction) {
+    locked(() -> accumulator.stageFor(transaction));
+  }
+
   /** The topic. */
   public String topic() {
     return topic;
@@ -116,10 +125,7 @@ public final class Producer implements AutoCloseable {
    * @see #send(Record, Integer)
    */
   public CompletableFuture<Acknowledged> send(@Nullable String key, @Nullable String value) {
-    return send(
-        record(
-            key == null ? null : ByteString.copyFromUtf8(key),
-            value == null ? null : ByteString.copyFromUtf8(value)));
+    return send(KeyValues.record(key, value));
   }
 
   /**
@@ -130,21 +136,7 @@ public final class Producer implements AutoCloseable {
    * @see #send(Record, Integer)
    */
   public CompletableFuture<Acknowledged> send(byte @Nullable [] key, byte @Nullable [] value) {
-    return send(
-        record(
-            key == null ? null : ByteString.copyFrom(key),
-            value == null ? null : ByteString.copyFrom(value)));
-  }
-
-  private static Record record(@Nullable ByteString key, @Nullable ByteString value) {
-    Record.Builder record = Record.newBuilder();
-    if (key != null) {
-      record.setKey(key);
-    }
-    if (value != null) {
-      record.setValue(value);
-    }
-    return record.build();
+    return send(KeyValues.record(key, value));
   }
 
   /**
@@ -217,7 +209,7 @@ public final class Producer implements AutoCloseable {
     try {
       awaitRoom(batch.bytes());
       bufferedBytes += batch.bytes();
-      routes.add(PendingBatch.ofReady(partition, batch.opaque(), future));
+      accumulator.appendPrepared(PendingBatch.ofReady(partition, batch.opaque(), future));
       return future;
     } finally {
       unlock();
@@ -347,6 +339,11 @@ public final class Producer implements AutoCloseable {
   @Override
   public void close() {
     boolean unused = flush(options.deliveryTimeout());
+    closeNow();
+  }
+
+  /** Closes without waiting, and fails the remaining records. */
+  void closeNow() {
     locked(
         () -> {
           if (closed) {
@@ -407,6 +404,9 @@ public final class Producer implements AutoCloseable {
     @Override
     public void acknowledged(PendingBatch batch, ProduceStreamAck ack, String where) {
       release(batch);
+      if (batch.transaction != null) {
+        batch.transaction.add(batch.count(), ack);
+      }
       if (session != null) {
         session.acknowledged();
       }

@@ -541,8 +541,9 @@ final class ProducerLane {
     if (now - head.sentNanos > options.ackTimeout().toNanos()) {
       return options.ackTimeout().toNanos();
     }
-    // Only an idempotent producer fails over early: other resends may create duplicates.
-    boolean isHasty = session != null && now - head.sentNanos > deadlines.nanos();
+    // Only idempotent and staged batches fail over early: other resends may create duplicates.
+    boolean isHasty =
+        (session != null || head.transaction != null) && now - head.sentNanos > deadlines.nanos();
     return isHasty && now - ackedNanos > deadlines.nanos() ? deadlines.nanos() : 0;
   }
 

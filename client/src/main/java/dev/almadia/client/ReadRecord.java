@@ -11,8 +11,15 @@ import org.jspecify.annotations.Nullable;
  * @param offset its offset
  * @param appendTimeMs when the leader appended it, in milliseconds since 1970
  * @param record the record as it was produced
+ * @param transactionId id of the transaction that committed it; empty if there was none
  */
-public record ReadRecord(int partition, long offset, long appendTimeMs, Record record) {
+public record ReadRecord(
+    int partition, long offset, long appendTimeMs, Record record, String transactionId) {
+  /** A record without a transaction, as released with 0.1.0. */
+  public ReadRecord(int partition, long offset, long appendTimeMs, Record record) {
+    this(partition, offset, appendTimeMs, record, "");
+  }
+
   /** The record's own time, or the append time if it has none; milliseconds since 1970. */
   public long timestampMs() {
     return record.getTimestampMs() != 0 ? record.getTimestampMs() : appendTimeMs;

@@ -13,6 +13,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses each record's partition and collects records into batches. Under the producer's lock.
@@ -21,6 +22,9 @@ import java.util.function.Consumer;
  * sealed when it is full, or when its linger has expired and its lane accepts a round. Sealing
  * queues it in {@link ProducerRoutes}, which fixes its order. The producer serializes it later,
  * outside the lock.
+ *
+ * <p>A transaction's batches have no linger. Nobody reads them before the commit, which seals them,
+ * and each batch takes one of the commit's limited receipts.
  */
 final class RecordAccumulator {
   /** Slot of the records whose partition the server chooses. It has no route. */
@@ -48,6 +52,9 @@ final class RecordAccumulator {
 
   /** The topic's partition count; 0 until a broker reports it. */
   private int partitions;
+
+  /** The transaction of all open batches; null if none. */
+  private @Nullable Receipts transaction;
 
   /**
    * Creates an empty accumulator.
@@ -99,7 +106,9 @@ final class RecordAccumulator {
       batch =
           new PendingBatch(slot == NONE ? null : slot, given.sinceNanos(), options.compression());
       building.put(slot, batch);
-      lingerFor(batch, slot);
+      if (transaction == null) {
+        lingerFor(batch, slot);
+      }
     }
     if (partition == null && slot != NONE) {
       batch.routedAmong = partitions;
@@ -113,7 +122,7 @@ final class RecordAccumulator {
 
   /** Chooses a partition for a record; NONE leaves the choice to the server. */
   private int choosePartition(Record record) {
-    if (!choosesPartitions || partitions == 0) {
+    if ((!choosesPartitions && transaction == null) || partitions == 0) {
       return NONE;
     }
     if (record.hasKey()) {
@@ -164,6 +173,10 @@ final class RecordAccumulator {
     lingered.remove(slot);
     PendingBatch batch = building.remove(slot);
     if (batch != null && batch.count() > 0) {
+      if (transaction != null) {
+        batch.transaction = transaction;
+        batch.createdNanos = System.nanoTime();
+      }
       keyless.completed(slot, batch, System.nanoTime());
       sealed.add(batch);
       routes.add(batch);
@@ -191,6 +204,21 @@ final class RecordAccumulator {
         lingered.clear();
       }
     }
+  }
+
+  /** Seals the open batches. Later records belong to this transaction. */
+  void stageFor(@Nullable Receipts next) {
+    sealAll();
+    transaction = next;
+  }
+
+  /** Queues a prepared batch. In a transaction it follows the partition's earlier records. */
+  void appendPrepared(PendingBatch batch) {
+    if (transaction != null && batch.partition != null) {
+      seal(batch.partition);
+    }
+    batch.transaction = transaction;
+    routes.add(batch);
   }
 
   void sealAll() {

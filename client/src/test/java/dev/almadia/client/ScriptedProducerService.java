@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.codec.CodecException;
 import dev.almadia.codec.Codecs;
@@ -178,6 +179,12 @@ final class ScriptedProducerService extends ProducerServiceGrpc.ProducerServiceI
                                 .setPartition(batch.getPartition())
                                 .setHint(RoutingHint.newBuilder().setEndpoint(leader))
                                 .setFirstOffset(firstOffset)
+                                .setReceipt(
+                                    batch.getTransaction().isEmpty()
+                                        ? ByteString.EMPTY
+                                        : batch
+                                            .getTransaction()
+                                            .concat(ByteString.copyFromUtf8("@" + firstOffset)))
                                 .setRecordCount(batch.getBatch().getRecordCount())
                                 .setOutcome(WriteOutcome.WRITE_OUTCOME_APPLIED)))
                 .build());

@@ -176,7 +176,11 @@ final class GroupReader {
 
   private static ReadRecord readOf(ConsumedRecord record) {
     return new ReadRecord(
-        record.partition(), record.offset(), record.appendTimeMs(), record.record());
+        record.partition(),
+        record.offset(),
+        record.appendTimeMs(),
+        record.record(),
+        record.transactionId());
   }
 
   /** What the next poll would commit is committed at once if there is none. */
