@@ -16,6 +16,8 @@ import dev.almadia.client.HostAndPort;
 import dev.almadia.client.PreparedBatch;
 import dev.almadia.client.Producer;
 import dev.almadia.client.ProducerOptions;
+import dev.almadia.client.Transaction;
+import dev.almadia.client.TransactionOptions;
 import dev.almadia.v1.Record;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,13 +44,16 @@ import picocli.CommandLine.Option;
     description = {
       "Produce random records and measure throughput and latency (from sending to the"
           + " acknowledgement of each batch).",
-      "With --rate the load is open-loop: latency counts from a batch's scheduled send time."
+      "With --rate the load is open-loop: latency counts from a batch's scheduled send time.",
+      "With transactions, records count once committed, and latency runs from a transaction's"
+          + " first record to the end of its commit."
     },
     footerHeading = "Examples:%n",
     footer = {
       "  almadia bench produce --topic load --create --partitions 16",
       "  almadia bench produce --topic load --record-bytes 100 --producers 4 --duration 30s",
       "  almadia bench produce --topic load --single --linger 0ms --rate 1000 --warmup 5s -o json",
+      "  almadia bench produce --topic load --transaction-interval 100ms",
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -59,6 +64,7 @@ final class BenchProduceCommand implements Callable<Integer> {
   @Mixin private GlobalOptions global;
   @Mixin private LoadTopicOptions topic;
   @Mixin private LoadTimeOptions time;
+  @Mixin private LoadTransactionOptions transactions;
 
   @Option(
       names = "--record-bytes",
@@ -111,7 +117,8 @@ final class BenchProduceCommand implements Callable<Integer> {
 
   @Option(
       names = "--direct",
-      description = "Send directly to the partition leaders (implied by --idempotent)")
+      description =
+          "Send directly to the partition leaders (implied by --idempotent and by transactions)")
   private boolean direct;
 
   @Option(
@@ -120,6 +127,7 @@ final class BenchProduceCommand implements Callable<Integer> {
   private boolean idempotent;
 
   private final AtomicLong sendsBegun = new AtomicLong();
+  private final AtomicLong committed = new AtomicLong();
 
   BenchProduceCommand(Console console) {
     this.console = console;
@@ -137,6 +145,14 @@ final class BenchProduceCommand implements Callable<Integer> {
       long sends,
       int partitionCount,
       long endNanos) {
+    Record record(long turn) {
+      return records.get((int) (turn % records.size()));
+    }
+
+    int partition(long turn) {
+      return (int) (turn % partitionCount);
+    }
+
     /** Records of one send. */
     int unit() {
       return batch == null ? 1 : batch.records();
@@ -166,6 +182,10 @@ final class BenchProduceCommand implements Callable<Integer> {
 
   private void check() {
     time.check();
+    transactions.check();
+    if (transactions.isOn() && (idempotent || linger != null)) {
+      throw CliException.usage("--idempotent and --linger do not apply to transactions");
+    }
     if (producers < 1 || producers > PRODUCERS_MAX) {
       throw CliException.usage("--producers must be from 1 to " + PRODUCERS_MAX);
     }
@@ -219,41 +239,96 @@ final class BenchProduceCommand implements Callable<Integer> {
     // Each stream starts at another broker, as many clients would.
     List<HostAndPort> addresses = new ArrayList<>(global.addresses());
     Collections.rotate(addresses, -number);
-    double gapNanos = rate == 0 ? 0 : 1e9 * plan.unit() * producers / rate;
-    try (AlmadiaClient client = AlmadiaClient.connect(addresses, global.timeoutOrDefault());
-        Producer producer = client.producer(topic.name, options())) {
-      for (long i = 0; ; i++) {
-        long due =
-            rate == 0
-                ? System.nanoTime()
-                : figures.startNanos()
-                    + (long) (gapNanos * (i - i % burst + (double) number / producers));
-        if (due - plan.endNanos() >= 0
-            || sendsBegun.getAndIncrement() >= plan.sends()
-            || figures.isHopeless()) {
-          return;
-        }
-        Pacer.awaitUntil(due);
-        if (System.nanoTime() - plan.endNanos() >= 0) {
-          return;
-        }
-        var unused =
-            send(producer, plan, number + i)
-                .whenComplete((ack, error) -> done(plan.unit(), due, error, figures));
+    try (AlmadiaClient client = AlmadiaClient.connect(addresses, global.timeoutOrDefault())) {
+      if (transactions.isOn()) {
+        runTransactions(client, number, plan, figures);
+      } else {
+        runPlain(client, number, plan, figures);
       }
     } catch (AlmadiaException e) {
       figures.failed(plan.unit(), e);
     }
   }
 
+  private void runPlain(AlmadiaClient client, int number, Plan plan, LoadStats figures) {
+    try (Producer producer = client.producer(topic.name, options())) {
+      pace(
+          number,
+          plan,
+          figures,
+          (turn, due) -> {
+            var unused =
+                send(producer, plan, turn)
+                    .whenComplete((ack, error) -> done(plan.unit(), due, error, figures));
+          });
+    }
+  }
+
+  private void runTransactions(AlmadiaClient client, int number, Plan plan, LoadStats figures) {
+    TransactionOptions options =
+        TransactionOptions.defaults().withProducerOptions(options().withDirect(true));
+    TransactionLoad.Results results =
+        (count, due, error) -> {
+          if (error == null && figures.counts(System.nanoTime())) {
+            committed.incrementAndGet();
+          }
+          done(count, due, error, figures);
+        };
+    try (TransactionLoad load =
+        new TransactionLoad(() -> client.transaction(options), transactions, results)) {
+      pace(
+          number,
+          plan,
+          figures,
+          (turn, due) ->
+              load.send(plan.unit(), due, transaction -> stage(transaction, plan, turn)));
+    }
+  }
+
+  /** Sends one record or batch. */
+  private interface Sender {
+    void send(long turn, long dueNanos);
+  }
+
+  /** Calls the sender whenever a send of this stream is due, until the load ends. */
+  private void pace(int number, Plan plan, LoadStats figures, Sender sender) {
+    double gapNanos = rate == 0 ? 0 : 1e9 * plan.unit() * producers / rate;
+    for (long i = 0; ; i++) {
+      long due =
+          rate == 0
+              ? System.nanoTime()
+              : figures.startNanos()
+                  + (long) (gapNanos * (i - i % burst + (double) number / producers));
+      if (due - plan.endNanos() >= 0
+          || sendsBegun.getAndIncrement() >= plan.sends()
+          || figures.isHopeless()) {
+        return;
+      }
+      Pacer.awaitUntil(due);
+      if (System.nanoTime() - plan.endNanos() >= 0) {
+        return;
+      }
+      sender.send(number + i, due);
+    }
+  }
+
+  private void stage(Transaction transaction, Plan plan, long turn) {
+    PreparedBatch batch = plan.batch();
+    if (batch == null) {
+      transaction.send(topic.name, plan.record(turn));
+    } else {
+      transaction.sendBatch(topic.name, batch, plan.partition(turn));
+    }
+  }
+
   private static CompletableFuture<?> send(Producer producer, Plan plan, long turn) {
     PreparedBatch batch = plan.batch();
     return batch == null
-        ? producer.send(plan.records().get((int) (turn % plan.records().size())))
-        : producer.sendBatch(batch, (int) (turn % plan.partitionCount()));
+        ? producer.send(plan.record(turn))
+        : producer.sendBatch(batch, plan.partition(turn));
   }
 
-  private void done(int count, long dueNanos, @Nullable Throwable error, LoadStats figures) {
+  private void done(long count, long dueNanos, @Nullable Throwable error, LoadStats figures) {
     if (error == null) {
       figures.done(count, count * recordBytes);
       figures.took(dueNanos);
@@ -272,6 +347,10 @@ final class BenchProduceCommand implements Callable<Integer> {
     tree.addProperty("batchBytes", plan.batch() == null ? batchBytes : plan.batch().bytes());
     tree.addProperty("producers", producers);
     figures.addThroughput(tree, table, false);
+    if (transactions.isOn()) {
+      tree.addProperty("transactions", committed.get());
+      var unused = table.row("transactions", Units.count(committed.get()));
+    }
     figures.addLatencies(tree, table);
     watch.addTo(tree, table);
     new Output(console, global).tree(tree, table);
