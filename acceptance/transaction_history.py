@@ -11,8 +11,9 @@ from cluster import Failed, demand
 BANK, SOURCE, TARGET, ABANDONED = "bank", "events", "filed", "abandoned"
 PARTITIONS = {BANK: 12, SOURCE: 6, TARGET: 4, ABANDONED: 3}
 COMMITTED = "committed"
-# A release waits while its coordinator is down or cut off. One fault lasts 6 s at most, plus a restart and elections.
-ALONE_SECONDS_MAX = 30
+# A release waits while its coordinator is down or cut off. The limit is about 30 s. It counts reads, because a slow restart of all
+# brokers stops reads and releases alike.
+ALONE_READS_MAX = 100
 
 
 class Record(NamedTuple):
@@ -91,19 +92,17 @@ def check_verdicts(history: History) -> None:
 
 def check_sums(history: History) -> int:
     """Checks the sum at every read. Returns the number of reads that had money in transit."""
-    alone: dict[str, tuple[Record, float]] = {}
+    alone: dict[str, tuple[Record, int]] = {}
     total = reads_in_transit = 0
-    # A read may take long. The next one begins when it has ended.
-    ends = [read.began_seconds for read in history.reads[1:]] + [math.inf]
-    for number, (read, ended_seconds) in enumerate(zip(history.reads, ends)):
+    for number, read in enumerate(history.reads):
         for record in read.records:
             total += int(record.value)
             if alone.pop(record.transaction_id, None) is None:
-                alone[record.transaction_id] = record, ended_seconds
+                alone[record.transaction_id] = record, number
         in_transit = sum(int(half.value) for half, _ in alone.values())
         demand(total == in_transit, f"WRONG SUM: {total - in_transit} at read {number}")
-        for half, since_seconds in alone.values():
-            demand(read.began_seconds - since_seconds <= ALONE_SECONDS_MAX, f"HALF: {half} is still alone at read {number}")
+        for half, since in alone.values():
+            demand(number - since < ALONE_READS_MAX, f"HALF: {half} is still alone at read {number}")
         reads_in_transit += bool(alone)
     demand(not alone, f"HALF: alone at the last read: {list(alone.values())[:3]}")
     return reads_in_transit
@@ -162,14 +161,13 @@ def falsified(history: History) -> list[tuple[str, History]]:
     def reading(*new: Record) -> History:
         return history._replace(reads=[read._replace(records=replace(read.records, half, *new)) for read in reads])
 
-    late_seconds = reads[-1].began_seconds + ALONE_SECONDS_MAX + 1
     return [
         ("REFUSED BUT VISIBLE", history._replace(stored=stored + refused.records)),
         ("LOST", storing(half)),
         ("DOUBLED", storing(half, half, half)),
         ("WRONG SUM", reading(half._replace(value="0"))),
         ("HALF", reading()),
-        ("HALF", history._replace(reads=reading().reads + [Read([], late_seconds), Read([half], late_seconds)])),
+        ("HALF", history._replace(reads=reading().reads + [Read([], math.inf)] * ALONE_READS_MAX + [Read([half], math.inf)])),
         ("ANSWERED BUT NOT READ", history._replace(outcomes=[o._replace(answered_seconds=0) for o in outcomes])),
         ("CHANGED", reading(half._replace(key="another"))),
         ("LOST", storing(result)),

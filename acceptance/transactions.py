@@ -11,7 +11,7 @@ import subprocess
 import threading
 import time
 
-from cluster import TOP, Cluster, demand
+from cluster import TOP, Cluster, demand, wait_until
 from languages import python_environment
 from membership import verify_equal
 from relays import Relays
@@ -139,7 +139,8 @@ def transactions(cluster: Cluster, args: argparse.Namespace) -> str:
         workers.start(0, 1, 2)
         load = subprocess.Popen([*clients.command, "load"], stdin=subprocess.PIPE, stdout=out, env=clients.environment)
         cluster.helpers.append(load)
-        print(f"  a killed client: {clients.run('abandon')}\n  faults of seed {seed}", flush=True)
+        print(f"  faults of seed {seed}", flush=True)
+        wait_until(lambda: path.stat().st_size, "the clients have begun")
         faults, began = Faults(cluster, relays, workers), time.monotonic()
         faults.run(load, args.minutes * 60, seed)
         seconds = time.monotonic() - began
@@ -151,6 +152,8 @@ def transactions(cluster: Cluster, args: argparse.Namespace) -> str:
         figures = judge(decode(path.read_text(encoding="utf-8").splitlines()), args.minutes)
         demand(all(applied[kind] >= max(1, args.minutes / 3) for kind in BROKER_FAULTS + WORKER_FAULTS), "too few faults to prove anything")
         demand(relays.has_held_bytes, "the cuts held back no traffic")
+        cluster.wait_healthy()
+        print(f"  a killed client: {clients.run('abandon')}", flush=True)
         for topic in (BANK, SOURCE, TARGET):
             verify_equal(cluster, topic)
     return f"{len(faults.applied)} faults in {seconds:.0f} s; {figures}; no loss, no double, no half; nothing stays staged; logs equal"
