@@ -54,6 +54,9 @@ final class RecordJson {
     if (!record.getRecordId().isEmpty()) {
       put(object, "recordId", record.getRecordId());
     }
+    if (!read.transactionId().isEmpty()) {
+      object.addProperty("transactionId", read.transactionId());
+    }
     if (record.getHeadersCount() > 0) {
       JsonArray headers = new JsonArray();
       for (Header header : record.getHeadersList()) {

@@ -170,6 +170,30 @@ class TransactionsCommandTest {
   }
 
   @Test
+  void consumeShowsTheTransactionAndProduceAcceptsItsLines() {
+    Staged staged = stage("payments");
+    cli.input = "plain\n";
+    run("produce payments").succeeds();
+    assertThat(service.commitTransaction(staged.commit()).getRecordsList()).hasSize(2);
+
+    String lines = out("consume payments --offset start --until-end");
+    assertThat(lines.lines())
+        .hasSize(3)
+        .filteredOn(line -> line.contains("transactionId"))
+        .hasSize(2)
+        .allMatch(line -> line.contains(staged.id()));
+    assertThat(out("consume payments -g audit --until-end").lines())
+        .hasSameElementsAs(lines.lines().toList());
+
+    run("topics create copy --partitions 3").succeeds();
+    cli.input = lines;
+    run("produce copy --from-json").succeeds();
+    assertThat(out("consume copy --offset start --until-end"))
+        .hasLineCount(3)
+        .doesNotContain("transactionId");
+  }
+
+  @Test
   void describesAGroupThatCommitsInTransactions() {
     run("topics create clicks --partitions 1").succeeds();
     ConsumeRequest.Builder open = ConsumeRequest.newBuilder();
