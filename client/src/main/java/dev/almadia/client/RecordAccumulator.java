@@ -82,6 +82,10 @@ final class RecordAccumulator {
   /** Sets the partition count, which can change if the topic is recreated. */
   void setPartitions(int count) {
     if (count != partitions) {
+      if (choosesPartitions) {
+        // Later records of these keys go into other batches, which must not leave first.
+        seal(NONE);
+      }
       keyless.forget();
       partitions = count;
     }

@@ -317,4 +317,24 @@ class DirectProducerTest {
   private static Record record(String value) {
     return Record.newBuilder().setValue(ByteString.copyFromUtf8(value)).build();
   }
+
+  @Test
+  void aKeyKeepsItsOrderWhileTheProducerLearnsThePartitions() throws Exception {
+    CompletableFuture<Throwable> mayOpen = new CompletableFuture<>();
+    var slow = service((stream, batch) -> mayOpen.join());
+    List<String> values = List.of("a".repeat(100), "waits in an open batch", "c".repeat(100));
+    try (var server = new ScriptedServer(slow);
+        var client = client(server);
+        var producer =
+            client.producer("t", DIRECT.withBatchBytes(100).withLinger(Duration.ofSeconds(10)))) {
+      var first = producer.send("key", values.get(0));
+      producer.send("key", values.get(1));
+      mayOpen.complete(null);
+      first.join();
+      producer.send("key", values.get(2));
+
+      assertThat(producer.flush(Duration.ofSeconds(20))).isTrue();
+      assertThat(slow.logCopy()).isEqualTo(values);
+    }
+  }
 }
