@@ -550,7 +550,11 @@ final class AssignedPartitions {
   }
 
   private void remove(OwnedPartition partition) {
-    partition.end();
+    // The stream's credit for its buffered records comes back; its own ends with it.
+    long freeBytes = partition.end(stream);
+    if (freeBytes > 0) {
+      credit(0, freeBytes, 0);
+    }
     boolean unused = owned.remove(partition.source, partition);
     boolean unusedToo = bySession.values().removeIf(one -> one == partition);
   }

@@ -412,9 +412,10 @@ final class OwnedPartition {
   }
 
   /** Marks the partition as no longer owned. */
-  void end() {
-    drop(null);
+  long end(@Nullable ConsumeConnection stream) {
+    long freeBytes = drop(stream);
     revoking = true;
     changed();
+    return freeBytes;
   }
 }

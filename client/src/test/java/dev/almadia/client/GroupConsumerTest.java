@@ -359,4 +359,19 @@ class GroupConsumerTest {
       assertThat(failure.reason()).isEqualTo("GROUP_LIMIT");
     }
   }
+
+  @Test
+  void recordsOfALostPartitionGiveTheirCreditBack() throws Exception {
+    start(1, 10_000);
+    try (GroupConsumer consumer =
+        client.consumer(options().withPollRecords(1).withBufferBytes(1 << 16))) {
+      for (int round = 1; round <= 30; round++) {
+        assertThat(consumer.poll(PATIENCE)).as("round %d", round).isNotEmpty();
+        int losses = round;
+        group.take(0);
+        await().atMost(PATIENCE).until(() -> events.size() == losses);
+        group.give(0);
+      }
+    }
+  }
 }
