@@ -105,7 +105,9 @@ public final class AlmadiaException extends RuntimeException {
   /** Whether a retry after a backoff may succeed, judged by code and reason alone. */
   public boolean isTransient() {
     return switch (retryClass()) {
-      case RETRY_CLASS_BACKOFF, RETRY_CLASS_REDIRECT, RETRY_CLASS_IF_IDEMPOTENT -> true;
+      case RETRY_CLASS_BACKOFF, RETRY_CLASS_REDIRECT -> true;
+      // The outcome of a forgotten transaction stays unknown.
+      case RETRY_CLASS_IF_IDEMPOTENT -> !"forgotten".equals(metadata().get("state"));
       case RETRY_CLASS_NO, RETRY_CLASS_REREAD, RETRY_CLASS_OPERATOR -> false;
       case RETRY_CLASS_UNSPECIFIED, UNRECOGNIZED ->
           code == Status.Code.UNAVAILABLE
