@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * gets the call much later, even if the caller has died since. Simulation thread only.
  */
 public final class LateCalls {
+  /** The delay of a call that is lost. */
+  public static final long NEVER = Long.MAX_VALUE;
+
   private static final long DEADLINE_MILLIS = 5_000;
 
   /**
@@ -102,6 +105,9 @@ public final class LateCalls {
 
     @Override
     public void sendMessage(Q message) {
+      if (delayMillis == NEVER) {
+        return;
+      }
       held++;
       channel
           .host()

@@ -218,6 +218,10 @@ public final class Simulator implements SeedRunner {
       boolean unused = cluster.runUntil(REST_MILLIS_MAX, cluster::pauseBalancing);
       if (transactions != null) {
         // The quiet period would double the cost of this short run; the other scenarios check it.
+        // The clients only go on if the faults have left them too little time.
+        cluster.runUntil(
+            QUIET_MILLIS,
+            () -> !Traffic.isTooLittle(workload.operations(), SearchSpec.OPERATIONS_MIN));
         return;
       }
       // What the last faults left behind: connections that nobody knows yet to be gone, votes.

@@ -31,11 +31,12 @@ final class Traffic {
 
   /** Whether a run without violation had too little traffic to mean anything. */
   static boolean isVacuous(RunResult result, long operationsMin) {
-    long all = all(result.operations());
-    return result.violation() == null
-        && (all < operationsMin
-            || 2 * succeeded(result.operations()) < all
-            || lacksTransactions(result.operations()));
+    return result.violation() == null && isTooLittle(result.operations(), operationsMin);
+  }
+
+  static boolean isTooLittle(SortedMap<String, Long> operations, long operationsMin) {
+    long all = all(operations);
+    return all < operationsMin || 2 * succeeded(operations) < all || lacksTransactions(operations);
   }
 
   /** Whether a run had transactional clients, and they committed too little. */

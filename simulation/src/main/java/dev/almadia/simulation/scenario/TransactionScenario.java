@@ -23,7 +23,7 @@ final class TransactionScenario {
   private static final Intensity DENSE = new Intensity(4, 10, 40, false);
 
   /** An added kind is listed once for so many other kinds, so that it is drawn more often. */
-  private static final int ADDED_ONE_IN = 6;
+  private static final int ADDED_ONE_IN = 8;
 
   private TransactionScenario() {}
 
@@ -62,7 +62,7 @@ final class TransactionScenario {
     List<String> added =
         List.of("backups", "lost-disk").contains(base.name())
             ? List.of("late-call")
-            : List.of("late-call", "crash-decider", "pause-decider");
+            : List.of("late-call", "crash-decider", "pause-decider", "lost-releases");
     List<FaultKind> kinds = new ArrayList<>(base.kinds());
     for (int i = 0; i <= base.kinds().size() / ADDED_ONE_IN; i++) {
       kinds.addAll(FaultKinds.named(added));

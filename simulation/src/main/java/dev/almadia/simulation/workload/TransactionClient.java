@@ -257,12 +257,12 @@ final class TransactionClient {
       case 1 -> transaction.abort(this::failed);
       case 2, 3 -> abandon(random.below(LATE_MILLIS_MAX), commit);
       case 4 -> abandon(0, race);
-      case 5 ->
+      case 5, 9 ->
           abandon(
               begunMillis
                   + timeoutMillis
                   - caller.caller().process().wallMillis()
-                  + random.between(-1, 1),
+                  + random.between(0, 1),
               race);
       case 6 -> {
         commit.run();
@@ -300,6 +300,8 @@ final class TransactionClient {
   }
 
   private void commit(ClientTransaction transaction, int attempts) {
+    // The timeout of the next handle runs from the commit.
+    begunMillis = caller.caller().process().wallMillis();
     transaction.commit(
         () -> {
           if (transaction.verdict() == Verdict.UNKNOWN && attempts > 1) {

@@ -11,11 +11,13 @@ import dev.almadia.simulation.fault.Fault;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultShape;
 import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.simulation.net.LateCalls;
 import dev.almadia.v1.TransactionServiceGrpc;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /** Faults that aim at transactions. They have no effect without transactional clients. */
@@ -44,6 +46,13 @@ final class TransactionFaults {
                         "pause a leader after a decision",
                         active -> awaitDecision(active, deciders(active).keySet(), active::pause)))
             .lasting(2_000, 8_000),
+        Kind.of(
+                "lost-releases",
+                "releases between brokers are lost, and then all brokers restart",
+                (random, shape) ->
+                    Fault.of("lose releases, then restart all", TransactionFaults::loseReleases))
+            .lasting(1_500, 4_000)
+            .that(Kind.Trait.RESTARTS_BROKERS),
         Kind.of(
                 "late-call",
                 "calls about transactions fail, and arrive seconds or minutes later",
@@ -79,6 +88,14 @@ final class TransactionFaults {
       }
     }
     return deciders;
+  }
+
+  /** Decisions wait long enough to get into a checkpoint, from which the next leader must go on. */
+  private static void loseReleases(ActiveFault active) {
+    String deliver = DecisionServiceGrpc.getDeliverMethod().getFullMethodName();
+    active.holdCalls(method -> method.equals(deliver) ? LateCalls.NEVER : 0);
+    Consumer<Integer> end = active.random().chance(0.5) ? active::kill : active::stop;
+    active.later(active.leftMillis() * 9 / 10, () -> active.shape().all().forEach(end));
   }
 
   private static Fault lateCalls(SimRandom random, FaultShape shape) {
