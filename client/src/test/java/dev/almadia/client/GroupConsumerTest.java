@@ -367,6 +367,7 @@ class GroupConsumerTest {
         client.consumer(options().withPollRecords(1).withBufferBytes(1 << 16))) {
       for (int round = 1; round <= 30; round++) {
         assertThat(consumer.poll(PATIENCE)).as("round %d", round).isNotEmpty();
+        assertThat(group.streams()).as("a stream that stands still is opened anew").isEqualTo(1);
         int losses = round;
         group.take(0);
         await().atMost(PATIENCE).until(() -> events.size() == losses);
