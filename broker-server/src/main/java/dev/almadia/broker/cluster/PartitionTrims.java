@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.retention.PartitionLog;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
+import dev.almadia.broker.partition.read.Positions;
 import dev.almadia.broker.partition.retention.LogTrims;
 import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.routing.BrokerContext;
@@ -171,10 +172,10 @@ final class PartitionTrims {
         }
         return TrimPoint.before(log, before);
       } catch (StoreException e) {
-        if (e.reason() == StoreException.Reason.NOT_FOUND) {
-          throw new BrokerException(notNow()); // the log was cut meanwhile
-        }
-        throw e;
+        context.groups().report(view.groupId(), e);
+        throw new BrokerException(
+            Positions.storeFailure(
+                e, request.getTopic(), request.getPartition(), context.brokerId()));
       }
     }
 

@@ -150,6 +150,7 @@ final class RetentionImpacts {
                 .setBytes(cut.bytes())
                 .build());
       } catch (StoreException e) {
+        context.groups().report(groupId, e);
         LOG.debug("group {} cannot be measured", groupId, e);
       }
     }

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.server.RunningBroker;
+import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.OperationRecord;
 import dev.almadia.internal.v1.SetBrokerState;
@@ -26,6 +27,7 @@ import dev.almadia.v1.BrokerState;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteTopicRequest;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.FetchResponse;
 import dev.almadia.v1.Position;
@@ -41,6 +43,7 @@ import dev.almadia.v1.ResolveOffsetsRequest;
 import dev.almadia.v1.ResolveOffsetsResponse;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
+import dev.almadia.v1.TrimPartitionRequest;
 import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
 import io.grpc.ManagedChannel;
@@ -158,6 +161,32 @@ class FoundBugsTest {
     assertThat(cluster.runUntil(5_000, () -> !ofTheGone.isEmpty() && !ofTheNew.isEmpty())).isTrue();
     assertThat(ofTheGone.get(0).toString()).contains("below the log start 1");
     assertThat(ofTheNew.get(0)).isInstanceOf(FetchResponse.class);
+  }
+
+  @Test
+  void aTrimThatMeetsDamageNamesItAndReportsTheReplica() {
+    create(1, 1);
+    lead(1);
+    send(open(1), 1, 0);
+    assertThat(cluster.runUntil(500, () -> committed(0) == 1)).isTrue();
+    rests();
+    RaftNode node = Objects.requireNonNull(cluster.broker(1).running()).node();
+    long last = Objects.requireNonNull(node.view(group(0))).commitIndex();
+    assertThat(
+            cluster
+                .broker(1)
+                .disk()
+                .flipBit((groupId, index) -> groupId == group(0) && index == last))
+        .isTrue();
+
+    TopicServiceGrpc.newStub(cluster.channel(client, 1))
+        .trimPartition(
+            TrimPartitionRequest.newBuilder().setTopic(NAME).setBeforeOffset(1).build(), answer());
+
+    assertThat(cluster.runUntil(1_000, () -> !answers.isEmpty())).isTrue();
+    assertThat(Statuses.errorOf((Throwable) answers.get(0)).reason())
+        .isEqualTo(ErrorReason.ERROR_REASON_DATA_CORRUPTION);
+    assertThat(node.problem(group(0))).isNotNull();
   }
 
   private boolean leadsFirst(int broker) {

@@ -54,7 +54,8 @@ public final class Positions {
   }
 
   /** The client's error for a failed read of the store. */
-  static BrokerError storeFailure(StoreException e, String topic, int partition, int brokerId) {
+  public static BrokerError storeFailure(
+      StoreException e, String topic, int partition, int brokerId) {
     return switch (e.reason()) {
       case CORRUPT ->
           BrokerError.of(

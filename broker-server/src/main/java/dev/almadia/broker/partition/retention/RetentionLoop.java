@@ -194,6 +194,7 @@ public final class RetentionLoop {
       }
     } catch (StoreException e) {
       if (e.reason() != StoreException.Reason.NOT_FOUND) {
+        broker.groups().report(view.groupId(), e);
         cooldown(view, true);
         LOG.error("group {} cannot be read, and is not trimmed", view.groupId(), e);
       }
