@@ -62,17 +62,12 @@ final class EntryBatches {
     stagedBytes += entry.costBytes();
   }
 
-  /**
-   * Gives a data entry's batches to a sink, from the one that holds an offset on.
-   *
-   * @return the index of the last entry that was needed: a read that goes on within this data entry
-   *     best begins there
-   */
-  long read(Entry entry, long fromOffset, Sink sink) {
+  /** Gives a data entry's batches to a sink, from the one that holds an offset on. */
+  void read(Entry entry, long fromOffset, Sink sink) {
     StoredBatches.Stored stored = StoredBatches.read(entry.payload());
     if (!stored.transaction().isRelease()) {
       boolean unused = sink.take(ReadableBatch.of(entry.payload(), stored));
-      return entry.index();
+      return;
     }
     List<StagedRange> ranges = new ArrayList<>();
     stored
@@ -90,12 +85,11 @@ final class EntryBatches {
       if (offset + range.getRecordCount() > fromOffset && latestMs >= sink.fromTimeMs()) {
         Entry holder = holderOf(ranges.subList(i, ranges.size()), sink.bytesToRead());
         if (holder == null || !sink.take(batchOf(holder, range, stored, offset))) {
-          return range.getIndex();
+          return;
         }
       }
       offset += range.getRecordCount();
     }
-    return entry.index();
   }
 
   /** The entry of the first range. Entries of the next ranges that follow it are read with it. */

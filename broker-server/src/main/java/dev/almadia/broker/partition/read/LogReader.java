@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.read;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.CodecSet;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordFilter;
@@ -36,6 +37,9 @@ public final class LogReader {
 
   /** Most bytes of plain records that one filtered read scans; about 20 ms of work. */
   static final long FILTERED_BYTES_MAX = 4 << 20;
+
+  /** Reading this many bytes takes about as long as a search for an offset. */
+  private static final long SEARCH_BYTES_MIN = 32 << 10;
 
   private final BrokerContext broker;
   private final Executor filterLane;
@@ -121,18 +125,21 @@ public final class LogReader {
     long index =
         wanted.index() >= view.firstIndex() ? wanted.index() : indexOf(view, wanted.offset());
     Collector collector = new Collector(view, wanted, true, batchesOf(view));
-    while (!collector.full && index <= view.commitIndex()) {
-      long offset = collector.nextOffset;
-      List<Entry> entries = entries(view, index, collector.bytesToRead());
-      index = collector.addAll(entries, index);
-      if (!collector.full && collector.nextOffset == offset) {
-        // A whole page had no readable record. One search jumps the rest of what is staged.
-        if (offset >= view.highWatermark()) {
-          break;
-        }
-        index = Math.max(index, indexOf(view, offset));
-        index = collector.addAll(entries(view, index, 1), index);
+    // The entries between two releases are staged for later ones, or aborted. Where they are large,
+    // a search for the next release costs less than reading them.
+    boolean searches =
+        broker.machineOf(view.groupId()) instanceof PartitionMachine machine
+            && machine.staged().summary().lastUsedIndex() >= view.firstIndex();
+    while (!collector.full
+        && index <= view.commitIndex()
+        && collector.nextOffset < view.highWatermark()) {
+      if (searches) {
+        index = Math.max(index, indexOf(view, collector.nextOffset));
       }
+      long before = collector.scannedBytes();
+      index = collector.addAll(entries(view, index, searches ? 1 : collector.bytesToRead()), index);
+      long gained = collector.scannedBytes() - before;
+      searches = searches ? gained >= SEARCH_BYTES_MIN : gained == 0;
     }
     checkStart(view.groupId(), wanted.offset());
     return finish(collector, index);
@@ -298,6 +305,10 @@ public final class LogReader {
       return wanted.filter() == null ? bytesLeft() : SCAN_BYTES;
     }
 
+    private long scannedBytes() {
+      return Math.max(bytes, filteredBytes);
+    }
+
     private long recordsLeft() {
       return Math.min(wanted.recordsMax() - records, wanted.endOffset() - nextOffset);
     }
@@ -313,10 +324,10 @@ public final class LogReader {
         if (entry.kind() == EntryKind.STAGED) {
           source.passed(entry);
         } else if (entry.kind() == EntryKind.DATA && entry.nextOffset() > nextOffset) {
-          long resumeIndex = source.read(entry, nextOffset, this);
+          source.read(entry, nextOffset, this);
           if (nextOffset < entry.nextOffset()) {
             full = true;
-            return resumeIndex;
+            return index;
           }
         }
         index++;

@@ -123,7 +123,7 @@ final class TimeLookup implements EntryBatches.Sink {
     if (entry.header().maxTimestampMs() < timestampMs) {
       return false;
     }
-    long unused = log.batches().read(entry, nextOffset, this);
+    log.batches().read(entry, nextOffset, this);
     return isFound;
   }
 
