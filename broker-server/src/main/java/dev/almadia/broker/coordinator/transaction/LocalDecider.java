@@ -21,12 +21,14 @@ final class LocalDecider {
   private final BrokerContext broker;
   private final DecidingCoordinators coordinators;
   private final DecidingPartitions partitions;
+  private final CommitOrder order;
 
   LocalDecider(
       BrokerContext broker, DecidingCoordinators coordinators, DecidingPartitions partitions) {
     this.broker = broker;
     this.coordinators = coordinators;
     this.partitions = partitions;
+    this.order = new CommitOrder(broker);
   }
 
   CompletableFuture<DecideResponse> decide(DecideRequest request) {
@@ -35,8 +37,11 @@ final class LocalDecider {
     return switch (request.getQuestionCase()) {
       case BEGIN -> logs.begin(log, request.getBegin());
       case COMMIT ->
-          logs.commit(log, request.getCommit(), request.getWaitMs())
-              .thenApply(LocalDecider::unlessEarly);
+          order.inTurn(
+              request.getCommit(),
+              () ->
+                  logs.commit(log, request.getCommit(), request.getWaitMs())
+                      .thenApply(LocalDecider::unlessEarly));
       case AWAIT -> coordinators.await(log, request.getAwait(), request.getWaitMs());
       case ABORT ->
           closeAndTell(logs, log, List.of(request.getAbort()), List.of(request.getAbort()));
