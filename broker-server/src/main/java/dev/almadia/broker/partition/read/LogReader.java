@@ -41,6 +41,8 @@ public final class LogReader {
   /** Reading this many bytes takes about as long as a search for an offset. */
   private static final long SEARCH_BYTES_MIN = 32 << 10;
 
+  private static final int NEAR_ENTRIES = 3;
+
   private final BrokerContext broker;
   private final Executor filterLane;
 
@@ -134,12 +136,18 @@ public final class LogReader {
         && index <= view.commitIndex()
         && collector.nextOffset < view.highWatermark()) {
       if (searches) {
-        index = Math.max(index, indexOf(view, collector.nextOffset));
+        index = indexNear(view, index, collector.nextOffset);
       }
       long before = collector.scannedBytes();
-      index = collector.addAll(entries(view, index, searches ? 1 : collector.bytesToRead()), index);
+      List<Entry> entries =
+          searches ? entries(view, index, index, 1) : entries(view, index, collector.bytesToRead());
+      index = collector.addAll(entries, index);
       long gained = collector.scannedBytes() - before;
       searches = searches ? gained >= SEARCH_BYTES_MIN : gained == 0;
+      if (searches && !collector.batches.isEmpty() && gained > collector.bytesLeft()) {
+        // Another one like it would be loaded and then not fit.
+        break;
+      }
     }
     checkStart(view.groupId(), wanted.offset());
     return finish(collector, index);
@@ -241,6 +249,17 @@ public final class LogReader {
   /** Entries from an index that is committed; at least one. Read pool only. */
   List<Entry> entries(GroupView view, long index, long bytesMax) {
     return entries(view, index, view.commitIndex(), bytesMax);
+  }
+
+  /** As {@link #indexOf}, for an entry that most often is one of the next few. */
+  private long indexNear(GroupView view, long fromIndex, long offset) {
+    long last = Math.min(fromIndex + NEAR_ENTRIES, view.durableIndex());
+    for (long index = fromIndex; index <= last; index++) {
+      if (header(view, index).nextOffset() > offset) {
+        return index;
+      }
+    }
+    return Math.max(fromIndex, indexOf(view, offset));
   }
 
   private EntryBatches batchesOf(GroupView view) {
