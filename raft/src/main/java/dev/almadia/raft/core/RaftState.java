@@ -115,7 +115,7 @@ final class RaftState {
       switch (entry.kind()) {
         case CONFIG -> configs.append(entry.index(), decode(entry), restored.commitIndex());
         case LOG_START -> starts.add(entry);
-        case NOOP, DATA, CONTROL -> {}
+        case NOOP, DATA, CONTROL, STAGED -> {}
       }
     }
     members = configs.newest().config();
