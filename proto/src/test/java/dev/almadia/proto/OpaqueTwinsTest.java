@@ -61,8 +61,7 @@ class OpaqueTwinsTest {
       for (FieldDescriptor field : shared(opaque, twin)) {
         FieldDescriptor other = twin.findFieldByNumber(field.getNumber());
         if (field.getType() == other.getType() && field.getType() != FieldDescriptor.Type.MESSAGE) {
-          assertThat(seen.getField(field).toString())
-              .isEqualTo(original.getField(other).toString());
+          assertThat(seen.getField(field)).isEqualTo(original.getField(other));
         }
       }
     }
