@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -246,6 +247,15 @@ public final class GroupConsumer implements AutoCloseable {
    */
   public long lagRecords() {
     return assigned().stream().mapToLong(OwnedPartition::lagRecords).sum();
+  }
+
+  /** For each assigned partition, the offset from which the application gets its next records. */
+  public Map<TopicPartition, Long> positions() {
+    return membership.asked(
+        held ->
+            held.all().stream()
+                .collect(
+                    Collectors.toMap(partition -> partition.source, OwnedPartition::givenOffset)));
   }
 
   private List<OwnedPartition> assigned() {

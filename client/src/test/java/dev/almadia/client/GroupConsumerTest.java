@@ -375,4 +375,13 @@ class GroupConsumerTest {
       }
     }
   }
+
+  @Test
+  void thePositionCountsOnlyWhatTheApplicationGot() throws Exception {
+    start(1, 12);
+    try (GroupConsumer consumer = client.consumer(options().withPollRecords(3))) {
+      assertThat(consumer.poll(PATIENCE)).hasSize(3);
+      assertThat(consumer.positions()).isEqualTo(Map.of(FakeGroup.at(0), 3L));
+    }
+  }
 }

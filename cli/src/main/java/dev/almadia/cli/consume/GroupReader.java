@@ -197,6 +197,10 @@ final class GroupReader {
       consumer.commit();
     }
     Map<TopicPartition, Long> committed = committed(admin, consumer.group(), wanted.keySet());
+    if (atMostOnce) {
+      // The broker commits before it sends, so committed records may still be on their way here.
+      consumer.positions().forEach((source, offset) -> committed.merge(source, offset, Math::min));
+    }
     return wanted.entrySet().stream()
         .allMatch(end -> committed.getOrDefault(end.getKey(), -1L) >= end.getValue());
   }

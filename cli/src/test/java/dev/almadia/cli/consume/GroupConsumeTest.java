@@ -73,6 +73,7 @@ class GroupConsumeTest {
   @AfterAll
   static void stop() {
     CLIENTS.forEach(AlmadiaClient::close);
+    CLIENTS.clear();
     cluster.stop();
   }
 
@@ -115,6 +116,11 @@ class GroupConsumeTest {
     assertThat(next).containsExactlyInAnyOrderElementsOf(values(300, 400));
     assertThat(run("", "groups", "lag", "reader", "--fail-above", "0").exitCode()).isZero();
     assertThat(run("", "groups", "list").succeeds().out()).contains("reader  empty");
+    // With a filter, the end is reached without a last record.
+    produce("days", 3, 400, 410);
+    assertThat(
+            lines(run("", with(consume, "--until-end", "--at-most-once", "--key-prefix", "none"))))
+        .isEmpty();
   }
 
   @Test
