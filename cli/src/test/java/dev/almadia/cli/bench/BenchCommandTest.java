@@ -71,9 +71,9 @@ class BenchCommandTest {
   @Test
   void whatIsWrittenInTheWarmupIsInNoFigure() {
     JsonObject told =
-        json("bench produce --topic load --batch-bytes 1 --rate 200 --warmup 500ms --duration 1s");
+        json("bench produce --topic load --batch-bytes 1 --rate 25 --warmup 4s --duration 1s");
     long counted = told.get("records").getAsLong();
-    assertThat(written()).isEqualTo(300);
+    assertThat(written()).isEqualTo(125);
     assertThat(counted).isPositive().isLessThanOrEqualTo(written() - 90);
   }
 
