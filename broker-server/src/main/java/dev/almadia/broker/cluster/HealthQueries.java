@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.core.Operations;
 import dev.almadia.broker.cluster.core.health.AdvisoryRules;
 import dev.almadia.broker.cluster.core.health.HealthFacts;
 import dev.almadia.broker.cluster.core.health.WarningRules;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
@@ -145,7 +146,8 @@ final class HealthQueries {
     long nowMs = context.wallMillis();
     Context.CancellableContext limited =
         Context.ROOT.withDeadline(context.deadlineAfter(TRANSACTIONS_MS), context.timers());
-    return listRest(ListTransactionsResponse.newBuilder(), CallContext.ofBroker(0, limited))
+    return listRest(
+            ListTransactionsResponse.newBuilder(), CallContext.detached(Caller.SYSTEM, limited))
         .handle(
             (listed, thrown) -> {
               limited.close();

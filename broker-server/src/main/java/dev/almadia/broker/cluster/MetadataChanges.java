@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.routing.BrokerContext;
@@ -49,27 +50,29 @@ final class MetadataChanges {
 
   /** Starts it; to be called on the thread of the call's handler. */
   <Q, R> CompletableFuture<R> start(MetadataChange<Q, R> change) {
-    Hop hop = CallContext.current().hop();
+    CallContext call = CallContext.current();
     return LeaderCall.start(
         context,
-        hop,
+        call.hop(),
         // Later tries are made for the same caller, whether it still waits or not.
         Context.current().fork(),
         RetryBudget.of(context, Context.current().getDeadline(), BUDGET_MS),
-        new Steps<>(change, hop, Context.current().getDeadline()));
+        new Steps<>(change, call));
   }
 
   /** One change. */
   private final class Steps<Q, R> implements LeaderCall.Steps<R> {
     private final MetadataChange<Q, R> change;
     private final Hop hop;
+    private final Caller caller;
     private final @Nullable Deadline deadline;
     private int remakes;
 
-    Steps(MetadataChange<Q, R> change, Hop hop, @Nullable Deadline deadline) {
+    Steps(MetadataChange<Q, R> change, CallContext call) {
       this.change = change;
-      this.hop = hop;
-      this.deadline = deadline;
+      this.hop = call.hop();
+      this.caller = call.caller();
+      this.deadline = call.deadline();
     }
 
     @Override
@@ -133,7 +136,7 @@ final class MetadataChanges {
     public CompletableFuture<R> there(int brokerId) {
       return forwarder
           .unary(
-              Forwarder.Destination.of(brokerId),
+              Forwarder.Destination.of(brokerId).onBehalfOf(caller),
               change.method(),
               change.request(),
               change.validateOnly() ? Forwarder.Effect.READ : Forwarder.Effect.WRITE,

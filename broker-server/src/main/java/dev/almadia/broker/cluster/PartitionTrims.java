@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
@@ -65,7 +66,7 @@ final class PartitionTrims {
     Decision<Ok> checked = check(request);
     return checked.isRefused()
         ? Later.refused(checked.error())
-        : new Trim(request, CallContext.current().hop()).start();
+        : new Trim(request, CallContext.current()).start();
   }
 
   private static Decision<Ok> check(TrimPartitionRequest request) {
@@ -87,15 +88,17 @@ final class PartitionTrims {
   private final class Trim implements LeaderCall.Steps<TrimPartitionResponse> {
     private final TrimPartitionRequest request;
     private final Hop hop;
+    private final Caller caller;
     private final @Nullable Deadline deadline = Context.current().getDeadline();
     private final RetryBudget budget = RetryBudget.of(context, deadline, BUDGET_MS);
 
     /** The first trim that was requested; null before that. */
     private @Nullable TrimPoint asked;
 
-    Trim(TrimPartitionRequest request, Hop hop) {
+    Trim(TrimPartitionRequest request, CallContext call) {
       this.request = request;
-      this.hop = hop;
+      this.hop = call.hop();
+      this.caller = call.caller();
     }
 
     private CompletableFuture<TrimPartitionResponse> start() {
@@ -119,7 +122,7 @@ final class PartitionTrims {
       TopicImage topic = context.image().topic(request.getTopic());
       // A lost answer does not matter: it may be asked for again.
       return forwarder.unary(
-          new Forwarder.Destination(brokerId, topic == null ? 0 : topic.topicId()),
+          new Forwarder.Destination(brokerId, topic == null ? 0 : topic.topicId(), caller),
           TopicServiceGrpc.getTrimPartitionMethod(),
           request,
           Forwarder.Effect.READ,

@@ -34,6 +34,6 @@ public record Leaders(BrokerContext broker, Router router, Forwarder forwarder, 
 
   /** The destination for a call about this topic id, not about a later topic of the same name. */
   public static Forwarder.Destination at(int brokerId, TopicImage topic) {
-    return new Forwarder.Destination(brokerId, topic.topicId());
+    return new Forwarder.Destination(brokerId, topic.topicId(), null);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.broker.routing.Later;
@@ -160,7 +161,7 @@ class ForwardedScanTest {
   private static String send(ManagedChannel channel, OpaqueProduceRequest.Builder request) {
     return new Forwarder(2, Deadline.getSystemTicker(), id -> channel)
         .unary(
-            Forwarder.Destination.of(1),
+            Forwarder.Destination.of(1).onBehalfOf(Caller.ANONYMOUS),
             DataMethods.PRODUCE,
             request.build(),
             Forwarder.Effect.WRITE,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.monitor;
 
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -29,14 +30,21 @@ public final class BrokerPoll {
     this.forwarder = forwarder;
   }
 
-  /** Calls another broker. */
+  /** Calls an internal method of another broker. */
   public <Q, R> CompletableFuture<R> call(int brokerId, MethodDescriptor<Q, R> method, Q request) {
+    return call(Forwarder.Destination.of(brokerId), method, request);
+  }
+
+  /** Calls a public method of another broker. */
+  public <Q, R> CompletableFuture<R> call(
+      int brokerId, Caller caller, MethodDescriptor<Q, R> method, Q request) {
+    return call(Forwarder.Destination.of(brokerId).onBehalfOf(caller), method, request);
+  }
+
+  private <Q, R> CompletableFuture<R> call(
+      Forwarder.Destination to, MethodDescriptor<Q, R> method, Q request) {
     return forwarder.unary(
-        Forwarder.Destination.of(brokerId),
-        method,
-        request,
-        Forwarder.Effect.READ,
-        context.deadlineAfter(CALL_MS));
+        to, method, request, Forwarder.Effect.READ, context.deadlineAfter(CALL_MS));
   }
 
   /** Returns this broker's answer and those of the reachable others, by broker id. Never fails. */

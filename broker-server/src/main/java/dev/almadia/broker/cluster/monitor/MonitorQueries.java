@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.core.history.MinuteRing;
 import dev.almadia.broker.cluster.core.history.Shares;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerImage;
@@ -68,9 +69,10 @@ public final class MonitorQueries {
       return askOther(brokerId, ClusterServiceGrpc.getGetHistoryMethod(), request)
           .exceptionally(thrown -> merge(Map.of(), Set.of(brokerId)));
     }
+    Caller caller = CallContext.current().caller();
     return poll.all(
             load.history(request),
-            other -> poll.call(other, ClusterServiceGrpc.getGetHistoryMethod(), request))
+            other -> poll.call(other, caller, ClusterServiceGrpc.getGetHistoryMethod(), request))
         .thenApply(shares -> merge(shares, context.image().brokers().keySet()));
   }
 
@@ -124,7 +126,7 @@ public final class MonitorQueries {
               "monitoring"));
     }
     return context.isReachable(brokerId)
-        ? poll.call(brokerId, method, request)
+        ? poll.call(brokerId, CallContext.current().caller(), method, request)
         : Later.refused(silent(brokerId));
   }
 

@@ -145,8 +145,8 @@ final class TransactionCommits {
   }
 
   /** The stream's deadline may be hours away, and must not be that of one commit. */
-  private static CallContext ownCall() {
-    return CallContext.ofBroker(0, Context.ROOT);
+  private CallContext ownCall() {
+    return CallContext.detached(context.call().caller(), Context.ROOT);
   }
 
   private void committed(Pending commit, TransactionCommit command, DecideResponse decided) {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator.transaction;
 
 import com.google.common.collect.Lists;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
@@ -152,7 +153,7 @@ final class StagedSweeper {
     return calls
         .decide(
             DecideRequest.newBuilder().setLog(log).setInquiry(inquiry).build(),
-            CallContext.ofBroker(0, Context.ROOT))
+            CallContext.detached(Caller.SYSTEM, Context.ROOT))
         .thenCompose(
             answer -> {
               List<String> over = new ArrayList<>();

@@ -221,7 +221,7 @@ public final class PartitionAppender {
       return leaders
           .forwarder()
           .unary(
-              Leaders.at(brokerId, part.topic()),
+              Leaders.at(brokerId, part.topic()).onBehalfOf(part.call().caller()),
               DataMethods.PRODUCE,
               forwardedRequest(part),
               part.conditions().producer() == null

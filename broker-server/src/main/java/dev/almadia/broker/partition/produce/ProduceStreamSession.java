@@ -305,7 +305,9 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     // The batch has already arrived, so it waits for the budget. No more are requested.
     turn =
         budget.take(
-            call.caller(), batch.bytes, () -> sync.execute(() -> taken(present, batch, waiting)));
+            call.connection(),
+            batch.bytes,
+            () -> sync.execute(() -> taken(present, batch, waiting)));
   }
 
   private static Decision<Ok> takeSequences(
@@ -341,7 +343,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   private void taken(TopicImage present, Batch batch, List<ProduceLane.Waiting> parts) {
     turn = null;
     if (isOver()) {
-      budget.giveBack(call.caller(), batch.bytes);
+      budget.giveBack(call.connection(), batch.bytes);
       return;
     }
     taking = false;
@@ -489,11 +491,12 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       batch.holdsBudget = false;
       long tookNanos = broker.nanoTime() - batch.takenNanos;
       long restMs =
-          TimeUnit.NANOSECONDS.toMillis(budget.restNanos(call.caller(), batch.bytes, tookNanos));
+          TimeUnit.NANOSECONDS.toMillis(
+              budget.restNanos(call.connection(), batch.bytes, tookNanos));
       if (restMs == 0) {
-        budget.giveBack(call.caller(), batch.bytes);
+        budget.giveBack(call.connection(), batch.bytes);
       } else {
-        Later.run(broker, () -> budget.giveBack(call.caller(), batch.bytes), restMs);
+        Later.run(broker, () -> budget.giveBack(call.connection(), batch.bytes), restMs);
       }
     }
   }

@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -90,7 +91,7 @@ public final class LeaderEndOffsets {
     Context.CancellableContext context =
         Context.ROOT.withDeadline(broker.deadlineAfter(ANSWER_MS_MAX), broker.timers());
     Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
-    CallContext call = CallContext.ofBroker(partition.topicId(), context);
+    CallContext call = CallContext.detached(Caller.SYSTEM, context).about(partition.topicId());
     Later.whenDone(
         resolver.resolveAll(partition.topic(), List.of(partition.number()), latest, call),
         ends -> {

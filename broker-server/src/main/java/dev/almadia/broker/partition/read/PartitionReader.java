@@ -240,7 +240,7 @@ public final class PartitionReader {
       return leaders
           .forwarder()
           .unary(
-              Leaders.at(brokerId, topic),
+              Leaders.at(brokerId, topic).onBehalfOf(call.caller()),
               DataMethods.FETCH,
               request,
               Forwarder.Effect.READ,

@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
@@ -68,7 +69,7 @@ public final class ResolveOffsetsHandler {
             new LeaderFanOut.Asker(
                 broker, call.hop(), call.context(), leaders.budget(call.deadline())),
             partitions.size(),
-            new Lookup(topic, partitions, request.getPosition(), call.hop()))
+            new Lookup(topic, partitions, request.getPosition(), call))
         .thenCompose(offsets -> answer(topic, partitions, offsets));
   }
 
@@ -136,12 +137,15 @@ public final class ResolveOffsetsHandler {
     private final List<Integer> partitions;
     private final Position position;
     private final Hop hop;
+    private final Caller caller;
 
-    private Lookup(TopicImage topic, List<Integer> partitions, Position position, Hop hop) {
+    private Lookup(
+        TopicImage topic, List<Integer> partitions, Position position, CallContext call) {
       this.topic = topic;
       this.partitions = partitions;
       this.position = position;
-      this.hop = hop;
+      this.hop = call.hop();
+      this.caller = call.caller();
     }
 
     @Override
@@ -212,7 +216,7 @@ public final class ResolveOffsetsHandler {
       return leaders
           .forwarder()
           .unary(
-              Leaders.at(brokerId, topic),
+              Leaders.at(brokerId, topic).onBehalfOf(caller),
               DataMethods.RESOLVE,
               requestOf(topic.name(), places.stream().map(partitions::get).toList(), position),
               Forwarder.Effect.READ,

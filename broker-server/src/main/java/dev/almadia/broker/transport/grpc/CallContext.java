@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.transport.core.Hop;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -24,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param clientBytesMax largest message that the client accepts; 0 if unspecified
  * @param topicId the intended topic, since names can be reused; 0 for the current topic of that
  *     name
- * @param caller the call's connection, or {@link #BROKERS}
+ * @param connection the call's connection, or {@link #BROKERS}
+ * @param caller the authenticated identity; for a forwarded call, that of the client
  * @param context the gRPC context; it ends with the call and cancels work started in it
  */
 public record CallContext(
@@ -33,9 +35,10 @@ public record CallContext(
     String requestedBy,
     int clientBytesMax,
     long topicId,
-    Object caller,
+    Object connection,
+    Caller caller,
     Context context) {
-  /** The caller of forwarded calls and of this broker's own calls. */
+  /** The connection of forwarded calls and of this broker's own calls. */
   public static final Object BROKERS = new Object();
 
   private static final Metadata.Key<String> ROUTING =
@@ -57,35 +60,43 @@ public record CallContext(
   private static final long NO_TOPIC = -1;
 
   /**
-   * The context of the call whose handler runs on this thread; outside of calls, that of the
-   * broker.
+   * The context of the call whose handler runs on this thread. Outside of calls the caller is
+   * anonymous, so a lost context gains no rights.
    */
   public static CallContext current() {
     Context context = Context.current();
     CallContext call = KEY.get(context);
-    return call == null ? ofBroker(0, context) : call.in(context);
+    return call == null ? detached(Caller.ANONYMOUS, context) : call.in(context);
   }
 
-  /** A call that this broker makes by itself. */
-  public static CallContext ofBroker(long topicId, Context context) {
-    return new CallContext(Hop.PROXY, false, "", 0, topicId, BROKERS, context);
+  /** Work for a caller that belongs to no gRPC call. */
+  public static CallContext detached(Caller caller, Context context) {
+    return new CallContext(Hop.PROXY, false, "", 0, 0, BROKERS, caller, context);
   }
 
   /** A copy that is bound to this topic id. */
   public CallContext about(long wantedTopicId) {
     return new CallContext(
-        hop, isChecksummed, requestedBy, clientBytesMax, wantedTopicId, caller, context);
+        hop,
+        isChecksummed,
+        requestedBy,
+        clientBytesMax,
+        wantedTopicId,
+        connection,
+        caller,
+        context);
   }
 
   /** A copy whose work is cancelled with the given context. */
   public CallContext in(Context shorter) {
     return new CallContext(
-        hop, isChecksummed, requestedBy, clientBytesMax, topicId, caller, shorter);
+        hop, isChecksummed, requestedBy, clientBytesMax, topicId, connection, caller, shorter);
   }
 
   /** The same for a session, which passes on whatever its client asks for. */
   public CallContext ofSession() {
-    return new CallContext(Hop.PROXY, false, requestedBy, clientBytesMax, 0, caller, context);
+    return new CallContext(
+        Hop.PROXY, false, requestedBy, clientBytesMax, 0, connection, caller, context);
   }
 
   /** The call's deadline, null if it has none. */
@@ -127,6 +138,7 @@ public record CallContext(
               bytesOf(headers.get(MESSAGE_BYTES_MAX)),
               topicId == null ? 0 : topicIdOf(topicId),
               isForwarded || address == null ? BROKERS : address,
+              Caller.ANONYMOUS,
               Context.ROOT);
       return Contexts.interceptCall(Context.current().withValue(KEY, said), call, headers, next);
     }

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ErrorInterceptor implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(ErrorInterceptor.class);
-  private static final String PUBLIC_API = "almadia.v1.";
+  static final String PUBLIC_API = "almadia.v1.";
 
   private final Function<String, Decision<Ok>> admission;
   private final IncidentLog incidents = new IncidentLog(LOG);

@@ -3,6 +3,7 @@ package dev.almadia.broker.transport.grpc;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -64,15 +65,21 @@ public final class Forwarder {
   }
 
   /**
-   * Where a call goes.
+   * Where a call goes, and for whom.
    *
    * @param brokerId the broker
    * @param topicId the topic that it is about, 0 if it is about none or any
+   * @param caller required for a method of the public API; internal methods ignore it
    */
-  public record Destination(int brokerId, long topicId) {
+  public record Destination(int brokerId, long topicId, @Nullable Caller caller) {
     /** A broker, for a call that is not about a topic. */
     public static Destination of(int brokerId) {
-      return new Destination(brokerId, 0);
+      return new Destination(brokerId, 0, null);
+    }
+
+    /** A copy for a call that this caller asked for. */
+    public Destination onBehalfOf(Caller original) {
+      return new Destination(brokerId, topicId, original);
     }
   }
 
@@ -107,6 +114,9 @@ public final class Forwarder {
       Q request,
       Effect effect,
       @Nullable Deadline deadline) {
+    if (to.caller() == null && isPublic(method)) {
+      throw new IllegalArgumentException(method.getFullMethodName() + " needs a caller");
+    }
     Sending<Q, R> sending =
         new Sending<>(
             to,
@@ -118,6 +128,10 @@ public final class Forwarder {
                 : deadline);
     sending.run();
     return sending.answer;
+  }
+
+  private static boolean isPublic(MethodDescriptor<?, ?> method) {
+    return method.getFullMethodName().startsWith(ErrorInterceptor.PUBLIC_API);
   }
 
   /** One call, which is sent again where bits flipped. One step at a time. */

@@ -131,7 +131,7 @@ class DamagedMessagesTest {
         new Forwarder(7, Deadline.getSystemTicker(), id -> fixed == null ? channel() : fixed);
     return forwarder
         .unary(
-            new Forwarder.Destination(2, 44),
+            new Forwarder.Destination(2, 44, null),
             BrokerServiceGrpc.getAskClusterMethod(),
             REQUEST,
             effect,
