@@ -24,6 +24,7 @@
     <module>raft</module>
     <module>storage</module>
     <module>broker-server</module>
+    <module>kafka</module>
     <module>client</module>
     <module>history</module>
     <module>simulation</module>
@@ -50,6 +51,8 @@
     <zstd.version>1.5.7-25</zstd.version>
     <!-- This fork is maintained; org.lz4 is not, and has known holes. -->
     <lz4.version>1.13.0</lz4.version>
+    <!-- The Kafka port serves every stable version that this release knows, and uses classes that are not its public API. -->
+    <kafka.version>4.4.0</kafka.version>
     <micrometer.version>1.17.2</micrometer.version>
     <opentelemetry.version>1.66.0</opentelemetry.version>
     <guava.version>33.6.0-jre</guava.version>
@@ -267,6 +270,11 @@
       <dependency>
         <groupId>dev.almadia</groupId>
         <artifactId>almadia-broker-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.almadia</groupId>
+        <artifactId>almadia-kafka</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

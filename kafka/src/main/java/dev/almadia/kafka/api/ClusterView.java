@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.api;
+
+import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.routing.core.LeaderTable;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cluster as Kafka's clients see it: nodes, leaders with their epochs, and topic ids. Any
+ * thread.
+ */
+public final class ClusterView {
+  /** Stands for an unknown leader or leader epoch. */
+  public static final int UNKNOWN = -1;
+
+  /** The id of the only node with {@code kafka-route: proxy}. No broker has it. */
+  public static final int PROXY_ID = 0;
+
+  /** The upper half of every topic's UUID: "almadia" in ASCII. */
+  private static final long UUID_PREFIX = 0x616c6d6164696100L;
+
+  private final Source source;
+  private final @Nullable Node proxy;
+
+  // Any thread replaces it; each index is complete for its own map of topics.
+  private volatile TopicIndex index = new TopicIndex(Map.of(), Map.of());
+
+  /** The broker's knowledge of the cluster. */
+  public interface Source {
+    /** This broker's id. */
+    int brokerId();
+
+    /** The newest metadata. */
+    MetadataImage image();
+
+    /** The known leader of a Raft group. */
+    LeaderTable.Leader leaderOf(long groupId);
+
+    /** The Kafka address of a broker; empty if it has none. */
+    String endpointOf(BrokerImage broker);
+
+    /** Whether the links to a broker are up. */
+    boolean isReachable(int brokerId);
+
+    /** Whether the other brokers may form a majority without this one. */
+    default boolean isCutOff() {
+      return false;
+    }
+  }
+
+  /**
+   * A partition's leader.
+   *
+   * @param node null if clients cannot reach a leader
+   * @param error LEADER_NOT_AVAILABLE or LISTENER_NOT_FOUND if there is no node
+   */
+  public record Leader(@Nullable Node node, int epoch, Errors error) {
+    /** The node's id, or {@link #UNKNOWN}. */
+    public int id() {
+      return node == null ? UNKNOWN : node.id();
+    }
+  }
+
+  private record TopicIndex(Map<String, TopicImage> byName, Map<Uuid, TopicImage> byId) {}
+
+  /**
+   * Creates a view.
+   *
+   * @param proxy the one address that clients use; null if they go to the leaders
+   */
+  public ClusterView(Source source, @Nullable Endpoint proxy) {
+    this.source = source;
+    this.proxy = proxy == null ? null : new Node(PROXY_ID, proxy.host(), proxy.port());
+  }
+
+  /** The newest metadata. */
+  public MetadataImage image() {
+    return source.image();
+  }
+
+  /** Whether this broker poses as the whole cluster, and forwards what it does not lead. */
+  public boolean isProxy() {
+    return proxy != null;
+  }
+
+  /** The id by which clients know this broker. */
+  public int nodeId() {
+    return isProxy() ? PROXY_ID : source.brokerId();
+  }
+
+  /** Whether the links to a broker are up. */
+  public boolean isReachable(int brokerId) {
+    return source.isReachable(brokerId);
+  }
+
+  /**
+   * The reachable brokers that have a Kafka port. A cut-off broker lists all, or its clients would
+   * forget the others.
+   */
+  public List<Node> nodes() {
+    return registeredNodes().stream()
+        .filter(node -> isProxy() || source.isCutOff() || isReachable(node.id()))
+        .toList();
+  }
+
+  /** All brokers that have a Kafka port. */
+  public List<Node> registeredNodes() {
+    return image().brokers().keySet().stream()
+        .map(this::registeredNode)
+        .filter(Objects::nonNull)
+        .distinct()
+        .toList();
+  }
+
+  /** The node that serves for a broker; null if the broker is unreachable or has no Kafka port. */
+  public @Nullable Node node(int brokerId) {
+    return isProxy() || isReachable(brokerId) ? registeredNode(brokerId) : null;
+  }
+
+  private @Nullable Node registeredNode(int brokerId) {
+    BrokerImage broker = image().brokers().get(brokerId);
+    if (isProxy() || broker == null || source.endpointOf(broker).isEmpty()) {
+      return proxy;
+    }
+    Endpoint endpoint = Endpoint.parse(source.endpointOf(broker));
+    return new Node(
+        brokerId, endpoint.host(), endpoint.port(), broker.zone().isEmpty() ? null : broker.zone());
+  }
+
+  /** The node that serves for a Raft group's leader; null if there is none. */
+  public @Nullable Node leaderNode(long groupId) {
+    return node(source.leaderOf(groupId).brokerId());
+  }
+
+  /**
+   * The leader of an existing partition. It is never a guess, because clients stay at a wrong one.
+   */
+  public Leader leader(TopicImage topic, int partition) {
+    LeaderTable.Leader known = source.leaderOf(topic.partitions().get(partition).groupId());
+    Node node = node(known.brokerId());
+    if (node != null) {
+      return new Leader(node, epoch(topic, known.term()), Errors.NONE);
+    }
+    boolean isLed = known.brokerId() != 0 && isReachable(known.brokerId());
+    return new Leader(
+        null, UNKNOWN, isLed ? Errors.LISTENER_NOT_FOUND : Errors.LEADER_NOT_AVAILABLE);
+  }
+
+  /**
+   * The leader epoch of a term. Terms restart when a topic is created again, and clients ignore
+   * falling epochs, so the rising topic id is added. A proxy has no epochs, because its leader
+   * never changes.
+   */
+  public int epoch(TopicImage topic, long term) {
+    return isProxy() ? UNKNOWN : (int) Math.min(Integer.MAX_VALUE, topic.topicId() + term);
+  }
+
+  /**
+   * Compares the epoch in a request with the leader's term; NONE if they agree or none was sent.
+   */
+  public Errors checkEpoch(TopicImage topic, long term, int sentEpoch) {
+    int epoch = epoch(topic, term);
+    if (sentEpoch == UNKNOWN || sentEpoch == epoch || isProxy()) {
+      return Errors.NONE;
+    }
+    return sentEpoch < epoch ? Errors.FENCED_LEADER_EPOCH : Errors.UNKNOWN_LEADER_EPOCH;
+  }
+
+  /** The UUID of a topic id. */
+  public static Uuid uuidOf(long topicId) {
+    return new Uuid(UUID_PREFIX, topicId);
+  }
+
+  /** The topics of clients, by name. Internal topics do not exist on this port. */
+  public List<TopicImage> topics() {
+    return image().topics().values().stream().filter(ClusterView::isPublic).toList();
+  }
+
+  /** A topic by name; null if it is unknown or internal. */
+  public @Nullable TopicImage topic(String name) {
+    TopicImage topic = image().topic(name);
+    return topic != null && isPublic(topic) ? topic : null;
+  }
+
+  /** A topic by UUID; null if it is unknown or internal. */
+  @SuppressWarnings("ReferenceEquality")
+  public @Nullable TopicImage topic(Uuid id) {
+    Map<String, TopicImage> topics = image().topics();
+    TopicIndex known = index;
+    if (known.byName != topics) {
+      known =
+          new TopicIndex(
+              topics,
+              topics.values().stream()
+                  .filter(ClusterView::isPublic)
+                  .collect(Collectors.toMap(topic -> uuidOf(topic.topicId()), topic -> topic)));
+      index = known;
+    }
+    return known.byId.get(id);
+  }
+
+  private static boolean isPublic(TopicImage topic) {
+    return !TopicNames.isInternal(topic.name());
+  }
+}

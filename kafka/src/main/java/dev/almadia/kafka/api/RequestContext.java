@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.api;
+
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.v1.Permission;
+import io.grpc.MethodDescriptor;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Supplier;
+
+/**
+ * One request on the Kafka port. Any thread, unless a method says otherwise.
+ *
+ * <p>A connection's requests start in order. Consecutive Produce requests overlap. Any other
+ * request runs alone, as in Kafka.
+ */
+public interface RequestContext {
+  /** The version of the request and of its response. */
+  short version();
+
+  /** The client's name for itself; empty if it gave none. */
+  String clientId();
+
+  /** The client's address as Kafka shows it: {@code /10.0.0.7}. */
+  String clientHost();
+
+  /** The authenticated identity. */
+  Caller caller();
+
+  /** Checks access to a resource that the request names. A refusal is audited. */
+  boolean allows(Permission permission, String resource);
+
+  /** Whether a list may show a resource that the request does not name. Nothing is audited. */
+  boolean shows(Permission permission, String resource);
+
+  /** Checks that the caller has the permission for at least one resource. */
+  boolean allowsAny(Permission permission);
+
+  /** Writes a change to the audit log. Calls through {@link #invoke} are audited already. */
+  void auditChange(String resource);
+
+  /**
+   * The context for the broker's services. Its hop is DIRECT, or PROXY with {@code kafka-route:
+   * proxy}. It has no deadline and is cancelled when the connection closes.
+   */
+  CallContext call();
+
+  /**
+   * Calls a unary method of the public API as this caller, with the checks of the gRPC port. The
+   * call is forwarded if necessary.
+   *
+   * @return fails with a {@code BrokerException}
+   */
+  <Q, R> CompletableFuture<R> invoke(MethodDescriptor<Q, R> method, Q request);
+
+  /** The connection's event loop. */
+  ScheduledExecutorService executor();
+
+  /** The connection's one object of this type, created at the first use. Event loop only. */
+  <T> T connectionState(Class<T> type, Supplier<T> create);
+
+  /** Completes when the response has left the broker or was dropped. It never fails. */
+  CompletionStage<?> finished();
+}

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.port;
+
+/** One request's use of its caller's quotas. Event loop only. */
+public interface Charge {
+  /** For a caller without quotas. */
+  Charge FREE = new Charge() {};
+
+  /** The time until the caller's earlier requests, and what this one has charged, are paid for. */
+  default long waitMs() {
+    return 0;
+  }
+
+  /** Charges the request. */
+  default void onRequest(int bytes) {}
+
+  /** Charges the response. */
+  default void onResponse(int bytes) {}
+
+  /** Ends the request. */
+  default void close() {}
+}

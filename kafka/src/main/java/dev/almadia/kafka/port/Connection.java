@@ -1,0 +1,457 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.port;
+
+import dev.almadia.broker.core.Decision;
+import dev.almadia.kafka.api.Api;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.DecoderException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One client's connection. Its event loop only.
+ *
+ * <p>Every event ends in {@link #advance}, which sends finished responses in order, starts the
+ * requests whose turn has come, and decides whether to read on. Consecutive Produce requests
+ * overlap, because each waits for a synced majority. Any other request runs alone. The connection
+ * reads at most one request ahead.
+ */
+final class Connection extends ChannelInboundHandlerAdapter {
+  private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
+
+  private static final int REQUEST_BYTES_MAX = 8 << 20;
+
+  /** The limit until a client of a secured cluster has authenticated. */
+  private static final int HANDSHAKE_BYTES_MAX = 16 << 10;
+
+  private static final int OVERLAPPING_MAX = 64;
+
+  /** Bounds what one connection can queue ahead of others. */
+  private static final int OVERLAPPING_BYTES_MAX = 4 << 20;
+
+  /**
+   * A connection stalls during a tick in which it transfers less than this fraction of what it
+   * holds.
+   */
+  private static final int PROGRESS_DIVISOR = 16;
+
+  /** While memory is short, a connection that has stalled for this long is closed. */
+  private static final int STALLED_TICKS_MAX = 5;
+
+  /** A client that takes nothing of a response for this long is closed in any case. */
+  private static final int UNREAD_TICKS_MAX = 60;
+
+  /** A throttled request asks again this often, because other calls end and quotas change. */
+  private static final long THROTTLE_POLL_MS = 50;
+
+  private final KafkaPort port;
+  private final PortMemory memory;
+  private final Channel channel;
+  private final Session session;
+  private final Sasl sasl;
+  private final String clientHost;
+  private final Future<?> ticker;
+  private final FrameReader input = new FrameReader();
+  private final Deque<Exchange> running = new ArrayDeque<>(2);
+  private final Map<Class<?>, Object> states = new HashMap<>();
+
+  /** Its identity is the connection's place in the memory's queue. */
+  private final Runnable resume = this::advanceLater;
+
+  /** The request that waits for its turn. */
+  private RequestParser.@Nullable Parsed next;
+
+  /** Its place in the queue for the quotas. */
+  private @Nullable Charge nextCharge;
+
+  private long runningBytes;
+
+  /** This connection's part of {@link PortMemory}. */
+  private long heldBytes;
+
+  private long transferredBytes;
+  private long seenShortages;
+  private int idleTicks;
+  private int stalledTicks;
+  private boolean isEstablished;
+  private boolean isQueued;
+  private boolean isThrottled;
+
+  /** No more requests start, and the connection closes after the last response. */
+  private boolean isDraining;
+
+  private boolean isClosed;
+
+  Connection(KafkaPort port, Channel channel) {
+    this.port = port;
+    this.channel = channel;
+    memory = port.memory();
+    session = port.host().open(channel);
+    sasl = new Sasl(session);
+    clientHost = "/" + ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
+    long tickMs = port.limits().tickMs();
+    ticker =
+        executor()
+            .scheduleWithFixedDelay(() -> step(this::tick), tickMs, tickMs, TimeUnit.MILLISECONDS);
+  }
+
+  String clientHost() {
+    return clientHost;
+  }
+
+  ScheduledExecutorService executor() {
+    return channel.eventLoop();
+  }
+
+  <T> T state(Class<T> type, Supplier<T> create) {
+    return type.cast(states.computeIfAbsent(type, absent -> create.get()));
+  }
+
+  /** Closes the connection once its running requests are answered. Any thread. */
+  void drain() {
+    execute(() -> isDraining = true);
+  }
+
+  /** Closes the connection at once. Any thread. */
+  void evict(Refusal refusal) {
+    execute(() -> fail(refusal));
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    ByteBuf received = (ByteBuf) message;
+    transferredBytes += received.readableBytes();
+    step(() -> input.add(received));
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext context) {
+    if (channel.isWritable()) {
+      advanceLater();
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    step(this::close);
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    execute(() -> fail(cause));
+  }
+
+  private void advanceLater() {
+    execute(() -> {});
+  }
+
+  private void execute(Runnable event) {
+    try {
+      executor().execute(() -> step(event));
+    } catch (RejectedExecutionException e) {
+      LOG.debug("the Kafka port has closed", e);
+    }
+  }
+
+  private void step(Runnable event) {
+    try {
+      event.run();
+      if (!isClosed) {
+        advance();
+      }
+    } catch (RuntimeException e) {
+      fail(e);
+    }
+    if (isClosed) {
+      releaseAnswered();
+    }
+  }
+
+  private void advance() {
+    sendResponses();
+    startRequests();
+    long before = heldBytes;
+    account();
+    if (heldBytes > Math.max(before, PortMemory.FREE_BYTES) && memory.isOverdrawn()) {
+      throw new Refusal(Refusal.Reason.MEMORY, "the port's memory is exhausted");
+    }
+    if (isDraining && running.isEmpty()) {
+      channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+    }
+    channel.config().setAutoRead(hasMemory() && next == null && !isDraining);
+  }
+
+  private void account() {
+    long now = input.heldBytes() + runningBytes + (next == null ? 0 : next.heapBytes());
+    if (now != heldBytes) {
+      memory.add(now - heldBytes);
+      heldBytes = now;
+    }
+  }
+
+  private boolean hasMemory() {
+    if (heldBytes <= PortMemory.FREE_BYTES || !memory.isFull()) {
+      leaveQueue();
+      return true;
+    }
+    isQueued = true;
+    return memory.enqueue(resume) && running.isEmpty();
+  }
+
+  private void leaveQueue() {
+    if (isQueued) {
+      isQueued = false;
+      memory.dequeue(resume);
+    }
+  }
+
+  private void startRequests() {
+    while (!isDraining) {
+      if (next == null) {
+        next = readRequest();
+      }
+      RequestParser.Parsed request = next;
+      if (request == null || isThrottled || !hasTurn(request)) {
+        return;
+      }
+      ApiKeys key = request.body().apiKey();
+      Api api = port.apis().get(key);
+      admit(key, api == null);
+      Charge charge = api == null ? Charge.FREE : takeDueCharge(key);
+      if (charge == null) {
+        return;
+      }
+      next = null;
+      start(request, api, charge);
+    }
+  }
+
+  private RequestParser.@Nullable Parsed readRequest() {
+    ByteBuffer frame =
+        input.poll(session.needsCredentials() ? HANDSHAKE_BYTES_MAX : REQUEST_BYTES_MAX);
+    if (frame == null) {
+      return null;
+    }
+    return sasl.awaitsToken() && sasl.isBare()
+        ? Sasl.wrap(frame)
+        : RequestParser.parse(frame, port.apis()::isServed);
+  }
+
+  private boolean hasTurn(RequestParser.Parsed request) {
+    return running.isEmpty()
+        || (request.body().apiKey() == ApiKeys.PRODUCE
+            && running.element().api() == ApiKeys.PRODUCE
+            && running.size() < OVERLAPPING_MAX
+            && runningBytes < OVERLAPPING_BYTES_MAX
+            && !memory.isFull());
+  }
+
+  /** Returns null if the quotas make the next request wait. */
+  private @Nullable Charge takeDueCharge(ApiKeys api) {
+    Charge charge = nextCharge == null ? session.beginCharge(api) : nextCharge;
+    long pauseMs = charge == null ? THROTTLE_POLL_MS : Math.min(THROTTLE_POLL_MS, charge.waitMs());
+    isThrottled = pauseMs > 0;
+    nextCharge = isThrottled ? charge : null;
+    if (isThrottled) {
+      var unused =
+          executor()
+              .schedule(() -> step(() -> isThrottled = false), pauseMs, TimeUnit.MILLISECONDS);
+    }
+    return isThrottled ? null : charge;
+  }
+
+  private void start(RequestParser.Parsed request, @Nullable Api api, Charge charge) {
+    charge.onRequest(request.frameBytes());
+    var exchange =
+        new Exchange(this, session, request, api == null ? Set.of() : api.permissions(), charge);
+    running.add(exchange);
+    runningBytes += exchange.heldBytes();
+    CompletableFuture<? extends ApiMessage> response;
+    try {
+      response =
+          api == null
+              ? handshake(request.body())
+              : api.handler().handle(exchange, request.body().data());
+    } catch (RuntimeException e) {
+      response = CompletableFuture.failedFuture(e);
+    }
+    var unused =
+        response.whenComplete((body, thrown) -> execute(() -> answer(exchange, body, thrown)));
+  }
+
+  private void admit(ApiKeys api, boolean isHandshake) {
+    Decision<?> serving = port.host().checkServing();
+    if (serving.isRefused()) {
+      throw new Refusal(Refusal.Reason.NOT_SERVING, serving.error().message());
+    }
+    if (sasl.awaitsToken() && api != ApiKeys.SASL_AUTHENTICATE) {
+      throw new Refusal(
+          Refusal.Reason.UNAUTHENTICATED, api.name + " arrived during the SASL exchange");
+    }
+    session.admit(api, isHandshake);
+    if (!isEstablished && !isHandshake) {
+      isEstablished = true;
+      port.onEstablished(this);
+    }
+  }
+
+  private CompletableFuture<? extends ApiMessage> handshake(AbstractRequest request) {
+    if (request.data() instanceof SaslAuthenticateRequestData token) {
+      return sasl.authenticate(token);
+    }
+    return CompletableFuture.completedFuture(
+        request.data() instanceof SaslHandshakeRequestData offer
+            ? sasl.handshake(offer, request.version())
+            : port.apis().versions((ApiVersionsRequest) request));
+  }
+
+  private void answer(Exchange exchange, @Nullable ApiMessage result, @Nullable Throwable thrown) {
+    exchange.markAnswered();
+    if (isClosed) {
+      return;
+    }
+    ApiKeys api = exchange.api();
+    ApiMessage body = thrown == null ? result : exchange.responseTo(thrown);
+    Errors error = body == null ? Errors.UNKNOWN_SERVER_ERROR : Responses.errorOf(body);
+    port.host().onAnswered(api, error, exchange.ageNanos());
+    exchange.checkStillReadable();
+    if (api == ApiKeys.SASL_AUTHENTICATE && sasl.isBare()) {
+      if (error == Errors.NONE) {
+        exchange.setEmptyResponse();
+      }
+    } else if (body != null && exchange.expectsResponse()) {
+      long before = exchange.heldBytes();
+      exchange.encode(body);
+      runningBytes += exchange.heldBytes() - before;
+    }
+    isDraining |= endsConnection(exchange, error);
+  }
+
+  private boolean endsConnection(Exchange exchange, Errors error) {
+    return switch (exchange.api()) {
+      case SASL_HANDSHAKE, SASL_AUTHENTICATE -> error != Errors.NONE;
+      // Only the end of the connection makes a producer with acks=0 look for the leader again.
+      case PRODUCE -> error != Errors.NONE && !exchange.expectsResponse();
+      // Clients prefer open connections, and would keep asking a broker that knows no leaders.
+      case METADATA -> port.host().isCutOff();
+      default -> false;
+    };
+  }
+
+  private void sendResponses() {
+    boolean hasWritten = false;
+    while (!running.isEmpty() && running.element().isAnswered() && channel.isWritable()) {
+      ResponseFrame response = running.element().response();
+      if (response == null || response.unsentBytes() == 0) {
+        finish(running.remove());
+      } else {
+        ByteBuf chunk = response.nextChunk(channel.alloc());
+        transferredBytes += chunk.readableBytes();
+        var unused = channel.write(chunk, channel.voidPromise());
+        hasWritten = true;
+      }
+    }
+    if (hasWritten) {
+      channel.flush();
+    }
+  }
+
+  private void finish(Exchange exchange) {
+    runningBytes -= exchange.heldBytes();
+    exchange.finish();
+    leaveQueue();
+  }
+
+  private void tick() {
+    Exchange oldest = running.peek();
+    boolean awaitsBroker = oldest != null && !oldest.isAnswered();
+    // Closing the connection would not free the bytes of a running write.
+    boolean isWriting = oldest != null && awaitsBroker && oldest.api() == ApiKeys.PRODUCE;
+    boolean isStalled =
+        heldBytes > PortMemory.FREE_BYTES
+            && !isWriting
+            && transferredBytes < heldBytes / PROGRESS_DIVISOR;
+    stalledTicks = isStalled ? stalledTicks + 1 : 0;
+    idleTicks = transferredBytes > 0 || awaitsBroker ? 0 : idleTicks + 1;
+    transferredBytes = 0;
+    boolean isMemoryShort = memory.shortages() != seenShortages;
+    seenShortages = memory.shortages();
+    if ((isMemoryShort && stalledTicks >= STALLED_TICKS_MAX)
+        || (oldest != null && idleTicks >= UNREAD_TICKS_MAX)) {
+      throw new Refusal(
+          Refusal.Reason.STALLED, "it holds " + heldBytes + " bytes and makes no progress");
+    }
+    if (idleTicks >= port.limits().idleTicksMax()) {
+      close();
+    }
+  }
+
+  private void fail(Throwable cause) {
+    if (isClosed) {
+      return;
+    }
+    if (cause instanceof Refusal refusal) {
+      port.onRefused(this, refusal);
+    } else if (cause instanceof DecoderException) {
+      port.onRefused(this, new Refusal(Refusal.Reason.UNAUTHENTICATED, "TLS failed"));
+    } else if (!(cause instanceof IOException)) {
+      LOG.error("the Kafka connection from {} failed", clientHost, cause);
+    }
+    close();
+  }
+
+  private void close() {
+    if (!isClosed) {
+      isClosed = true;
+      ticker.cancel(false);
+      leaveQueue();
+      if (nextCharge != null) {
+        nextCharge.close();
+      }
+      port.onClosed(this);
+      var unused = channel.close();
+    }
+  }
+
+  /** After the close, requests stay counted until their handlers let go of them. */
+  private void releaseAnswered() {
+    next = null;
+    input.release();
+    while (!running.isEmpty() && running.element().isAnswered()) {
+      finish(running.remove());
+    }
+    account();
+    // A producer with acks=0 may disconnect right after its last request, which must still be
+    // written.
+    if (running.isEmpty() || running.element().api() != ApiKeys.PRODUCE) {
+      session.close();
+    }
+  }
+}

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.port;
+
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.kafka.api.KafkaErrors;
+import dev.almadia.kafka.api.RequestContext;
+import dev.almadia.v1.Permission;
+import io.grpc.MethodDescriptor;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Supplier;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.jspecify.annotations.Nullable;
+
+/** A request and its response. The state belongs to the connection's event loop. */
+final class Exchange implements RequestContext {
+  private final Connection connection;
+  private final Session session;
+  private final RequestParser.Parsed request;
+  private final Set<Permission> permissions;
+  private final Charge charge;
+  private final long startNanos = System.nanoTime();
+  private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
+
+  /** The topics that the handler was allowed to read. Any thread adds. */
+  private final Queue<String> readTopics = new ConcurrentLinkedQueue<>();
+
+  private boolean isAnswered;
+  private @Nullable ResponseFrame response;
+  private int responseBytes;
+
+  Exchange(
+      Connection connection,
+      Session session,
+      RequestParser.Parsed request,
+      Set<Permission> permissions,
+      Charge charge) {
+    this.connection = connection;
+    this.session = session;
+    this.request = request;
+    this.permissions = permissions;
+    this.charge = charge;
+  }
+
+  ApiKeys api() {
+    return request.body().apiKey();
+  }
+
+  /**
+   * The response that gives every part of the request this failure's error; null if none is
+   * expected.
+   */
+  @Nullable ApiMessage responseTo(Throwable thrown) {
+    AbstractResponse refusal = request.body().getErrorResponse(KafkaErrors.of(thrown).exception());
+    return refusal == null ? null : refusal.data();
+  }
+
+  boolean expectsResponse() {
+    return !(request.body().data() instanceof ProduceRequestData produce && produce.acks() == 0);
+  }
+
+  /**
+   * Checks a read again, because access may have ended during a long poll.
+   *
+   * @throws Refusal if the records must not be sent
+   */
+  void checkStillReadable() {
+    if (!readTopics.isEmpty()) {
+      session.admit(api(), false);
+    }
+    for (String topic : readTopics) {
+      if (!session.shows(Permission.PERMISSION_TOPIC_READ, topic)) {
+        throw new Refusal(Refusal.Reason.UNAUTHENTICATED, "access was revoked during a request");
+      }
+    }
+  }
+
+  /** Encodes the response and charges it to the caller's quotas. */
+  void encode(ApiMessage body) {
+    int correlationId = request.header().correlationId();
+    response = ResponseFrame.of(correlationId, body, version());
+    responseBytes = response.unsentBytes();
+    charge.onResponse(responseBytes);
+    long throttleMs = charge.waitMs();
+    if (throttleMs > 0) {
+      Responses.setThrottle(body, throttleMs);
+      response = ResponseFrame.of(correlationId, body, version());
+    }
+  }
+
+  void setEmptyResponse() {
+    response = ResponseFrame.empty();
+  }
+
+  void markAnswered() {
+    isAnswered = true;
+  }
+
+  boolean isAnswered() {
+    return isAnswered;
+  }
+
+  /** Null until it is answered, and if nothing is sent. */
+  @Nullable ResponseFrame response() {
+    return response;
+  }
+
+  long heldBytes() {
+    return request.heapBytes() + responseBytes;
+  }
+
+  long ageNanos() {
+    return System.nanoTime() - startNanos;
+  }
+
+  void finish() {
+    charge.close();
+    finished.complete(true);
+  }
+
+  @Override
+  public short version() {
+    return request.body().version();
+  }
+
+  @Override
+  public String clientId() {
+    return Objects.requireNonNullElse(request.header().clientId(), "");
+  }
+
+  @Override
+  public String clientHost() {
+    return connection.clientHost();
+  }
+
+  @Override
+  public Caller caller() {
+    return session.caller();
+  }
+
+  @Override
+  public boolean allows(Permission permission, String resource) {
+    boolean isAllowed = session.allows(api(), declared(permission), resource);
+    if (isAllowed && permission == Permission.PERMISSION_TOPIC_READ) {
+      readTopics.add(resource);
+    }
+    return isAllowed;
+  }
+
+  @Override
+  public boolean shows(Permission permission, String resource) {
+    return session.shows(permission, resource);
+  }
+
+  @Override
+  public boolean allowsAny(Permission permission) {
+    return session.allows(api(), declared(permission), null);
+  }
+
+  private Permission declared(Permission permission) {
+    if (!permissions.contains(permission)) {
+      throw new IllegalStateException(api() + " does not declare " + permission);
+    }
+    return permission;
+  }
+
+  @Override
+  public void auditChange(String resource) {
+    session.auditChange(api(), resource);
+  }
+
+  @Override
+  public CallContext call() {
+    return session.call();
+  }
+
+  @Override
+  public <Q, R> CompletableFuture<R> invoke(MethodDescriptor<Q, R> method, Q message) {
+    return session.invoke(method, message);
+  }
+
+  @Override
+  public ScheduledExecutorService executor() {
+    return connection.executor();
+  }
+
+  @Override
+  public <T> T connectionState(Class<T> type, Supplier<T> create) {
+    return connection.state(type, create);
+  }
+
+  @Override
+  public CompletionStage<?> finished() {
+    return finished;
+  }
+}

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.port;
+
+import dev.almadia.broker.config.Endpoint;
+import dev.almadia.kafka.api.Api;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The listening socket and its connections. Any thread. */
+public final class KafkaPort implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(KafkaPort.class);
+  private static final int BACKLOG = 4096;
+  private static final int CLOSE_MS = 1_000;
+
+  /**
+   * Time for clients to learn the new leaders from this broker before it closes their connections.
+   */
+  private static final int LINGER_MS = 300;
+
+  private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final PortHost host;
+  private final PortLimits limits;
+  private final PortMemory memory;
+  private final EventLoopGroup loops;
+  private final Channel listener;
+
+  // Set once, before the first connection is accepted.
+  private volatile ApiTable apis;
+
+  // All below: under this object's lock.
+  private final Set<Connection> established = new HashSet<>();
+
+  /** Connections that have not got beyond the handshake, oldest first. */
+  private final Set<Connection> newcomers = new LinkedHashSet<>();
+
+  private final Map<Refusal.Reason, Long> loggedNanos = new EnumMap<>(Refusal.Reason.class);
+
+  /** Binds the address. Connections wait until {@link #serve} is called. */
+  public KafkaPort(Endpoint endpoint, String threadName, PortHost host, PortLimits limits)
+      throws IOException {
+    this.host = host;
+    this.limits = limits;
+    memory = new PortMemory(limits.heldBytesMax());
+    apis = new ApiTable(List.of(), host);
+    loops =
+        new MultiThreadIoEventLoopGroup(
+            Runtime.getRuntime().availableProcessors(),
+            new DefaultThreadFactory(threadName, true),
+            NioIoHandler.newFactory());
+    ChannelFuture bound =
+        new ServerBootstrap()
+            .group(loops)
+            .channel(NioServerSocketChannel.class)
+            .option(ChannelOption.SO_BACKLOG, BACKLOG)
+            .option(ChannelOption.AUTO_READ, false)
+            .childOption(ChannelOption.SO_KEEPALIVE, true)
+            .childOption(ChannelOption.TCP_NODELAY, true)
+            .childHandler(
+                new ChannelInitializer<>() {
+                  @Override
+                  protected void initChannel(Channel channel) {
+                    accept(channel);
+                  }
+                })
+            .bind(endpoint.toSocketAddress())
+            .awaitUninterruptibly();
+    listener = bound.channel();
+    if (!bound.isSuccess()) {
+      close();
+      throw bound.cause() instanceof IOException cause
+          ? cause
+          : new IOException(bound.cause().toString());
+    }
+  }
+
+  /** Starts to accept connections. */
+  public void serve(List<Api> served) {
+    apis = new ApiTable(served, host);
+    listener.config().setAutoRead(true);
+  }
+
+  /** At the limit the oldest newcomer makes room, so silent connections cannot lock clients out. */
+  private void accept(Channel channel) {
+    Connection connection = new Connection(this, channel);
+    channel.pipeline().addLast(connection);
+    synchronized (this) {
+      newcomers.add(connection);
+      if (connections() > limits.connectionsMax()) {
+        Connection oldest = newcomers.iterator().next();
+        newcomers.remove(oldest);
+        oldest.evict(
+            new Refusal(
+                Refusal.Reason.CONNECTIONS,
+                "the port has " + limits.connectionsMax() + " connections"));
+      }
+    }
+  }
+
+  synchronized void onEstablished(Connection connection) {
+    if (newcomers.remove(connection)) {
+      established.add(connection);
+    }
+  }
+
+  synchronized void onClosed(Connection connection) {
+    newcomers.remove(connection);
+    established.remove(connection);
+  }
+
+  /** Counts a refusal, and logs one of each reason in ten seconds. */
+  void onRefused(Connection connection, Refusal refusal) {
+    host.onRefused(refusal.reason());
+    long now = System.nanoTime();
+    synchronized (this) {
+      Long last = loggedNanos.get(refusal.reason());
+      if (last != null && now - last < LOG_PAUSE_NANOS) {
+        return;
+      }
+      loggedNanos.put(refusal.reason(), now);
+    }
+    LOG.info(
+        "closed the Kafka connection from {}: {}", connection.clientHost(), refusal.getMessage());
+  }
+
+  PortHost host() {
+    return host;
+  }
+
+  PortLimits limits() {
+    return limits;
+  }
+
+  PortMemory memory() {
+    return memory;
+  }
+
+  ApiTable apis() {
+    return apis;
+  }
+
+  /** The port that was bound. */
+  public int port() {
+    return ((InetSocketAddress) listener.localAddress()).getPort();
+  }
+
+  /** The number of open connections. */
+  public synchronized int connections() {
+    return newcomers.size() + established.size();
+  }
+
+  /** The bytes of requests and responses in memory. */
+  public long heldBytes() {
+    return memory.heldBytes();
+  }
+
+  /** Stops accepting. Each connection closes soon, once its running requests are answered. */
+  public void drain() {
+    listener.close().awaitUninterruptibly(CLOSE_MS);
+    var unused = loops.schedule(this::drainConnections, LINGER_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private synchronized void drainConnections() {
+    newcomers.forEach(Connection::drain);
+    established.forEach(Connection::drain);
+  }
+
+  /** Closes the port and all connections at once. */
+  @Override
+  public void close() {
+    loops.shutdownGracefully(0, CLOSE_MS, TimeUnit.MILLISECONDS).awaitUninterruptibly(CLOSE_MS);
+  }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.port;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+
+/**
+ * The bounds of the Kafka port that depend on the machine or that tests shorten.
+ *
+ * @param heldBytesMax bytes of requests and responses of all connections; see {@link PortMemory}
+ * @param tickMs interval at which each connection checks its progress
+ * @param idleTicksMax silence after which a connection is closed
+ */
+public record PortLimits(int connectionsMax, long heldBytesMax, long tickMs, int idleTicksMax) {
+  private static final int CONNECTIONS_MAX = 10_000;
+
+  /** The room for responses to fetches. */
+  private static final long RESPONSE_BYTES = 64 << 20;
+
+  /** Ten minutes, as in Kafka. Its clients close idle connections after nine. */
+  private static final int IDLE_SECONDS = 600;
+
+  /**
+   * The limits of a broker. Half of the process's file descriptors stay free for the store and the
+   * other ports.
+   */
+  public static PortLimits of(long inflightBytes) {
+    long files =
+        ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+            ? unix.getMaxFileDescriptorCount()
+            : Long.MAX_VALUE;
+    return new PortLimits(
+        (int) Math.min(CONNECTIONS_MAX, files / 2),
+        inflightBytes + RESPONSE_BYTES,
+        1000,
+        IDLE_SECONDS);
+  }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.port;
+
+/** Ends a connection. Kafka's protocol has no response for these cases. */
+public final class Refusal extends RuntimeException {
+  /** Why a connection ends; a label of the port's metrics. */
+  public enum Reason {
+    MALFORMED,
+    TOO_LARGE,
+    UNSUPPORTED,
+    UNAUTHENTICATED,
+    QUOTA,
+    NOT_SERVING,
+    CONNECTIONS,
+    MEMORY,
+    STALLED
+  }
+
+  private final Reason reason;
+
+  /** Creates a refusal with a message for the broker's log. */
+  public Refusal(Reason reason, String message) {
+    super(message, null, false, false);
+    this.reason = reason;
+  }
+
+  /** Why the connection ends. */
+  public Reason reason() {
+    return reason;
+  }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.port;
+
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.v1.Permission;
+import io.grpc.MethodDescriptor;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The identity, rights and quotas of one connection. Its event loop calls; rights and {@link
+ * #invoke} work on any thread.
+ */
+public interface Session {
+  /** The context of the connection's requests. */
+  CallContext call();
+
+  /** The authenticated identity. */
+  Caller caller();
+
+  /** Whether the cluster demands credentials that the connection has not shown yet. */
+  boolean needsCredentials();
+
+  /**
+   * Takes the identity of an API key or JWT.
+   *
+   * @return milliseconds until it expires, 0 for never; completes on the event loop
+   */
+  CompletableFuture<Long> authenticate(String token);
+
+  /**
+   * Checks encryption and, unless the API is part of the handshake, the current validity of the
+   * credentials.
+   *
+   * @throws Refusal if the connection must end
+   */
+  void admit(ApiKeys api, boolean isHandshake);
+
+  /** Checks a permission and audits a refusal. A null resource stands for at least one. */
+  boolean allows(ApiKeys api, Permission permission, @Nullable String resource);
+
+  /** Checks a permission without auditing. */
+  boolean shows(Permission permission, String resource);
+
+  /** Writes a change to the audit log. */
+  void auditChange(ApiKeys api, String resource);
+
+  /** Calls a unary method of the public API as this connection's caller. */
+  <Q, R> CompletableFuture<R> invoke(MethodDescriptor<Q, R> method, Q request);
+
+  /**
+   * Begins to count a request against the caller's quotas.
+   *
+   * @return null if the caller has too many running calls, so that the request must wait
+   * @throws Refusal if the caller has too many connections
+   */
+  @Nullable Charge beginCharge(ApiKeys api);
+
+  /** Cancels the connection's calls. Further calls have no effect. */
+  void close();
+}

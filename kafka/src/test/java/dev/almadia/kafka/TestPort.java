@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka;
+
+import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.kafka.api.Api;
+import dev.almadia.kafka.port.Charge;
+import dev.almadia.kafka.port.KafkaPort;
+import dev.almadia.kafka.port.PortHost;
+import dev.almadia.kafka.port.PortLimits;
+import dev.almadia.kafka.port.Refusal;
+import dev.almadia.kafka.port.Session;
+import dev.almadia.v1.Permission;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.netty.channel.Channel;
+import java.io.IOException;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The real port without a broker. It allows every resource whose name does not begin with "denied".
+ */
+public final class TestPort implements PortHost {
+  public final Queue<Refusal.Reason> refusals = new ConcurrentLinkedQueue<>();
+
+  public static KafkaPort start(List<Api> apis) throws IOException {
+    return new TestPort().start(apis, PortLimits.of(64 << 20));
+  }
+
+  public KafkaPort start(List<Api> apis, PortLimits limits) throws IOException {
+    var port = new KafkaPort(new Endpoint("127.0.0.1", 0), "test-kafka", this, limits);
+    port.serve(apis);
+    return port;
+  }
+
+  @Override
+  public Session open(Channel channel) {
+    return new OpenSession();
+  }
+
+  @Override
+  public Decision<Decision.Ok> checkServing() {
+    return Decision.ok();
+  }
+
+  @Override
+  public boolean isCutOff() {
+    return false;
+  }
+
+  @Override
+  public boolean isNode(String clusterId, int nodeId) {
+    return true;
+  }
+
+  @Override
+  public void onAnswered(ApiKeys api, Errors error, long tookNanos) {}
+
+  @Override
+  public void onRefused(Refusal.Reason reason) {
+    refusals.add(reason);
+  }
+
+  private static final class OpenSession implements Session {
+    private final Context.CancellableContext context = Context.ROOT.withCancellation();
+
+    @Override
+    public CallContext call() {
+      return CallContext.current().in(context);
+    }
+
+    @Override
+    public Caller caller() {
+      return Caller.ANONYMOUS;
+    }
+
+    @Override
+    public boolean needsCredentials() {
+      return false;
+    }
+
+    @Override
+    public CompletableFuture<Long> authenticate(String token) {
+      return token.equals("secret")
+          ? CompletableFuture.completedFuture(0L)
+          : CompletableFuture.failedFuture(new SaslAuthenticationException("wrong"));
+    }
+
+    @Override
+    public void admit(ApiKeys api, boolean isHandshake) {}
+
+    @Override
+    public boolean allows(ApiKeys api, Permission permission, String resource) {
+      return resource == null || shows(permission, resource);
+    }
+
+    @Override
+    public boolean shows(Permission permission, String resource) {
+      return !resource.startsWith("denied");
+    }
+
+    @Override
+    public void auditChange(ApiKeys api, String resource) {}
+
+    @Override
+    public <Q, R> CompletableFuture<R> invoke(MethodDescriptor<Q, R> method, Q request) {
+      throw new UnsupportedOperationException("there is no broker");
+    }
+
+    @Override
+    public Charge beginCharge(ApiKeys api) {
+      return Charge.FREE;
+    }
+
+    @Override
+    public void close() {
+      context.cancel(null);
+    }
+  }
+}
