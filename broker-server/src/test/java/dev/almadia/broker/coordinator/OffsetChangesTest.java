@@ -43,7 +43,8 @@ class OffsetChangesTest {
             List.of(partition),
             7,
             7,
-            0),
+            0,
+            ""),
         partition);
   }
 

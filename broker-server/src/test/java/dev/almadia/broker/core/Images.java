@@ -6,6 +6,7 @@ import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.internal.v1.BrokerRegistration;
+import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.InitCluster;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.CreateTopicRequest;
@@ -36,6 +37,35 @@ public final class Images {
       image = register(image, id, "i" + id, "");
     }
     return image;
+  }
+
+  /** A cluster that brokers 1 to n formed with certificates. Broker 2's fingerprint is 64 twos. */
+  public static MetadataImage secured(int count) {
+    InitCluster.Builder init =
+        InitCluster.newBuilder().setClusterId("c").setFeatureLevel(1).setSecured(true);
+    MetadataImage image = MetadataImage.EMPTY;
+    for (int id = 1; id <= count; id++) {
+      init.putFormedWith(id, "i" + id);
+      image = registerWithTls(image, id, String.valueOf(id).repeat(64));
+    }
+    return apply(image, MetadataCommand.newBuilder().setInitCluster(init).build());
+  }
+
+  /** With a broker that has a certificate. */
+  public static MetadataImage registerWithTls(MetadataImage image, int id, String fingerprint) {
+    BrokerRegistration.Builder broker =
+        BrokerRegistration.newBuilder()
+            .setBrokerId(id)
+            .setIncarnation("i" + id)
+            .setFeatureLevel(1)
+            .setTls(true)
+            .setCertificateFingerprint(fingerprint);
+    return apply(image, MetadataCommand.newBuilder().setRegisterBroker(broker).build());
+  }
+
+  /** After a change of access. */
+  public static MetadataImage change(MetadataImage image, ChangeAccess.Builder change) {
+    return apply(image, MetadataCommand.newBuilder().setChangeAccess(change).build());
   }
 
   /** With a broker that makes itself known. */

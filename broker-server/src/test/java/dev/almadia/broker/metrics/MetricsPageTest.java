@@ -7,6 +7,7 @@ import com.sun.management.ThreadMXBean;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metrics.GroupLagMeters.Lag;
 import dev.almadia.broker.metrics.TopicTraffic.Counts;
 import dev.almadia.v1.TopicConfig;
@@ -43,7 +44,8 @@ class MetricsPageTest {
         List.of(),
         new TreeMap<>(),
         0,
-        "");
+        "",
+        AccessImage.EMPTY);
   }
 
   private TopicImage create(String name) {
@@ -58,7 +60,8 @@ class MetricsPageTest {
             List.of(),
             0,
             0,
-            0));
+            0,
+            ""));
     return topics.get(name);
   }
 

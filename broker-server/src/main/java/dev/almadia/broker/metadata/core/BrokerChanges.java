@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.internal.v1.BrokerRegistration;
+import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.InitCluster;
 import dev.almadia.internal.v1.OperationRecord;
 import dev.almadia.internal.v1.RaiseFeatureLevel;
@@ -15,6 +16,7 @@ import dev.almadia.internal.v1.SetBrokerState;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.v1.BrokerState;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.SecurityMode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -44,6 +46,10 @@ final class BrokerChanges {
     }
     edit.setClusterId(command.getClusterId());
     edit.setFeatureLevel(command.getFeatureLevel(), command.getFeatureVersion());
+    if (command.getSecured()) {
+      edit.changeAccess(
+          ChangeAccess.newBuilder().setMode(SecurityMode.SECURITY_MODE_ENFORCED).build());
+    }
     if (!voters.isEmpty()) {
       MetadataGroupImage group = MetadataGroupImage.formed(formedWith, edit.index());
       for (BrokerImage known : edit.before().brokers().values()) {
@@ -102,7 +108,9 @@ final class BrokerChanges {
                 command.getVersion(),
                 command.getZone(),
                 known == null ? BrokerState.BROKER_STATE_ACTIVE : known.state(),
-                command.getFeatureLevel()));
+                command.getFeatureLevel(),
+                command.getTls(),
+                command.getCertificateFingerprint()));
     followAll(edit);
     return Decision.ok();
   }
@@ -252,6 +260,7 @@ final class BrokerChanges {
     edit.brokers().remove(id);
     edit.giveUpDisk(id, known.incarnation());
     OperationChanges.endOfRemoved(edit, id);
+    AccessChanges.refuseCertificateOf(edit, known);
     if (group.isManaged()) {
       edit.setMetadataGroup(
           group.with(group.members().forget(id), group.voters().size(), edit.index()));

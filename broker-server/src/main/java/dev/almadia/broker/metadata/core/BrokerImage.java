@@ -15,6 +15,8 @@ import dev.almadia.v1.BrokerState;
  * @param zone rack, room or availability zone; empty if none
  * @param state what it is to do; never unspecified
  * @param featureLevel highest feature level that its software has
+ * @param tls whether it has certificates
+ * @param certificateFingerprint SHA-256 of its certificate; empty if it has none, or a shared one
  */
 public record BrokerImage(
     int brokerId,
@@ -25,7 +27,9 @@ public record BrokerImage(
     String version,
     String zone,
     BrokerState state,
-    int featureLevel) {
+    int featureLevel,
+    boolean tls,
+    String certificateFingerprint) {
   /** Whether it may lead and be given replicas. */
   public boolean isActive() {
     return state == BrokerState.BROKER_STATE_ACTIVE;
@@ -56,6 +60,8 @@ public record BrokerImage(
         version,
         zone,
         changed,
-        featureLevel);
+        featureLevel,
+        tls,
+        certificateFingerprint);
   }
 }

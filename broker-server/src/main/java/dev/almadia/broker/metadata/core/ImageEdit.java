@@ -2,6 +2,8 @@
 package dev.almadia.broker.metadata.core;
 
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.access.AccessImage;
+import dev.almadia.internal.v1.ChangeAccess;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -32,6 +34,7 @@ final class ImageEdit {
   private NavigableMap<Integer, List<String>> givenUp;
   private int featureLevel;
   private String featureVersion;
+  private AccessImage access;
 
   /**
    * Begins.
@@ -51,6 +54,7 @@ final class ImageEdit {
     givenUp = before.givenUp();
     featureLevel = before.featureLevel();
     featureVersion = before.featureVersion();
+    access = before.access();
   }
 
   /** What the image was before the command. */
@@ -110,6 +114,10 @@ final class ImageEdit {
   void setFeatureLevel(int level, String version) {
     featureLevel = level;
     featureVersion = version;
+  }
+
+  void changeAccess(ChangeAccess change) {
+    access = access.apply(index, change);
   }
 
   /** Notes that the disk of a broker is not to come back. */
@@ -177,7 +185,8 @@ final class ImageEdit {
         forced,
         givenUp,
         featureLevel,
-        featureVersion);
+        featureVersion,
+        access);
   }
 
   private void replacePartitions(String name, Map<Integer, PartitionImage> changed) {

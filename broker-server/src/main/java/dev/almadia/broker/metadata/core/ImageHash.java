@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.metadata.core.access.AccessImage;
+import dev.almadia.broker.metadata.core.access.ResourceKind;
+import dev.almadia.broker.metadata.core.access.StoredKey;
+import dev.almadia.v1.Binding;
+import dev.almadia.v1.PrincipalQuota;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -9,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Hash of a metadata image: brokers at the same revision must show the same one. */
 public final class ImageHash {
@@ -45,6 +51,7 @@ public final class ImageHash {
               disks.forEach(hash::add);
             });
     hash.addFeatureLevel(image);
+    hash.addSecurity(image);
     return HexFormat.of().formatHex(hash.digest.digest());
   }
 
@@ -58,6 +65,45 @@ public final class ImageHash {
         add(broker.brokerId()).add(broker.featureLevel());
       }
     }
+  }
+
+  /** Adds nothing for a cluster that has never used certificates or changed access. */
+  private void addSecurity(MetadataImage image) {
+    for (BrokerImage broker : image.brokers().values()) {
+      if (broker.tls()) {
+        add(broker.brokerId()).add(broker.certificateFingerprint());
+      }
+    }
+    AccessImage access = image.access();
+    if (access.revision() > 0) {
+      add(access.revision()).add(access.mode().name());
+      addEach(access.bindings(), this::addBinding);
+      addEach(access.keys(), this::addKey);
+      addEach(access.quotas(), this::addQuota);
+      addEach(access.refusedFingerprints(), this::add);
+      image.topics().values().forEach(topic -> add(topic.createdBy()));
+    }
+  }
+
+  private void addBinding(Binding binding) {
+    add(binding.getPrincipal()).add(binding.getRoleValue());
+    ResourceKind.NAMED.forEach(kind -> addEach(kind.patternsOf(binding), this::add));
+  }
+
+  private void addKey(StoredKey key) {
+    add(key.id()).add(key.name()).add(key.createTimeMs()).add(key.expireTimeMs());
+    digest.update(key.sha256().toByteArray());
+  }
+
+  private void addQuota(PrincipalQuota quota) {
+    add(quota.getPrincipal()).add(quota.getInBytesPerSecond()).add(quota.getOutBytesPerSecond());
+    add(quota.getRequestsPerSecond()).add(quota.getMaxConnections()).add(quota.getMaxCalls());
+    add(quota.getMaxTopics()).add(quota.getMaxPartitions());
+  }
+
+  private <T> void addEach(List<T> items, Consumer<T> addItem) {
+    add(items.size());
+    items.forEach(addItem);
   }
 
   private void addBroker(BrokerImage broker) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.metadata.core.access.AccessImage;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  *     disks, oldest first
  * @param featureLevel the level that the cluster uses and all brokers support; never decreases
  * @param featureVersion the first version with this level; empty for level 0
+ * @param access the security mode, bindings, API keys, quotas and refused certificates
  */
 public record MetadataImage(
     long revision,
@@ -38,7 +40,8 @@ public record MetadataImage(
     List<ForcedNote> forced,
     NavigableMap<Integer, List<String>> givenUp,
     int featureLevel,
-    String featureVersion) {
+    String featureVersion,
+    AccessImage access) {
   /** Id of the Raft group that holds the metadata. */
   public static final long METADATA_GROUP = 0;
 
@@ -69,7 +72,8 @@ public record MetadataImage(
           List.of(),
           new TreeMap<>(),
           0,
-          "");
+          "",
+          AccessImage.EMPTY);
 
   /** A partition and its topic. */
   public record PartitionOfTopic(TopicImage topic, PartitionImage partition) {
@@ -112,6 +116,14 @@ public record MetadataImage(
   public List<Integer> brokersBelow(int level) {
     return brokers.values().stream()
         .filter(broker -> broker.featureLevel() < level)
+        .map(BrokerImage::brokerId)
+        .toList();
+  }
+
+  /** Brokers that run without certificates, ascending. */
+  public List<Integer> brokersWithoutTls() {
+    return brokers.values().stream()
+        .filter(broker -> !broker.tls())
         .map(BrokerImage::brokerId)
         .toList();
   }

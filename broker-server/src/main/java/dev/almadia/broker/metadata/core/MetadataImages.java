@@ -49,6 +49,7 @@ public final class MetadataImages {
       case START_RECOVERY -> RecoveryChanges.start(edit, command.getStartRecovery());
       case RAISE_FEATURE_LEVEL ->
           BrokerChanges.raiseFeatureLevel(edit, command.getRaiseFeatureLevel());
+      case CHANGE_ACCESS -> AccessChanges.change(edit, command.getChangeAccess());
       case COMMAND_NOT_SET ->
           Decision.refuse(Errors.invalid("command", "", "is not known to this version"));
     };

@@ -57,7 +57,8 @@ final class TopicChanges {
             partitions,
             edit.index(),
             edit.index(),
-            edit.timeMs()));
+            edit.timeMs(),
+            create.getCreatedBy()));
     return Decision.ok();
   }
 
@@ -95,7 +96,7 @@ final class TopicChanges {
         return checked;
       }
     }
-    return Decision.ok();
+    return TopicQuotas.check(image, create.getCreatedBy(), 1, count);
   }
 
   private static Decision<Ok> check(
@@ -136,7 +137,8 @@ final class TopicChanges {
             old.partitions(),
             edit.index(),
             edit.index(),
-            old.createTimeMs()));
+            old.createTimeMs(),
+            old.createdBy()));
     return Decision.ok();
   }
 

@@ -17,6 +17,7 @@ import java.util.Map;
  * @param revision metadata index of the last change of its settings; the etag shows it
  * @param changeRevision metadata index of its last change of any kind, moves of replicas included
  * @param createTimeMs when it was created, milliseconds since 1970
+ * @param createdBy the principal whose quota it counts for; empty if none
  */
 public record TopicImage(
     String name,
@@ -27,7 +28,8 @@ public record TopicImage(
     List<PartitionImage> partitions,
     long revision,
     long changeRevision,
-    long createTimeMs) {
+    long createTimeMs,
+    String createdBy) {
   /** Copies the collections. */
   public TopicImage {
     labels = Map.copyOf(labels);
@@ -37,12 +39,21 @@ public record TopicImage(
   /** The same topic with other replicas; its etag stays, as nobody who edits it needs to know. */
   TopicImage withPartitions(List<PartitionImage> changed, long index) {
     return new TopicImage(
-        name, topicId, replicationFactor, config, labels, changed, revision, index, createTimeMs);
+        name,
+        topicId,
+        replicationFactor,
+        config,
+        labels,
+        changed,
+        revision,
+        index,
+        createTimeMs,
+        createdBy);
   }
 
   /** The same topic with another number of replicas, which shows in its etag. */
   TopicImage withReplicationFactor(int changed, long index) {
     return new TopicImage(
-        name, topicId, changed, config, labels, partitions, index, index, createTimeMs);
+        name, topicId, changed, config, labels, partitions, index, index, createTimeMs, createdBy);
   }
 }

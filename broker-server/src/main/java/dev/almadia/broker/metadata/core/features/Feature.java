@@ -13,7 +13,10 @@ public enum Feature {
   LOG_TIME_CORRECTION("log-time-correction", 1),
 
   /** TransactionService, staged writes and DELIVERY_MODE_EXACTLY_ONCE. */
-  TRANSACTIONS("transactions", 1);
+  TRANSACTIONS("transactions", 1),
+
+  /** The security mode, bindings, API keys, quotas and refused certificates. */
+  SECURITY("security", 1);
 
   private final String apiName;
   private final int level;

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.metadata.core.access;
+
+import dev.almadia.broker.core.Caller;
+import dev.almadia.internal.v1.ChangeAccess;
+import dev.almadia.v1.Binding;
+import dev.almadia.v1.Permission;
+import dev.almadia.v1.PrincipalQuota;
+import dev.almadia.v1.SecurityMode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The security part of a metadata image. Immutable; any thread.
+ *
+ * <p>The checks look at bindings only. They ignore the mode and the {@code admins} setting, and
+ * they do not validate credentials. The methods that return all items of a kind sort them on each
+ * call.
+ *
+ * <p>Applying a change only stores and removes items. The proposer validates, so that rules and
+ * limits can differ in later versions.
+ */
+public final class AccessImage {
+  /** The state of a cluster that has never used security. */
+  public static final AccessImage EMPTY = new AccessImage();
+
+  private final long revision;
+  private final SecurityMode mode;
+
+  /** By principal; each list is ordered by role. */
+  private final BucketMap<List<CompiledBinding>> bindings;
+
+  private final BucketMap<StoredKey> keys;
+  private final BucketMap<PrincipalQuota> quotas;
+  private final BucketMap<String> refused;
+
+  private AccessImage() {
+    revision = 0;
+    mode = SecurityMode.SECURITY_MODE_OFF;
+    bindings = BucketMap.empty();
+    keys = BucketMap.empty();
+    quotas = BucketMap.empty();
+    refused = BucketMap.empty();
+  }
+
+  private AccessImage(AccessImage before, long index, ChangeAccess change) {
+    revision = index;
+    mode =
+        change.getMode() == SecurityMode.SECURITY_MODE_UNSPECIFIED ? before.mode : change.getMode();
+    bindings = changeBindings(before.bindings, change);
+    keys =
+        before
+            .keys
+            .withoutAll(change.getRemoveKeyIdsList())
+            .withAll(change.getPutKeysList().stream().map(StoredKey::of).toList(), StoredKey::id);
+    quotas =
+        before
+            .quotas
+            .withoutAll(change.getRemoveQuotasList())
+            .withAll(change.getPutQuotasList(), PrincipalQuota::getPrincipal);
+    refused =
+        before
+            .refused
+            .withoutAll(change.getAcceptFingerprintsList())
+            .withAll(change.getRefuseFingerprintsList(), fingerprint -> fingerprint);
+  }
+
+  /** The image after the change at this metadata index. */
+  public AccessImage apply(long index, ChangeAccess change) {
+    return new AccessImage(this, index, change);
+  }
+
+  private static BucketMap<List<CompiledBinding>> changeBindings(
+      BucketMap<List<CompiledBinding>> before, ChangeAccess change) {
+    BucketMap<List<CompiledBinding>> after = before;
+    for (Binding binding : change.getRemoveBindingsList()) {
+      List<CompiledBinding> held = otherRoles(after, binding);
+      after =
+          held.isEmpty()
+              ? after.without(binding.getPrincipal())
+              : after.with(binding.getPrincipal(), List.copyOf(held));
+    }
+    for (Binding binding : change.getPutBindingsList()) {
+      List<CompiledBinding> held = otherRoles(after, binding);
+      held.add(CompiledBinding.of(binding));
+      held.sort(Comparator.comparing(CompiledBinding::role));
+      after = after.with(binding.getPrincipal(), List.copyOf(held));
+    }
+    return after;
+  }
+
+  private static List<CompiledBinding> otherRoles(
+      BucketMap<List<CompiledBinding>> all, Binding binding) {
+    List<CompiledBinding> held = new ArrayList<>(heldBy(all, binding.getPrincipal()));
+    held.removeIf(other -> other.role() == binding.getRole());
+    return held;
+  }
+
+  private static List<CompiledBinding> heldBy(
+      BucketMap<List<CompiledBinding>> all, String principal) {
+    return Objects.requireNonNullElse(all.get(principal), List.of());
+  }
+
+  /** The metadata index of the last change of access; 0 if there was none. */
+  public long revision() {
+    return revision;
+  }
+
+  /** The cluster's mode; never unspecified. */
+  public SecurityMode mode() {
+    return mode;
+  }
+
+  /**
+   * Whether a binding of the caller or its groups gives the permission. {@link Caller#SYSTEM} has
+   * all permissions.
+   *
+   * @param resource the name of the topic, group or producer; ignored for the cluster
+   */
+  public boolean allows(Caller caller, Permission permission, String resource) {
+    return check(caller, permission, Objects.requireNonNull(resource));
+  }
+
+  /** Whether the caller has the permission on at least one name. */
+  public boolean allowsAny(Caller caller, Permission permission) {
+    return check(caller, permission, null);
+  }
+
+  private boolean check(Caller caller, Permission permission, @Nullable String resource) {
+    if (caller.kind() == Caller.Kind.SYSTEM
+        || find(caller.principal(), permission, resource) != null) {
+      return true;
+    }
+    for (String group : caller.groups()) {
+      if (find(group, permission, resource) != null) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** The principal's first binding that gives the permission; null if none does. */
+  public @Nullable Binding bindingThatAllows(
+      String principal, Permission permission, String resource) {
+    return find(principal, permission, resource);
+  }
+
+  private @Nullable Binding find(
+      String principal, Permission permission, @Nullable String resource) {
+    for (CompiledBinding binding : heldBy(bindings, principal)) {
+      if (binding.allows(permission, resource)) {
+        return binding.source();
+      }
+    }
+    return null;
+  }
+
+  /** A principal's bindings, ordered by role. */
+  public List<Binding> bindingsOf(String principal) {
+    return heldBy(bindings, principal).stream().map(CompiledBinding::source).toList();
+  }
+
+  /** All bindings, ordered by principal and role. */
+  public List<Binding> bindings() {
+    return bindings.sorted().flatMap(List::stream).map(CompiledBinding::source).toList();
+  }
+
+  /** The number of bindings. */
+  public int bindingCount() {
+    return bindings.sum(List::size);
+  }
+
+  /** The number of patterns in all bindings. */
+  public int patternCount() {
+    return bindings.sum(
+        held -> held.stream().mapToInt(one -> ResourceKind.patternCount(one.source())).sum());
+  }
+
+  /** The API key with this id, expired or not; null if there is none. */
+  public @Nullable StoredKey key(String id) {
+    return keys.get(id);
+  }
+
+  /** All API keys, ordered by id. */
+  public List<StoredKey> keys() {
+    return keys.sorted().toList();
+  }
+
+  /** The principal's own quota, else the default one; null if there is neither. */
+  public @Nullable PrincipalQuota quotaOf(String principal) {
+    PrincipalQuota own = ownQuotaOf(principal);
+    return own == null ? quotas.get(Principals.DEFAULT) : own;
+  }
+
+  /** The quota that was set for exactly this principal; null if there is none. */
+  public @Nullable PrincipalQuota ownQuotaOf(String principal) {
+    return quotas.get(principal);
+  }
+
+  /** All quotas, ordered by principal. */
+  public List<PrincipalQuota> quotas() {
+    return quotas.sorted().toList();
+  }
+
+  /** Whether the certificate with this SHA-256, in lower-case hexadecimal digits, is refused. */
+  public boolean isRefused(String fingerprint) {
+    return refused.get(fingerprint) != null;
+  }
+
+  /** The fingerprints of all refused certificates, in order. */
+  public List<String> refusedFingerprints() {
+    return refused.sorted().toList();
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof AccessImage that && parts().equals(that.parts());
+  }
+
+  @Override
+  public int hashCode() {
+    return Long.hashCode(revision);
+  }
+
+  private List<Object> parts() {
+    return List.of(revision, mode, bindings, keys, quotas, refused);
+  }
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.metadata.core.access;
+
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Errors;
+import java.util.regex.Pattern;
+
+/**
+ * Names of principals. Each starts with its kind, so two kinds of credentials never share a name.
+ */
+public final class Principals {
+  /** The principal of the default quota. */
+  public static final String DEFAULT = "*";
+
+  /** The longest principal. */
+  public static final int CHARS_MAX = 512;
+
+  private static final String CLIENT_PREFIX = "spiffe://almadia/client/";
+  private static final Pattern PREFIXED = Pattern.compile("(cn|key|jwt|group):\\P{Cc}+");
+  private static final Pattern URI =
+      Pattern.compile("(?!(cn|key|jwt|group|system):)([a-zA-Z][a-zA-Z0-9+.-]*://|urn:)[!-~]+");
+
+  private Principals() {}
+
+  /** The full name: {@code billing} becomes {@code spiffe://almadia/client/billing}. */
+  public static String normalize(String name) {
+    return name.isEmpty() || name.equals(DEFAULT) || name.contains(":")
+        ? name
+        : CLIENT_PREFIX + name;
+  }
+
+  /** The principal of the API keys with this name. */
+  public static String ofKey(String name) {
+    return "key:" + name;
+  }
+
+  /** Whether a certificate's URI can be a principal. {@code key:root} is a URI too, but cannot. */
+  public static boolean isCertificateUri(String uri) {
+    return uri.length() <= CHARS_MAX && URI.matcher(uri).matches();
+  }
+
+  /** Validates a principal in a request, and returns its full name. */
+  public static Decision<String> parse(String field, String name) {
+    String full = normalize(name);
+    if (full.endsWith("*")) {
+      return Decision.refuse(Errors.invalid(field, name, "must name one principal, not a pattern"));
+    }
+    return isCertificateUri(full)
+            || (full.length() <= CHARS_MAX && PREFIXED.matcher(full).matches())
+        ? Decision.accept(full)
+        : Decision.refuse(
+            Errors.invalid(
+                field,
+                name,
+                "must be a client certificate's name or URI, cn:NAME, key:NAME, jwt:SUBJECT or"
+                    + (" group:NAME, with at most " + CHARS_MAX + " characters")));
+  }
+}
