@@ -61,6 +61,7 @@
     <smallrye-config.version>3.17.2</smallrye-config.version>
     <snakeyaml.version>2.6</snakeyaml.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- The one that this gRPC brings. -->
     <gson.version>2.14.0</gson.version>
@@ -199,6 +200,11 @@
         <groupId>io.opentelemetry</groupId>
         <artifactId>opentelemetry-sdk</artifactId>
         <version>${opentelemetry.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

@@ -26,7 +26,7 @@ initial-brokers: 1=127.0.0.1:9401
 # zone: rack-1
 
 # --- Addresses ------------------------------------------------------------------------------------------------------------
-# There is no authentication and no TLS yet. Open these ports only to trusted networks, and the internal port only to the
+# Until security is enforced (see certs), open these ports only to trusted networks, and the internal port only to the
 # other brokers.
 
 # Public gRPC port. 0.0.0.0:9400 listens on all addresses; then advertise must be set.
@@ -52,6 +52,34 @@ initial-brokers: 1=127.0.0.1:9401
 
 # Address advertised to other brokers, if it differs from internal-listen.
 # internal-advertise: 10.0.0.1:9401
+
+# --- Security ---------------------------------------------------------------------------------------------------------------
+
+# Directory with ca.crt, tls.crt and tls.key, as 'almadia certs init' writes it. The broker reloads the files when they change.
+# A new cluster with certs enforces security from the start; an existing one after 'almadia security enforce'.
+# certs: /etc/almadia/certs
+
+# The ports are meant to be open: no warning, and a new broker with certs may form or join a cluster over plain links.
+# insecure: false
+
+# Principals that are always administrators, separated by commas.
+# admins: spiffe://almadia/client/admin
+
+# Certificate names that are brokers: URIs or cn:NAME, each with an optional * at its end.
+# broker-names: spiffe://almadia/broker/*
+
+# Accept JWTs with this issuer and audience.
+# jwt-issuer: https://login.example.org
+# jwt-audience: almadia
+
+# File or https URL of the issuer's keys (JWKS). Without it, the broker finds them by OpenID discovery.
+# jwt-keys: /etc/almadia/jwks.json
+
+# OAuth client id with which the console logs in at the issuer.
+# jwt-console-client: almadia-console
+
+# Serve /metrics without credentials even when security is enforced.
+# metrics-open: false
 
 # --- Logs -----------------------------------------------------------------------------------------------------------------
 
@@ -126,6 +154,12 @@ initial-brokers: 1=127.0.0.1:9401
 
 # Maximum number of concurrent calls on one connection.
 # max-calls-per-connection: 1000
+
+# Maximum number of connections on the public port. 0: as many as the limit of open files and the heap allow.
+# max-client-connections: 0
+
+# Maximum number of connections from one IP address on the public port. 0: no limit, for clients behind a NAT or proxy.
+# max-connections-per-address: 0
 
 # Replication factor of topics that specify none; 0 means 3, or all brokers if there are fewer.
 # default-replication-factor: 0

@@ -4,6 +4,7 @@ package dev.almadia.cli;
 import dev.almadia.cli.apply.ApplyCommand;
 import dev.almadia.cli.bench.BenchCommand;
 import dev.almadia.cli.brokers.BrokersCommand;
+import dev.almadia.cli.certs.CertsCommand;
 import dev.almadia.cli.cluster.ClusterCommand;
 import dev.almadia.cli.consume.ConsumeCommand;
 import dev.almadia.cli.demo.DemoCommand;
@@ -49,6 +50,7 @@ final class RootCommand {
       List.of(
           DemoCommand.class,
           ServerCommand.class,
+          CertsCommand.class,
           ProduceCommand.class,
           ConsumeCommand.class,
           TopicsCommand.class,

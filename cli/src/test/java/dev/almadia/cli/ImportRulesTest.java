@@ -23,7 +23,7 @@ class ImportRulesTest {
   void clientCommandsUseOnlyThePublicApi() {
     noClasses()
         .that()
-        .resideOutsideOfPackages("..cli.server", "..cli.demo", "..cli.help")
+        .resideOutsideOfPackages("..cli.server", "..cli.demo", "..cli.help", "..cli.certs")
         // It runs pure rules of the broker on facts from the public API.
         .and()
         .doNotHaveSimpleName("OlderBrokerChecks")

@@ -90,7 +90,7 @@ public final class DataDirectory implements AutoCloseable {
   private static DataDirectory openLocked(Path directory, int brokerId, CrashPoints points) {
     Path path;
     try {
-      Files.createDirectories(directory);
+      SafeFiles.createPrivateDirectory(directory);
       path = directory.toRealPath();
     } catch (IOException e) {
       throw new StoreException(
@@ -169,11 +169,11 @@ public final class DataDirectory implements AutoCloseable {
     if (found == null) {
       return create(path, brokerId == 0 ? 1 : brokerId, points);
     }
-    if (found.format() > DirectoryIdentity.FORMAT) {
+    if (found.format() > DirectoryIdentity.FORMAT_SECURED) {
       throw new StoreException(
           Reason.WRONG_DIRECTORY,
           ("data directory " + path + " has format " + found.format())
-              + (", this version knows up to " + DirectoryIdentity.FORMAT)
+              + (", this version knows up to " + DirectoryIdentity.FORMAT_SECURED)
               + ": start the newer version that wrote it");
     }
     if (found.format() < DirectoryIdentity.FORMAT) {
@@ -228,7 +228,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     DirectoryIdentity made =
         new DirectoryIdentity(
-            DirectoryIdentity.FORMAT, brokerId, UUID.randomUUID(), "", new TreeMap<>(), false);
+            DirectoryIdentity.FORMAT, brokerId, UUID.randomUUID(), "", new TreeMap<>(), false, 0);
     IdentityFiles.write(path, made, points);
     return made;
   }
@@ -282,6 +282,18 @@ public final class DataDirectory implements AutoCloseable {
   /** Keeps who formed the cluster; on stable storage when it returns. */
   public synchronized void setFormedWith(SortedMap<Integer, String> incarnations) {
     save(identity.withFormedWith(incarnations));
+  }
+
+  /** A metadata revision at which the cluster enforced security; 0 if it does not enforce it. */
+  public synchronized long securedRevision() {
+    return identity.securedRevision();
+  }
+
+  /** Stores the security mark durably. The first mark raises the directory's format for good. */
+  public synchronized void setSecuredRevision(long revision) {
+    if (revision != identity.securedRevision()) {
+      save(identity.withSecuredRevision(revision));
+    }
   }
 
   /**

@@ -23,6 +23,7 @@ import java.util.zip.CRC32C;
  *     included; empty if it has not, or joined one that was there
  * @param ready whether the store in it was completely made. If so, a missing store is damage, and
  *     never a reason to make a new one (bug class 41)
+ * @param securedRevision see {@link DataDirectory#securedRevision}
  */
 record DirectoryIdentity(
     int format,
@@ -30,23 +31,38 @@ record DirectoryIdentity(
     UUID incarnation,
     String clusterId,
     SortedMap<Integer, String> formedWith,
-    boolean ready) {
-  /** Layout that this code writes. */
+    boolean ready,
+    long securedRevision) {
+  /** Layout of a new directory. */
   static final int FORMAT = 5;
+
+  /** The same layout with the line {@code secured}. Versions without security refuse it. */
+  static final int FORMAT_SECURED = 6;
 
   private static final String CHECKSUM = "checksum";
 
   DirectoryIdentity withClusterId(String id) {
-    return new DirectoryIdentity(format, brokerId, incarnation, id, formedWith, ready);
+    return new DirectoryIdentity(
+        format, brokerId, incarnation, id, formedWith, ready, securedRevision);
   }
 
   DirectoryIdentity withFormedWith(SortedMap<Integer, String> brokers) {
     return new DirectoryIdentity(
-        format, brokerId, incarnation, clusterId, new TreeMap<>(brokers), ready);
+        format, brokerId, incarnation, clusterId, new TreeMap<>(brokers), ready, securedRevision);
   }
 
   DirectoryIdentity withReady() {
-    return new DirectoryIdentity(format, brokerId, incarnation, clusterId, formedWith, true);
+    return new DirectoryIdentity(
+        format, brokerId, incarnation, clusterId, formedWith, true, securedRevision);
+  }
+
+  DirectoryIdentity withSecuredRevision(long revision) {
+    return new DirectoryIdentity(
+        FORMAT_SECURED, brokerId, incarnation, clusterId, formedWith, ready, revision);
+  }
+
+  static boolean isKnown(int format) {
+    return format == FORMAT || format == FORMAT_SECURED;
   }
 
   byte[] encode() {
@@ -57,6 +73,7 @@ record DirectoryIdentity(
             + ("incarnation=" + incarnation + "\n")
             + ("cluster.id=" + clusterId + "\n")
             + ("formed.with=" + show(formedWith) + "\n")
+            + (format == FORMAT_SECURED ? "secured=" + securedRevision + "\n" : "")
             + ("store=" + (ready ? "ready" : "new") + "\n");
     return (body + CHECKSUM + "=" + checksum(body) + "\n").getBytes(StandardCharsets.UTF_8);
   }
@@ -77,8 +94,8 @@ record DirectoryIdentity(
       }
     }
     int format = Integer.parseInt(value(values, "format"));
-    if (format != FORMAT) {
-      return new DirectoryIdentity(format, 0, new UUID(0, 0), "", new TreeMap<>(), true);
+    if (!isKnown(format)) {
+      return new DirectoryIdentity(format, 0, new UUID(0, 0), "", new TreeMap<>(), true, 0);
     }
     int bodyEnd = text.lastIndexOf(CHECKSUM + "=");
     if (bodyEnd < 0 || !checksum(text.substring(0, bodyEnd)).equals(values.get(CHECKSUM))) {
@@ -90,7 +107,8 @@ record DirectoryIdentity(
         UUID.fromString(value(values, "incarnation")),
         value(values, "cluster.id"),
         parse(values.getOrDefault("formed.with", "")),
-        value(values, "store").equals("ready"));
+        value(values, "store").equals("ready"),
+        format == FORMAT_SECURED ? Long.parseLong(value(values, "secured")) : 0);
   }
 
   private static String show(SortedMap<Integer, String> brokers) {

@@ -52,7 +52,7 @@ final class IdentityFiles {
     if (identity == null) {
       return restore(copy, file, points);
     }
-    if (identity.format() == DirectoryIdentity.FORMAT) {
+    if (DirectoryIdentity.isKnown(identity.format())) {
       keepCopy(copy, identity.encode(), points);
     }
     return identity;
@@ -71,7 +71,7 @@ final class IdentityFiles {
 
   /**
    * Before the broker is in a cluster the identity still changes, and an old one could make it vote
-   * twice. From then on it stays as it is.
+   * twice. From then on only its security mark changes.
    */
   private static @Nullable DirectoryIdentity restore(Path copy, Path file, CrashPoints points)
       throws IOException {

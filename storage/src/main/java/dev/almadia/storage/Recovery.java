@@ -99,8 +99,8 @@ final class Recovery {
     deleteTree(journal);
     points.after(DurableStep.STORE_DELETE);
     points.before(DurableStep.STORE_MAKE);
-    Files.createDirectories(store);
-    Files.createDirectories(journal);
+    SafeFiles.createPrivateDirectory(store);
+    SafeFiles.createPrivateDirectory(journal);
     SafeFiles.syncDirectory(directory.path());
     points.after(DurableStep.STORE_MAKE);
   }

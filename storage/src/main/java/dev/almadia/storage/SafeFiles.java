@@ -9,6 +9,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,9 +36,11 @@ final class SafeFiles {
     try (FileChannel channel =
         FileChannel.open(
             temporary,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.TRUNCATE_EXISTING)) {
+            Set.of(
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.TRUNCATE_EXISTING),
+            permissions(temporary, "rw-------"))) {
       points.before(DurableStep.FILE_WRITE);
       writeFully(channel, ByteBuffer.wrap(content), 0);
       points.after(DurableStep.FILE_WRITE);
@@ -50,6 +55,26 @@ final class SafeFiles {
     points.before(DurableStep.DIRECTORY_SYNC);
     syncDirectory(directory);
     points.after(DurableStep.DIRECTORY_SYNC);
+  }
+
+  /**
+   * Creates a directory that only its owner can enter, which also hides the files that RocksDB
+   * creates in it. An existing directory keeps its permissions.
+   */
+  static void createPrivateDirectory(Path directory) throws IOException {
+    Path parent = directory.toAbsolutePath().getParent();
+    if (parent != null && !Files.exists(parent)) {
+      Files.createDirectories(parent);
+    }
+    Files.createDirectories(directory, permissions(directory, "rwx------"));
+  }
+
+  private static FileAttribute<?>[] permissions(Path path, String posix) {
+    return path.getFileSystem().supportedFileAttributeViews().contains("posix")
+        ? new FileAttribute<?>[] {
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(posix))
+        }
+        : new FileAttribute<?>[0];
   }
 
   /** Makes creations, renames and deletions in a directory survive a crash. */

@@ -40,7 +40,7 @@ final class SetAside {
       return;
     }
     Path folder = directory.resolve(Files.readString(plan));
-    Files.createDirectories(folder);
+    SafeFiles.createPrivateDirectory(folder);
     try (Stream<Path> found = Files.list(directory)) {
       List<Path> all = found.toList();
       for (Path one : all) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -77,10 +78,35 @@ class DataDirectoryTest {
   }
 
   @Test
+  void theSecurityMarkRaisesTheFormatForGood() throws IOException {
+    try (DataDirectory directory = DataDirectory.open(temp, 7)) {
+      directory.setSecuredRevision(0);
+      assertThat(Files.readString(identityFile())).contains("format=5").doesNotContain("secured");
+      directory.setSecuredRevision(42);
+      directory.setClusterId("c");
+    }
+    try (DataDirectory directory = DataDirectory.open(temp, 7)) {
+      assertThat(directory.securedRevision()).isEqualTo(42);
+      directory.setSecuredRevision(0);
+    }
+    assertThat(Files.readString(identityFile())).contains("format=6", "secured=0");
+  }
+
+  @Test
+  void onlyTheOwnerCanReadANewDirectory() throws IOException {
+    Path data = temp.resolve("new/data");
+    DataDirectory.open(data, 7).close();
+    assertThat(Files.getPosixFilePermissions(data))
+        .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+    assertThat(Files.getPosixFilePermissions(data.resolve(IdentityFiles.NAME)))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+  }
+
+  @Test
   void refusesANewerFormat() throws IOException {
-    Files.writeString(identityFile(), "format=6\nwho.knows=what\n");
+    Files.writeString(identityFile(), "format=7\nwho.knows=what\n");
     assertRefused(
-        () -> DataDirectory.open(temp, 7), Reason.WRONG_DIRECTORY, "format 6", "newer version");
+        () -> DataDirectory.open(temp, 7), Reason.WRONG_DIRECTORY, "format 7", "newer version");
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.peer.PeerAddresses;
 import dev.almadia.internal.v1.AskClusterRequest;
@@ -85,6 +86,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   @Override
   public void registerBroker(
       RegisterBrokerRequest request, StreamObserver<RegisterBrokerResponse> out) {
+    PeerIdentity.checkCaller(request.getBroker().getBrokerId()).require();
     Answers.sendWhenDone(
         out,
         changes.start(
@@ -218,6 +220,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
    */
   @Override
   public void askCluster(AskClusterRequest request, StreamObserver<AskClusterResponse> out) {
+    PeerIdentity.checkCaller(request.getBrokerId()).require();
     BrokerIdentity identity = context.identity();
     AskClusterResponse.Builder answer =
         AskClusterResponse.newBuilder()

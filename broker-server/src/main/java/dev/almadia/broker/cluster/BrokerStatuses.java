@@ -2,6 +2,7 @@
 package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.cluster.core.health.BrokerReading;
+import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.cluster.monitor.BrokerPoll;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.routing.BrokerContext;
@@ -19,6 +20,7 @@ public final class BrokerStatuses {
   private final BrokerPoll poll;
   private final DiskGuard disk;
   private final LoadSampler load;
+  private final SecurityState security;
 
   /** Creates the collector. */
   public BrokerStatuses(ControlParts parts) {
@@ -26,6 +28,7 @@ public final class BrokerStatuses {
     this.poll = new BrokerPoll(context, parts.forwarder());
     this.disk = parts.disk();
     this.load = parts.load();
+    this.security = parts.security();
   }
 
   /** This broker's own status. */
@@ -37,7 +40,9 @@ public final class BrokerStatuses {
             .setDiskBytes(space.deviceBytes())
             .setLogBytes(space.logBytes())
             .setReserveBytes(disk.reserveBytes())
-            .setStopping(context.isShuttingDown());
+            .setStopping(context.isShuttingDown())
+            .setCertificate(security.certificate())
+            .setOpenToNetwork(security.isOpenToNetwork());
     if (request.getIncludeLoad()) {
       List<Integer> unreachable =
           context.image().brokers().keySet().stream()

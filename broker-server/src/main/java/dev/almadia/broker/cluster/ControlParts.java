@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.routing.BrokerContext;
@@ -23,6 +24,7 @@ import java.util.function.LongSupplier;
  * @param logs finds positions in partition logs
  * @param disk watches the free disk space
  * @param addresses the addresses of the other brokers
+ * @param security the effective security mode and the broker's certificate
  * @param load samples this broker's load
  * @param leaderChanges increases whenever a known leader changes
  * @param facts values that are fixed while the broker runs
@@ -35,6 +37,7 @@ public record ControlParts(
     PartitionLogs logs,
     DiskGuard disk,
     PeerAddresses addresses,
+    SecurityState security,
     LoadSampler load,
     LongSupplier leaderChanges,
     ServerFacts facts) {

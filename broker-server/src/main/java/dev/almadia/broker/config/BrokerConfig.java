@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param memory bounds in bytes
  * @param threads numbers of threads
  * @param limits what users may ask for
+ * @param security certificates and callers
  * @param settings the text and source of each setting, for display
  */
 public record BrokerConfig(
@@ -40,6 +41,7 @@ public record BrokerConfig(
     Memory memory,
     Threads threads,
     Limits limits,
+    SecurityConfig security,
     List<BrokerSetting> settings) {
   /** Copies map and list. */
   public BrokerConfig {
@@ -74,7 +76,16 @@ public record BrokerConfig(
       @Nullable Endpoint advertise,
       @Nullable Endpoint internalAdvertise,
       HttpAccess httpAccess,
-      boolean servesReflection) {}
+      boolean servesReflection) {
+    /** Whether other machines can reach a port that serves the API. */
+    public boolean isBeyondLoopback() {
+      return !listen.isLoopback()
+          || !internalListen.isLoopback()
+          || (httpListen != null
+              && !httpListen.isLoopback()
+              && httpAccess.mode() != HttpAccess.Mode.OFF);
+    }
+  }
 
   /**
    * Times in milliseconds.
@@ -125,6 +136,8 @@ public record BrokerConfig(
    *     with the record ids, have to fit into one message between brokers
    * @param maxRecordIdsPerPartition record ids that each partition remembers
    * @param transactionTimeoutMaxMs longest timeout of a transaction
+   * @param maxConnections connections on the public port; 0: as many as the process can hold
+   * @param maxConnectionsPerAddress connections from one address on the public port; 0: no limit
    */
   public record Limits(
       int maxPartitions,
@@ -135,7 +148,9 @@ public record BrokerConfig(
       long catchUpBytesPerSecond,
       int maxProducersPerPartition,
       int maxRecordIdsPerPartition,
-      int transactionTimeoutMaxMs) {
+      int transactionTimeoutMaxMs,
+      int maxConnections,
+      int maxConnectionsPerAddress) {
     /** The reserve follows from what is stored. */
     public static final long DISK_RESERVE_AUTO = -1;
   }

@@ -36,6 +36,13 @@ final class ConfigValues {
   private static final int BROKER_ID_MAX = 65_535;
 
   private static final Pattern ZONE = Pattern.compile("[A-Za-z0-9._-]{0,64}");
+  private static final Pattern BROKER_NAME = Pattern.compile("[a-z][a-z0-9+.-]*:[^*]+\\*?");
+
+  /** Keys must not be fetched in plain text over a network. */
+  private static final Pattern KEYS_URL =
+      Pattern.compile(
+          "https://\\S+|http://(localhost|127(\\.\\d{1,3}){3}|\\[::1])(:\\d+)?(/\\S*)?");
+
   private static final int JOIN_MAX = 100;
   private static final int INITIAL_BROKERS_MAX = 7;
   private static final int HEARTBEATS_PER_ELECTION = 5;
@@ -69,6 +76,7 @@ final class ConfigValues {
         memory(),
         threads(),
         limits(),
+        security(),
         Arrays.stream(Setting.values()).map(this::describe).toList());
   }
 
@@ -172,6 +180,45 @@ final class ConfigValues {
     }
   }
 
+  private SecurityConfig security() throws ConfigException {
+    List<String> brokerNames = items(required(Setting.BROKER_NAMES));
+    if (!brokerNames.stream().allMatch(BROKER_NAME.asMatchPredicate())) {
+      throw wrong(
+          Setting.BROKER_NAMES,
+          "is not a list of URIs or cn:NAME, each with an optional * at its end");
+    }
+    return new SecurityConfig(
+        text(Setting.CERTS).isEmpty() ? null : path(Setting.CERTS),
+        isOn(Setting.INSECURE),
+        items(text(Setting.ADMINS)),
+        brokerNames,
+        jwt(),
+        isOn(Setting.METRICS_OPEN));
+  }
+
+  private SecurityConfig.@Nullable Jwt jwt() throws ConfigException {
+    String keys = text(Setting.JWT_KEYS);
+    String consoleClient = text(Setting.JWT_CONSOLE_CLIENT);
+    if ((text(Setting.JWT_ISSUER) + text(Setting.JWT_AUDIENCE) + keys + consoleClient).isEmpty()) {
+      return null;
+    }
+    String issuer = required(Setting.JWT_ISSUER);
+    if (keys.isEmpty() && !KEYS_URL.matcher(issuer).matches()) {
+      throw wrong(Setting.JWT_ISSUER, "is not an https URL, so jwt-keys must be set");
+    }
+    if (keys.contains("://") && !KEYS_URL.matcher(keys).matches()) {
+      throw wrong(Setting.JWT_KEYS, "is neither a file nor an https URL");
+    }
+    return new SecurityConfig.Jwt(issuer, required(Setting.JWT_AUDIENCE), keys, consoleClient);
+  }
+
+  private static List<String> items(String list) {
+    return Arrays.stream(list.split(",", -1))
+        .map(String::strip)
+        .filter(item -> !item.isEmpty())
+        .toList();
+  }
+
   private BrokerConfig.Timing timing() throws ConfigException {
     int tickMs = (int) number(Setting.TICK_MS, 5, 1000);
     int heartbeatMs = (int) number(Setting.HEARTBEAT_MS, 5, 10_000);
@@ -216,7 +263,9 @@ final class ConfigValues {
         catchUpRate(),
         (int) number(Setting.MAX_PRODUCERS_PER_PARTITION, 1, 20_000),
         (int) number(Setting.MAX_RECORD_IDS_PER_PARTITION, 1, 300_000),
-        (int) number(Setting.TRANSACTION_TIMEOUT_MAX_MS, 1_000, 86_400_000));
+        (int) number(Setting.TRANSACTION_TIMEOUT_MAX_MS, 1_000, 86_400_000),
+        (int) number(Setting.MAX_CLIENT_CONNECTIONS, 0, 10_000_000),
+        (int) number(Setting.MAX_CONNECTIONS_PER_ADDRESS, 0, 10_000_000));
   }
 
   /** A rate so small that a single entry takes minutes would look like a replica that hangs. */

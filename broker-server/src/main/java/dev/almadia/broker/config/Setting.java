@@ -38,6 +38,26 @@ public enum Setting {
       "brokers that form the cluster: 1=host:internalport,2=…; the same on all. Others join them"),
   JOIN("join", "", "instead of initial-brokers: brokers of the cluster to join, host:internalport"),
   ZONE("zone", "", "rack or availability zone; replicas of a partition are spread over zones"),
+  CERTS("certs", "", "directory with ca.crt, tls.crt and tls.key; turns on TLS on all ports"),
+  INSECURE(
+      "insecure",
+      "false",
+      "the ports are meant to be open: no warning, and a new broker with certs may use plain links"),
+  ADMINS("admins", SecurityConfig.ADMIN_DEFAULT, "principals that are always administrators"),
+  BROKER_NAMES(
+      "broker-names",
+      SecurityConfig.BROKER_PREFIX + "*",
+      "certificate names that are brokers: URIs or cn:NAME, each with an optional * at its end"),
+  JWT_ISSUER("jwt-issuer", "", "issuer (iss) of accepted JWTs; without it, JWTs are refused"),
+  JWT_AUDIENCE("jwt-audience", "", "audience (aud) that JWTs must have"),
+  JWT_KEYS(
+      "jwt-keys",
+      "",
+      "file or https URL of the issuer's keys (JWKS); default: found by OpenID discovery"),
+  JWT_CONSOLE_CLIENT(
+      "jwt-console-client", "", "OAuth client id with which the console logs in at the issuer"),
+  METRICS_OPEN(
+      "metrics-open", "false", "whether /metrics needs no credentials when security is enforced"),
   LOG_FORMAT("log-format", "text", "text or json"),
   TICK_MS("tick-ms", "50", "length of a Raft tick"),
   ELECTION_TIMEOUT_MS(
@@ -71,6 +91,14 @@ public enum Setting {
       "max-calls-per-connection",
       "1000",
       "maximum number of concurrent calls on one client connection"),
+  MAX_CLIENT_CONNECTIONS(
+      "max-client-connections",
+      "0",
+      "maximum number of connections on the public port; 0: as many as open files and heap allow"),
+  MAX_CONNECTIONS_PER_ADDRESS(
+      "max-connections-per-address",
+      "0",
+      "maximum number of connections from one IP address on the public port; 0: no limit"),
   DEFAULT_REPLICATION_FACTOR(
       "default-replication-factor",
       "0",
@@ -126,6 +154,9 @@ public enum Setting {
   boolean isAddedLater() {
     return switch (this) {
       case GRPC_REFLECTION, HTTP_API, HTTP_ORIGINS, HTTP_HOSTS, TRANSACTION_TIMEOUT_MAX_MS -> true;
+      case CERTS, INSECURE, ADMINS, BROKER_NAMES, METRICS_OPEN -> true;
+      case JWT_ISSUER, JWT_AUDIENCE, JWT_KEYS, JWT_CONSOLE_CLIENT -> true;
+      case MAX_CLIENT_CONNECTIONS, MAX_CONNECTIONS_PER_ADDRESS -> true;
       default -> false;
     };
   }

@@ -208,6 +208,23 @@ public enum Metric {
       "reads",
       "Reads that found corrupt data on the disk"),
 
+  CERTIFICATE_EXPIRY(
+      Kind.GAUGE,
+      "almadia.certificate.expiry.seconds",
+      "seconds",
+      "Time until the certificate in use expires; kind is broker or ca",
+      "kind"),
+  CERTIFICATE_RELOAD_FAILURES(
+      Kind.COUNTER,
+      "almadia.certificate.reload.failures",
+      "attempts",
+      "Checks that found the certificate files unusable"),
+  CONNECTIONS_REFUSED(
+      Kind.COUNTER,
+      "almadia.connections.refused",
+      "connections",
+      "gRPC connections closed for a limit, a failed handshake or the lack of TLS",
+      "port"),
   PEER_SENT_FRAMES(
       Kind.COUNTER, "almadia.peer.sent.frames", "frames", "Frames sent to other brokers"),
   PEER_SENT_BYTES(Kind.COUNTER, "almadia.peer.sent.bytes", "bytes", "Bytes of sent frames"),

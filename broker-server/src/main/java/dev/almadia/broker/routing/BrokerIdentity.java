@@ -21,6 +21,12 @@ public interface BrokerIdentity {
   /** Writes down who forms the cluster; durable when it returns. */
   void setFormedWith(SortedMap<Integer, String> incarnations);
 
+  /** A metadata revision at which the cluster enforced security; 0 if it does not enforce it. */
+  long securedRevision();
+
+  /** Stores the security mark; durable when it returns. */
+  void setSecuredRevision(long revision);
+
   /** The note stored under this name; null if there is none. */
   byte @Nullable [] note(String name);
 

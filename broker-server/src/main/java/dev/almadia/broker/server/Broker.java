@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.BrokerConfig.LogFormat;
 import dev.almadia.broker.config.Endpoint;
@@ -10,6 +12,9 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.metrics.MetricsPage;
 import dev.almadia.broker.routing.BrokerIdentity;
+import dev.almadia.broker.security.tls.BrokerTls;
+import dev.almadia.broker.security.tls.GrpcSecurity;
+import dev.almadia.broker.security.tls.PeerPolicy;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.HealthService;
 import dev.almadia.broker.transport.http.HttpFront;
@@ -68,6 +73,9 @@ public final class Broker {
   /** Watchers of the gRPC health service see a change within this time. */
   private static final long HEALTH_TURN_MS = 200;
 
+  /** Longer than a handshake may take, which {@link BrokerTls#reload} relies on. */
+  private static final long RELOAD_SECONDS = 10;
+
   private final BrokerConfig config;
   private final FatalHandler fatalHandler;
   private final PrometheusMeterRegistry meters =
@@ -77,6 +85,7 @@ public final class Broker {
   private final RunningBroker running;
   private final BrokerServices services;
   private final HealthService health;
+  private final GrpcSecurity grpcSecurity;
 
   /** Set by the first stop or kill; later ones only wait. */
   private final AtomicBoolean ending = new AtomicBoolean();
@@ -97,14 +106,16 @@ public final class Broker {
       BrokerConfig config,
       FatalHandler fatalHandler,
       DataDirectory directory,
-      RepairingLogStore store) {
+      RepairingLogStore store,
+      BrokerTls tls) {
     this.config = config;
     this.fatalHandler = fatalHandler;
     this.directory = directory;
     this.store = store;
     BrokerMeters.registerProcess(meters);
     BrokerMeters.register(meters, store.counters());
-    SystemPlatform platform = new SystemPlatform(config, meters, this::onFatal);
+    grpcSecurity = new GrpcSecurity(tls, this::peerPolicy, meters);
+    SystemPlatform platform = new SystemPlatform(config, meters, grpcSecurity, this::onFatal);
     running =
         new RunningBroker(
             config,
@@ -116,7 +127,7 @@ public final class Broker {
     health = new HealthService(services.forClients(), running::isReady);
   }
 
-  private static BrokerIdentity identity(DataDirectory directory) {
+  static BrokerIdentity identity(DataDirectory directory) {
     return new BrokerIdentity() {
       @Override
       public String incarnation() {
@@ -141,6 +152,16 @@ public final class Broker {
       @Override
       public void setFormedWith(SortedMap<Integer, String> incarnations) {
         directory.setFormedWith(incarnations);
+      }
+
+      @Override
+      public long securedRevision() {
+        return directory.securedRevision();
+      }
+
+      @Override
+      public void setSecuredRevision(long revision) {
+        directory.setSecuredRevision(revision);
       }
 
       @Override
@@ -169,20 +190,24 @@ public final class Broker {
   /** Starts a broker that shares its process, as in a demo or a test. */
   public static Broker start(BrokerConfig config, FatalHandler fatalHandler)
       throws StartupException {
+    BrokerTls tls = BrokerTls.open(config);
     DataDirectory directory = null;
     RepairingLogStore store = null;
     try {
       directory = DataDirectory.open(config.data(), config.brokerId());
       store = RepairingLogStore.open(directory, storeOptions(config.memory()));
     } catch (StoreException e) {
+      boolean isSecured = directory != null && directory.securedRevision() > 0;
       if (directory != null) {
         directory.close();
       }
       String advice =
-          e.reason() == StoreException.Reason.CORRUPT ? "; " + DamageAdvice.ask(config) : "";
+          e.reason() == StoreException.Reason.CORRUPT
+              ? "; " + DamageAdvice.ask(config, tls, isSecured)
+              : "";
       throw new StartupException(e.getMessage() + advice, e);
     }
-    Broker broker = new Broker(config, fatalHandler, directory, store);
+    Broker broker = new Broker(config, fatalHandler, directory, store, tls);
     try {
       broker.open();
       return broker;
@@ -199,13 +224,20 @@ public final class Broker {
   }
 
   private void open() throws StartupException {
+    SecurityState.checkStart(config, running.identity());
     BrokerConfig.Network network = config.network();
     GrpcServers servers =
         new GrpcServers(meters, running::checkMethod, config.limits().maxCallsPerConnection());
-    internalServer = servers.startInternal(network.internalListen(), services.forBrokers());
+    internalServer =
+        servers.startInternal(
+            network.internalListen(), services.forBrokers(), grpcSecurity.internalPort());
     publicServer =
         servers.startPublic(
-            network.listen(), services.forClients(), health, network.servesReflection());
+            network.listen(),
+            services.forClients(),
+            health,
+            network.servesReflection(),
+            grpcSecurity.publicPort(config.limits()));
     Endpoint httpListen = network.httpListen();
     if (httpListen != null) {
       http =
@@ -217,13 +249,16 @@ public final class Broker {
               HttpLimits.DEFAULT);
     }
     running.start(registration());
+    if (running.tls().isEnabled()) {
+      watchCertificates();
+    }
     if (http != null) {
       services.catchUp().start();
     }
     var unused =
         running
             .timers()
-            .scheduleWithFixedDelay(health::refresh, 0, HEALTH_TURN_MS, TimeUnit.MILLISECONDS);
+            .scheduleWithFixedDelay(this::refreshPorts, 0, HEALTH_TURN_MS, TimeUnit.MILLISECONDS);
     LOG.info(
         "broker {} listens on {} (clients), {} (brokers), http {}; data in {}",
         config.brokerId(),
@@ -231,6 +266,34 @@ public final class Broker {
         network.internalListen().withPort(internalPort()),
         httpPort() == 0 ? "off" : httpPort(),
         config.data());
+  }
+
+  private void refreshPorts() {
+    health.refresh();
+    grpcSecurity.recheck();
+  }
+
+  private PeerPolicy peerPolicy() {
+    return running.securityState().peerPolicy();
+  }
+
+  /** Reloads on a thread of its own, because a read from a mounted secret may hang. */
+  private void watchCertificates() {
+    Thread watcher =
+        new Thread(
+            () -> {
+              while (!Uninterruptibles.awaitUninterruptibly(
+                  ended, RELOAD_SECONDS, TimeUnit.SECONDS)) {
+                reloadCertificates();
+              }
+            },
+            "almadia-" + config.brokerId() + "-certificates");
+    watcher.setDaemon(true);
+    watcher.start();
+  }
+
+  void reloadCertificates() {
+    running.tls().reload();
   }
 
   private HttpFront.Content httpContent(GrpcServers servers) {

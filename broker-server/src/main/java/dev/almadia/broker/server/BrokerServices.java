@@ -18,6 +18,7 @@ import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.partition.retention.RetentionLoop;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
@@ -71,9 +72,9 @@ public final class BrokerServices implements AutoCloseable {
     internal.add(transactions.forBrokers());
     internal.addAll(data.forBrokers());
     internal.add(groups.forBrokers().bindService());
-    internal.add(ControlServices.forBrokers(parts).bindService());
+    internal.add(PeerIdentity.around(ControlServices.forBrokers(parts)));
     for (BindableService service : running.links().services()) {
-      internal.add(service.bindService());
+      internal.add(PeerIdentity.around(service));
     }
     forClients = List.copyOf(open);
     forBrokers = List.copyOf(internal);
@@ -89,6 +90,7 @@ public final class BrokerServices implements AutoCloseable {
         new PartitionLogs(running),
         running.disk(),
         running.addresses(),
+        running.securityState(),
         new LoadSampler(running, running.disk()::freeBytes, running.disk()::reserveBytes),
         running.leaders()::revision,
         new ControlParts.ServerFacts(

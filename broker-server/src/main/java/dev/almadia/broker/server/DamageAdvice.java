@@ -4,12 +4,18 @@ package dev.almadia.broker.server;
 import com.google.common.util.concurrent.ListenableFuture;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.security.tls.BrokerNames;
+import dev.almadia.broker.security.tls.BrokerTls;
+import dev.almadia.broker.security.tls.GrpcSecurity;
+import dev.almadia.broker.security.tls.PeerPolicy;
 import dev.almadia.broker.transport.grpc.PeerChannels;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthRequest;
 import dev.almadia.v1.GetClusterHealthResponse;
+import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,7 +40,7 @@ final class DamageAdvice {
   private DamageAdvice() {}
 
   /** One sentence. Blocks for at most {@link #ASK_SECONDS}. */
-  static String ask(BrokerConfig config) {
+  static String ask(BrokerConfig config, BrokerTls tls, boolean isSecured) {
     Set<Endpoint> others = new LinkedHashSet<>(config.join());
     config
         .initialBrokers()
@@ -47,7 +53,13 @@ final class DamageAdvice {
     if (others.isEmpty()) {
       return "no other brokers are configured, so keep the directory";
     }
-    List<ManagedChannel> channels = others.stream().map(PeerChannels::open).toList();
+    PeerPolicy policy =
+        new PeerPolicy(
+            isSecured, new BrokerNames(config.security().brokerNames()), Set.of(), false);
+    ChannelCredentials credentials =
+        new GrpcSecurity(tls, () -> policy, new SimpleMeterRegistry()).toBrokers();
+    List<ManagedChannel> channels =
+        others.stream().map(address -> PeerChannels.open(address, credentials)).toList();
     try {
       List<ListenableFuture<GetClusterHealthResponse>> answers = new ArrayList<>();
       for (ManagedChannel channel : channels) {

@@ -101,7 +101,7 @@ final class MembershipLoop implements AutoCloseable {
             new ClusterBootstrap.Parts(
                 broker.identity(),
                 peers.disks().runs(),
-                registration,
+                broker.securityState().addTo(registration),
                 peers.directory()::seeds,
                 config.initialBrokers()),
             peers::openChannel,
@@ -112,7 +112,11 @@ final class MembershipLoop implements AutoCloseable {
     ClusterMembership member =
         new ClusterMembership(
             new ClusterMembership.Parts(
-                broker, broker.identity(), broker.router(), peers.forwarder()),
+                broker,
+                broker.identity(),
+                broker.router(),
+                peers.forwarder(),
+                broker.securityState()),
             registration,
             thrown -> LOG.error("cannot store the cluster id: {}", thrown.getMessage()));
     membership = member;

@@ -2,6 +2,7 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
 import dev.almadia.raft.link.PeerInbox;
@@ -41,6 +42,11 @@ public interface Platform extends AutoCloseable {
 
   /** Runs the agents from now on. */
   void start(List<RaftAgent> agents);
+
+  /** The broker's certificate; the simulator has none. */
+  default BrokerTls tls() {
+    return BrokerTls.NONE;
+  }
 
   /** A channel for forwarded calls to another broker's internal port. */
   ManagedChannel channel(Endpoint address);

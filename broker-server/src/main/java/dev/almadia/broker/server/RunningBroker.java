@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.DiskGuard;
 import dev.almadia.broker.cluster.membership.BrokerClocks;
 import dev.almadia.broker.cluster.membership.LeaderHandover;
 import dev.almadia.broker.cluster.membership.Readiness;
+import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.coordinator.GroupMachines;
 import dev.almadia.broker.core.Decision;
@@ -25,6 +26,7 @@ import dev.almadia.broker.routing.LeaderCache;
 import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.broker.routing.ViewHub;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.peer.PeerAddresses;
 import dev.almadia.broker.transport.peer.PeerNetwork;
@@ -41,6 +43,7 @@ import dev.almadia.raft.shard.RaftShard;
 import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.RestoredGroup;
+import dev.almadia.v1.SecurityMode;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -90,6 +93,7 @@ public final class RunningBroker implements BrokerContext {
   private final DiskGuard disk;
   private final MembershipLoop membership;
   private final Readiness readiness;
+  private final SecurityState securityState;
   // Set once each by stop, in this order; read by all calls.
   private volatile boolean shuttingDown;
   private volatile boolean stopping;
@@ -133,6 +137,7 @@ public final class RunningBroker implements BrokerContext {
                 MetadataImage.METADATA_GROUP,
                 MetadataStateMachine::resultOf));
     partitions = new PartitionManager(identity, config.brokerId(), node, machines, leaders);
+    securityState = new SecurityState(config, identity, platform.tls(), this::replayedImage);
     metadata.addListener(partitions);
     metadata.addListener(new MetadataObserver());
     metadata.addListener(new CatchUpThrottle(node, config.limits().catchUpBytesPerSecond()));
@@ -173,6 +178,10 @@ public final class RunningBroker implements BrokerContext {
     LOG.info("found {} Raft groups on disk", restored.size());
     partitions.openRestored(restored, own == null);
     membership.start(registration, own);
+  }
+
+  private @Nullable MetadataImage replayedImage() {
+    return partitions.isCaughtUp() ? image() : null;
   }
 
   /** All broker ids; empty until the metadata is replayed. */
@@ -322,6 +331,20 @@ public final class RunningBroker implements BrokerContext {
   /** Lets calls wait for the local metadata. */
   public ImageWaits waits() {
     return waits;
+  }
+
+  /** The broker's certificate. */
+  public BrokerTls tls() {
+    return platform.tls();
+  }
+
+  /** The effective security mode, which is also known before the metadata is replayed. */
+  public SecurityMode securityMode() {
+    return securityState.mode();
+  }
+
+  SecurityState securityState() {
+    return securityState;
   }
 
   /** Watches the free disk space. */

@@ -3,6 +3,8 @@ package dev.almadia.broker.server;
 
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.security.tls.BrokerTls;
+import dev.almadia.broker.security.tls.GrpcSecurity;
 import dev.almadia.broker.transport.grpc.PeerChannels;
 import dev.almadia.broker.transport.peer.GrpcPeerLinks;
 import dev.almadia.broker.transport.peer.PeerContext;
@@ -24,6 +26,7 @@ import java.util.function.BiConsumer;
 public final class SystemPlatform implements Platform {
   private final SystemEnvironment environment = new SystemEnvironment();
   private final MeterRegistry meters;
+  private final GrpcSecurity security;
   private final Pools pools;
   private final AgentThreads threads;
 
@@ -34,9 +37,13 @@ public final class SystemPlatform implements Platform {
    *     Error
    */
   public SystemPlatform(
-      BrokerConfig config, MeterRegistry meters, BiConsumer<String, Throwable> onFailure) {
+      BrokerConfig config,
+      MeterRegistry meters,
+      GrpcSecurity security,
+      BiConsumer<String, Throwable> onFailure) {
     String prefix = "almadia-" + config.brokerId() + "-";
     this.meters = meters;
+    this.security = security;
     pools = new Pools(prefix, config.threads(), meters, onFailure);
     threads = new AgentThreads(prefix, onFailure);
   }
@@ -77,13 +84,18 @@ public final class SystemPlatform implements Platform {
   }
 
   @Override
+  public BrokerTls tls() {
+    return security.tls();
+  }
+
+  @Override
   public ManagedChannel channel(Endpoint address) {
-    return PeerChannels.open(address);
+    return PeerChannels.open(address, security.toBrokers());
   }
 
   @Override
   public PeerNetwork links(PeerContext peerContext, PeerInbox inbox) {
-    return new GrpcPeerLinks(peerContext, inbox, meters);
+    return new GrpcPeerLinks(peerContext, inbox, meters, security.toBrokers());
   }
 
   @Override

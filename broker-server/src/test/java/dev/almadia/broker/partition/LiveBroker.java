@@ -42,6 +42,7 @@ import dev.almadia.storage.RocksLogStore;
 import dev.almadia.storage.StoreOptions;
 import dev.almadia.v1.ConsumeRequest;
 import io.grpc.Deadline;
+import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.NettyChannelBuilder;
@@ -131,7 +132,10 @@ final class LiveBroker implements BrokerContext {
     consuming = groups == null ? null : new ConsumeSessions(this, services.reads(), groups, null);
     server =
         new GrpcServers(meters, method -> Decision.ok(), 10_000)
-            .startInternal(new Endpoint("127.0.0.1", 0), services.definitions(this::consume));
+            .startInternal(
+                new Endpoint("127.0.0.1", 0),
+                services.definitions(this::consume),
+                InsecureServerCredentials.create());
   }
 
   private StreamObserver<ConsumeRequest> consume(

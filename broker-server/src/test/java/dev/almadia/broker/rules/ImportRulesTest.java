@@ -35,6 +35,7 @@ class ImportRulesTest {
           "metadata",
           "config",
           "metrics",
+          "security",
           "transport",
           "routing",
           "partition",

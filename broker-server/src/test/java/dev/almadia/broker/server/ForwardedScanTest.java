@@ -28,6 +28,7 @@ import dev.almadia.v1.TopicCompression;
 import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.Deadline;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.util.List;
@@ -52,7 +53,10 @@ class ForwardedScanTest {
   @BeforeAll
   static void start() throws Exception {
     cluster = new TestCluster(folder, 1).startAll();
-    internal = PeerChannels.open(new Endpoint("127.0.0.1", cluster.internalPort(1)));
+    internal =
+        PeerChannels.open(
+            new Endpoint("127.0.0.1", cluster.internalPort(1)),
+            InsecureChannelCredentials.create());
     create("t", TopicConfig.newBuilder());
     create("ids", TopicConfig.newBuilder().setDedupWindowMs(60_000));
     create(

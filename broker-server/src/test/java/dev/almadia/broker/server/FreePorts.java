@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * of a broker while that is down. Tests that run at once get different ones: a port comes again
  * only when all others were given.
  */
-final class FreePorts {
+public final class FreePorts {
   private static final int FIRST = 15_000;
   private static final int COUNT = 17_000;
   private static final int TRIES_MAX = 1_000;
@@ -24,7 +24,7 @@ final class FreePorts {
 
   private FreePorts() {}
 
-  static List<Integer> choose(int count) throws IOException {
+  public static List<Integer> choose(int count) throws IOException {
     List<ServerSocket> held = new ArrayList<>();
     try {
       for (int tries = 0; held.size() < count; tries++) {

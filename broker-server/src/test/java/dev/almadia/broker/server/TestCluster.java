@@ -7,6 +7,9 @@ import static org.awaitility.Awaitility.await;
 import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.security.tls.TestCertificates;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -20,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /** Brokers in this process, on loopback, each with its own directory. */
@@ -31,6 +35,8 @@ final class TestCluster implements AutoCloseable {
   private final Map<Integer, Broker> brokers = new ConcurrentHashMap<>();
   private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final Map<String, String> more = new TreeMap<>();
+  private final List<ManagedChannel> allChannels = new CopyOnWriteArrayList<>();
+  private TestCertificates certificates;
   final List<Throwable> fatal = new ArrayList<>();
 
   TestCluster(Path folder, int count) throws IOException {
@@ -58,8 +64,29 @@ final class TestCluster implements AutoCloseable {
     settings.put("memtable-bytes", "4MiB");
     settings.put("block-cache-bytes", "8MiB");
     settings.put("disk-reserve-bytes", "0");
+    if (certificates != null) {
+      settings.put("certs", certsOf(id).toString());
+    }
     settings.putAll(more);
     return settings;
+  }
+
+  /**
+   * Brokers get certificates when they start, and {@link #channel(int)} is then the
+   * administrator's.
+   */
+  TestCluster secured() {
+    certificates = new TestCertificates(folder);
+    return this;
+  }
+
+  TestCertificates certificates() {
+    return certificates;
+  }
+
+  Path certsOf(int id) {
+    Path directory = folder.resolve("certs-of-" + id);
+    return Files.exists(directory) ? directory : certificates.requestBroker(id).write(directory);
   }
 
   /** All brokers get this setting when they start. */
@@ -135,9 +162,22 @@ final class TestCluster implements AutoCloseable {
     return channels.computeIfAbsent(
         id,
         unused ->
-            NettyChannelBuilder.forAddress("127.0.0.1", broker(id).publicPort())
-                .usePlaintext()
-                .build());
+            channel(
+                id,
+                broker(id).config().security().certs() == null
+                    ? InsecureChannelCredentials.create()
+                    : certificates.client("admin")));
+  }
+
+  /** A new channel to the public port; it is closed with the cluster. */
+  ManagedChannel channel(int id, ChannelCredentials credentials) {
+    return channelToPort(broker(id).publicPort(), credentials);
+  }
+
+  ManagedChannel channelToPort(int port, ChannelCredentials credentials) {
+    ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", port, credentials).build();
+    allChannels.add(channel);
+    return channel;
   }
 
   void kill(int id) {
@@ -163,7 +203,7 @@ final class TestCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    channels.values().forEach(ManagedChannel::shutdownNow);
+    allChannels.forEach(ManagedChannel::shutdownNow);
     brokers.values().forEach(Broker::kill);
     synchronized (fatal) {
       assertThat(fatal).isEmpty();

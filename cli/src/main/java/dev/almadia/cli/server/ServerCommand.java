@@ -103,6 +103,17 @@ public final class ServerCommand implements Callable<Integer> {
           "Failure domain, such as a rack; a partition's replicas are spread across zones")
   private @Nullable String zone;
 
+  @Option(
+      names = "--certs",
+      paramLabel = "DIR",
+      description = "Directory with ca.crt, tls.crt and tls.key; see 'almadia certs'")
+  private @Nullable String certs;
+
+  @Option(
+      names = "--insecure",
+      description = "The ports are meant to be open: no warning, and plain links despite --certs")
+  private boolean insecure;
+
   @Option(names = "--log-format", paramLabel = "FORMAT", description = "text or json")
   private @Nullable String logFormat;
 
@@ -175,6 +186,8 @@ public final class ServerCommand implements Callable<Integer> {
     put(overrides, "initial-brokers", initialBrokers);
     put(overrides, "join", join);
     put(overrides, "zone", zone);
+    put(overrides, "certs", certs);
+    put(overrides, "insecure", insecure ? "true" : null);
     put(overrides, "log-format", logFormat);
     return overrides;
   }

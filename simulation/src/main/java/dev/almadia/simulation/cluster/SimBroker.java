@@ -3,6 +3,7 @@ package dev.almadia.simulation.cluster;
 
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.HttpAccess;
+import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.metadata.core.ImageHash;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -34,6 +35,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -268,7 +270,10 @@ public final class SimBroker implements BrokerWatch {
             0,
             1_000,
             1_000,
-            TRANSACTION_MILLIS_MAX),
+            TRANSACTION_MILLIS_MAX,
+            0,
+            0),
+        SecurityConfig.NONE,
         List.of());
   }
 
@@ -575,6 +580,17 @@ public final class SimBroker implements BrokerWatch {
     @Override
     public void setFormedWith(SortedMap<Integer, String> incarnations) {
       disk.setFormedWith(incarnations);
+    }
+
+    @Override
+    public long securedRevision() {
+      byte[] note = disk.note("secured");
+      return note == null ? 0 : ByteBuffer.wrap(note).getLong();
+    }
+
+    @Override
+    public void setSecuredRevision(long revision) {
+      disk.keepNote("secured", ByteBuffer.allocate(Long.BYTES).putLong(revision).array());
     }
 
     @Override

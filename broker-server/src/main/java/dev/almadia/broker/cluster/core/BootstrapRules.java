@@ -150,7 +150,11 @@ public final class BootstrapRules {
 
   private static Verdict mayForm(Asker asker, Collection<AskClusterResponse> answers) {
     if (asker.initialBrokers().isEmpty()) {
-      return wait(asker, "none of the brokers to join has a cluster yet");
+      return wait(
+          asker,
+          answers.isEmpty()
+              ? "none of the brokers to join answers (a secured cluster answers only brokers with certs of its CA)"
+              : "none of the brokers to join has a cluster yet");
     }
     SortedMap<Integer, String> with = new TreeMap<>();
     with.put(asker.brokerId(), asker.incarnation());

@@ -41,6 +41,7 @@ public final class ClusterMembership {
   private final BrokerIdentity identity;
   private final Router router;
   private final Forwarder forwarder;
+  private final SecurityState security;
   private final BrokerRegistration registration;
   private final Consumer<Throwable> fatal;
   // Written on the timer thread and by the call's end, read on the timer thread.
@@ -53,13 +54,18 @@ public final class ClusterMembership {
     this.identity = parts.identity();
     this.router = parts.router();
     this.forwarder = parts.forwarder();
+    this.security = parts.security();
     this.registration = registration;
     this.fatal = fatal;
   }
 
   /** The dependencies of the membership. */
   public record Parts(
-      BrokerContext context, BrokerIdentity identity, Router router, Forwarder forwarder) {}
+      BrokerContext context,
+      BrokerIdentity identity,
+      Router router,
+      Forwarder forwarder,
+      SecurityState security) {}
 
   /** Whether metadata know this broker as it is now. */
   public boolean isRegistered() {
@@ -71,6 +77,7 @@ public final class ClusterMembership {
         && known.httpEndpoint().equals(registration.getHttpEndpoint())
         && known.version().equals(registration.getVersion())
         && known.featureLevel() == registration.getFeatureLevel()
+        && known.tls() == security.hasCerts()
         && known.zone().equals(registration.getZone());
   }
 
@@ -78,10 +85,13 @@ public final class ClusterMembership {
   public void turn() {
     MetadataImage image = context.image();
     keepClusterId(image);
+    security.turn();
     if (calling || context.isStopping()) {
       return;
     }
     Route route = router.routeMetadata(Hop.PROXY);
+    BrokerRegistration current = security.addTo(registration);
+    boolean isOutdated = !isRegistered() || hasOtherCertificate(image, current);
     if (route instanceof Route.Local && image.clusterId().isEmpty()) {
       follow(
           context.proposeMetadata(
@@ -91,19 +101,27 @@ public final class ClusterMembership {
                           .setClusterId(newClusterId())
                           .setFeatureLevel(FeatureLevels.NEWEST)
                           .setFeatureVersion(FeatureLevels.firstVersionOf(FeatureLevels.NEWEST))
+                          .setSecured(security.isEnforced())
                           .putAllFormedWith(identity.formedWith()))
                   .build()));
-    } else if (!isRegistered() && route instanceof Route.Local) {
-      follow(context.proposeMetadata(command().setRegisterBroker(registration).build()));
-    } else if (!isRegistered() && route instanceof Route.Forward forward) {
+    } else if (isOutdated && route instanceof Route.Local) {
+      follow(context.proposeMetadata(command().setRegisterBroker(current).build()));
+    } else if (isOutdated && route instanceof Route.Forward forward) {
       follow(
           forwarder.unary(
               Forwarder.Destination.of(forward.brokerId()),
               BrokerServiceGrpc.getRegisterBrokerMethod(),
-              RegisterBrokerRequest.newBuilder().setBroker(registration).build(),
+              RegisterBrokerRequest.newBuilder().setBroker(current).build(),
               Forwarder.Effect.WRITE,
               context.deadlineAfter(CALL_MS)));
     }
+  }
+
+  /** Not part of {@link #isRegistered}, because a renewal must not make the broker unready. */
+  private static boolean hasOtherCertificate(MetadataImage image, BrokerRegistration current) {
+    BrokerImage known = image.brokers().get(current.getBrokerId());
+    return known != null
+        && !known.certificateFingerprint().equals(current.getCertificateFingerprint());
   }
 
   private void keepClusterId(MetadataImage image) {

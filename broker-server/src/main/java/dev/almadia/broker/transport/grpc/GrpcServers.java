@@ -7,8 +7,10 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.Server;
+import io.grpc.ServerCredentials;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -45,7 +47,7 @@ public final class GrpcServers {
   private static final int CLIENT_WINDOW_BYTES = 1 << 20;
   private static final int PEER_WINDOW_BYTES = 4 << 20;
   private static final int BACKLOG = 1024;
-  private static final long HANDSHAKE_SECONDS = 5;
+
   private static final long CLIENT_PING_SECONDS = 10;
   private static final long PEER_PING_MILLIS = 400;
 
@@ -105,10 +107,11 @@ public final class GrpcServers {
       Endpoint endpoint,
       List<ServerServiceDefinition> services,
       HealthService health,
-      boolean servesReflection)
+      boolean servesReflection,
+      ServerCredentials credentials)
       throws StartupException {
     NettyServerBuilder builder =
-        builder(endpoint)
+        builder(endpoint, credentials)
             .flowControlWindow(CLIENT_WINDOW_BYTES)
             .maxInboundMessageSize(PUBLIC_READ_BYTES_MAX)
             .maxConcurrentCallsPerConnection(callsPerConnectionMax)
@@ -133,10 +136,11 @@ public final class GrpcServers {
    *
    * @throws StartupException naming port and setting if it is in use
    */
-  public Server startInternal(Endpoint endpoint, List<ServerServiceDefinition> services)
+  public Server startInternal(
+      Endpoint endpoint, List<ServerServiceDefinition> services, ServerCredentials credentials)
       throws StartupException {
     NettyServerBuilder builder =
-        builder(endpoint)
+        builder(endpoint, credentials)
             .flowControlWindow(PEER_WINDOW_BYTES)
             .maxInboundMessageSize(INTERNAL_MESSAGE_BYTES_MAX)
             .maxConcurrentCallsPerConnection(PEER_CALLS_MAX)
@@ -183,11 +187,11 @@ public final class GrpcServers {
     return admitted;
   }
 
-  private static NettyServerBuilder builder(Endpoint endpoint) {
-    return NettyServerBuilder.forAddress(endpoint.toSocketAddress())
+  private static NettyServerBuilder builder(Endpoint endpoint, ServerCredentials credentials) {
+    return NettyServerBuilder.forAddress(endpoint.toSocketAddress(), credentials)
         .directExecutor()
         .permitKeepAliveWithoutCalls(true)
-        .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+        .handshakeTimeout(BrokerTls.HANDSHAKE_SECONDS, TimeUnit.SECONDS)
         .maxInboundMetadataSize(METADATA_BYTES_MAX)
         .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
         .withChildOption(ChannelOption.TCP_NODELAY, true);

@@ -3,6 +3,7 @@ package dev.almadia.broker.transport.grpc;
 
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.net.HostTargets;
+import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.util.Map;
@@ -88,9 +89,9 @@ public final class PeerChannels implements AutoCloseable {
   }
 
   /** A channel to an internal port. */
-  public static ManagedChannel open(Endpoint address) {
-    return NettyChannelBuilder.forTarget(HostTargets.of(address.host(), address.port()))
-        .usePlaintext()
+  public static ManagedChannel open(Endpoint address, ChannelCredentials credentials) {
+    return NettyChannelBuilder.forTarget(
+            HostTargets.of(address.host(), address.port()), credentials)
         .directExecutor()
         .disableRetry()
         .maxInboundMessageSize(GrpcServers.INTERNAL_MESSAGE_BYTES_MAX)

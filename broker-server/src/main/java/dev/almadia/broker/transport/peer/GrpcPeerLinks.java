@@ -14,6 +14,7 @@ import dev.almadia.raft.link.Lane;
 import dev.almadia.raft.link.PeerBatch;
 import dev.almadia.raft.link.PeerInbox;
 import io.grpc.BindableService;
+import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.micrometer.core.instrument.Counter;
@@ -66,8 +67,12 @@ public final class GrpcPeerLinks implements PeerNetwork {
   }
 
   /** Links that bring what arrives to the inbox; nothing is connected yet. */
-  public GrpcPeerLinks(PeerContext peerContext, PeerInbox inbox, MeterRegistry meters) {
-    this(peerContext, inbox, meters, OutboundPeer::nettyChannel);
+  public GrpcPeerLinks(
+      PeerContext peerContext,
+      PeerInbox inbox,
+      MeterRegistry meters,
+      ChannelCredentials credentials) {
+    this(peerContext, inbox, meters, address -> OutboundPeer.nettyChannel(address, credentials));
   }
 
   /**

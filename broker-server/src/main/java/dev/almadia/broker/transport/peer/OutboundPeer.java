@@ -5,6 +5,7 @@ import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.ControlRequest;
@@ -16,7 +17,9 @@ import dev.almadia.internal.v1.PeerHello;
 import dev.almadia.internal.v1.PeerServiceGrpc;
 import dev.almadia.net.HostTargets;
 import dev.almadia.raft.link.Lane;
+import io.grpc.Attributes;
 import io.grpc.CallOptions;
+import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -88,9 +91,9 @@ final class OutboundPeer {
   }
 
   /** A channel over the machine's own network. */
-  static ManagedChannel nettyChannel(Endpoint address) {
-    return NettyChannelBuilder.forTarget(HostTargets.of(address.host(), address.port()))
-        .usePlaintext()
+  static ManagedChannel nettyChannel(Endpoint address, ChannelCredentials credentials) {
+    return NettyChannelBuilder.forTarget(
+            HostTargets.of(address.host(), address.port()), credentials)
         .directExecutor()
         .disableRetry()
         .maxInboundMessageSize(GrpcServers.INTERNAL_MESSAGE_BYTES_MAX)
@@ -200,11 +203,14 @@ final class OutboundPeer {
     later(this::attempt, pauseMs);
   }
 
-  private void answered(Attempt attempt, OutboundLane<?> lane, PeerHello hello) {
+  private void answered(
+      Attempt attempt, OutboundLane<?> lane, PeerHello hello, Attributes connection) {
     if (current != attempt) {
       return;
     }
-    Decision<Ok> checked = peerContext.rules().check(hello);
+    Decision<Ok> checked =
+        PeerIdentity.check(connection, hello.getBrokerId())
+            .then(ok -> peerContext.rules().check(hello));
     if (checked.isRefused() || hello.getBrokerId() != brokerId) {
       Status status =
           checked.isRefused()
@@ -287,7 +293,8 @@ final class OutboundPeer {
           new ClientCall.Listener<>() {
             @Override
             public void onMessage(R message) {
-              later(() -> answered(Attempt.this, lane, helloOf.apply(message)), 0);
+              Attributes connection = call.getAttributes();
+              later(() -> answered(Attempt.this, lane, helloOf.apply(message), connection), 0);
             }
 
             @Override

@@ -3,6 +3,7 @@ package dev.almadia.broker.transport.peer;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.ControlRequest;
 import dev.almadia.internal.v1.ControlResponse;
@@ -113,7 +114,8 @@ final class PeerServer implements BindableService {
         end(Status.INVALID_ARGUMENT.withDescription("the first message must be a hello"));
         return;
       }
-      Decision<Ok> checked = links.rules().check(first);
+      Decision<Ok> checked =
+          PeerIdentity.checkCaller(first.getBrokerId()).then(ok -> links.rules().check(first));
       if (checked.isRefused()) {
         links.refused(first.getBrokerId(), checked.error());
         ended = true;

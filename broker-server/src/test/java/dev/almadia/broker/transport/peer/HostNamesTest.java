@@ -4,6 +4,7 @@ package dev.almadia.broker.transport.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.Endpoint;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -48,7 +49,8 @@ class HostNamesTest {
               .build()
               .start();
       ManagedChannel channel =
-          OutboundPeer.nettyChannel(new Endpoint("shop_broker_1", server.getPort()));
+          OutboundPeer.nettyChannel(
+              new Endpoint("shop_broker_1", server.getPort()), InsecureChannelCredentials.create());
       System.out.print(
           HealthGrpc.newBlockingStub(channel)
               .check(HealthCheckRequest.getDefaultInstance())

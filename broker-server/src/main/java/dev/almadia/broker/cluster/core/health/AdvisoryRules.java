@@ -2,10 +2,13 @@
 package dev.almadia.broker.cluster.core.health;
 
 import dev.almadia.codec.text.Quantities;
+import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.internal.v1.LatencyReport;
 import dev.almadia.internal.v1.LoadReport;
+import dev.almadia.v1.BrokerCertificate;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.LagSummary;
+import dev.almadia.v1.Severity;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -16,8 +19,8 @@ import java.util.NavigableMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds problems of load and trend. The thresholds match the alerts of the same codes in {@code
- * deploy/prometheus}.
+ * Finds problems of load, trend and security. The thresholds match the alerts of the same codes in
+ * {@code deploy/prometheus}.
  */
 public final class AdvisoryRules {
   private static final long LAG_MS_MAX = 300_000;
@@ -25,6 +28,8 @@ public final class AdvisoryRules {
   private static final double PRODUCE_MS_MAX = 1_000;
   private static final long REFUSALS_PER_MINUTE_MAX = 60;
   private static final long DISK_SECONDS_MIN = TimeUnit.DAYS.toSeconds(3);
+  private static final long CERTIFICATE_WARNING_SECONDS = TimeUnit.DAYS.toSeconds(30);
+  private static final long CERTIFICATE_CRITICAL_SECONDS = TimeUnit.DAYS.toSeconds(7);
 
   /** A percentile of fewer measurements means little. */
   private static final long MEASUREMENTS_MIN = 20;
@@ -65,6 +70,7 @@ public final class AdvisoryRules {
       LoadReport load = one.getValue().status().getLoad();
       checkBroker(found, one.getKey(), one.getValue());
       checkClients(found, one.getKey(), load);
+      checkSecurity(found, one.getKey(), one.getValue().status());
       lagging.putAll(load.getLaggingGroupsMap());
       moreLagging += load.getMoreLaggingGroups();
     }
@@ -162,6 +168,48 @@ public final class AdvisoryRules {
           "records of a committed transaction were missing on broker " + id,
           "see the log of broker " + id);
     }
+  }
+
+  private static void checkSecurity(FindingList found, int id, GetBrokerStatusResponse status) {
+    String resource = "brokers/" + id;
+    BrokerCertificate certificate = status.getCertificate();
+    boolean isCaFirst = certificate.getCaExpireTimeMs() <= certificate.getExpireTimeMs();
+    long expireTimeMs = Math.min(certificate.getCaExpireTimeMs(), certificate.getExpireTimeMs());
+    long seconds = (expireTimeMs - status.getClockMs()) / 1_000;
+    if (expireTimeMs > 0 && seconds < CERTIFICATE_WARNING_SECONDS) {
+      found.add(
+          seconds < CERTIFICATE_CRITICAL_SECONDS
+              ? Severity.SEVERITY_CRITICAL
+              : Severity.SEVERITY_WARNING,
+          "CERTIFICATE_EXPIRES",
+          resource,
+          (isCaFirst ? "the CA" : "the certificate") + " of broker " + id + expiry(seconds),
+          isCaFirst
+              ? "almadia certs replace-ca --help"
+              : "almadia certs renew, then copy the files to the broker");
+    }
+    if (!certificate.getReloadError().isEmpty()) {
+      found.add(
+          "CERTIFICATE_RELOAD_FAILED",
+          resource,
+          "broker " + id + " keeps its old certificate: " + certificate.getReloadError(),
+          "correct the files before the broker restarts");
+    }
+    if (status.getOpenToNetwork()) {
+      found.add(
+          "OPEN_TO_NETWORK",
+          resource,
+          "anyone who reaches broker " + id + " may read and delete all data",
+          "almadia explain OPEN_TO_NETWORK");
+    }
+  }
+
+  private static String expiry(long seconds) {
+    if (seconds <= 0) {
+      return " has expired";
+    }
+    long days = TimeUnit.SECONDS.toDays(seconds);
+    return " expires in " + (days > 1 ? days + " days" : Quantities.seconds(seconds));
   }
 
   private static boolean isSlow(LatencyReport latency, double msMax) {

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Collects findings of warning severity. It lists the first of each code and counts the rest. */
+/**
+ * Collects findings, by default as warnings. It lists the first of each code and counts the rest.
+ */
 final class FindingList {
   static final int NAMED_MAX = 20;
 
@@ -17,8 +19,12 @@ final class FindingList {
   private final Map<String, Integer> counts = new HashMap<>();
 
   void add(String code, String resource, String message, String hint) {
+    add(Severity.SEVERITY_WARNING, code, resource, message, hint);
+  }
+
+  void add(Severity severity, String code, String resource, String message, String hint) {
     if (counts.merge(code, 1, Integer::sum) <= NAMED_MAX) {
-      named.add(warning(code, resource, message, hint));
+      named.add(warning(code, resource, message, hint).toBuilder().setSeverity(severity).build());
     }
   }
 

@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.internal.v1.LatencyReport;
 import dev.almadia.internal.v1.LoadReport;
+import dev.almadia.v1.BrokerCertificate;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.LagSummary;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Each advisory at its threshold and beyond it. */
@@ -85,5 +87,43 @@ class AdvisoryRulesTest {
     assertThat(found).hasSize(21);
     assertThat(found.get(0).getResource()).isEqualTo("groups/g1000");
     assertThat(found.get(20).getMessage()).isEqualTo("980 more like this");
+  }
+
+  private static List<String> adviseOnExpiry(int days, int caDays) {
+    BrokerCertificate.Builder certificate =
+        BrokerCertificate.newBuilder()
+            .setExpireTimeMs(1 + TimeUnit.DAYS.toMillis(days))
+            .setCaExpireTimeMs(1 + TimeUnit.DAYS.toMillis(caDays));
+    return adviseOn(GetBrokerStatusResponse.newBuilder().setClockMs(1).setCertificate(certificate))
+        .stream()
+        .map(one -> one.getSeverity() + ": " + one.getMessage())
+        .toList();
+  }
+
+  private static List<Finding> adviseOn(GetBrokerStatusResponse.Builder status) {
+    return AdvisoryRules.apply(
+        new TreeMap<>(Map.of(2, new BrokerReading(status.build(), 0, 0))), List.of());
+  }
+
+  @Test
+  void warnsThirtyDaysBeforeACertificateOrItsCaExpires() {
+    assertThat(adviseOnExpiry(30, 30)).isEmpty();
+    assertThat(adviseOnExpiry(7, 99))
+        .containsExactly("SEVERITY_WARNING: the certificate of broker 2 expires in 7 days");
+    assertThat(adviseOnExpiry(99, 6))
+        .containsExactly("SEVERITY_CRITICAL: the CA of broker 2 expires in 6 days");
+    assertThat(adviseOnExpiry(0, 6))
+        .containsExactly("SEVERITY_CRITICAL: the certificate of broker 2 has expired");
+  }
+
+  @Test
+  void findsUnusableCertificateFilesAndOpenPorts() {
+    assertThat(
+            adviseOn(
+                GetBrokerStatusResponse.newBuilder()
+                    .setOpenToNetwork(true)
+                    .setCertificate(BrokerCertificate.newBuilder().setReloadError("cut off"))))
+        .extracting(Finding::getCode)
+        .containsExactly("CERTIFICATE_RELOAD_FAILED", "OPEN_TO_NETWORK");
   }
 }

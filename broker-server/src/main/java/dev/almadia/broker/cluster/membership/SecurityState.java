@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.cluster.membership;
+
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.access.AccessImage;
+import dev.almadia.broker.routing.BrokerIdentity;
+import dev.almadia.broker.security.tls.BrokerNames;
+import dev.almadia.broker.security.tls.BrokerTls;
+import dev.almadia.broker.security.tls.PeerPolicy;
+import dev.almadia.internal.v1.BrokerRegistration;
+import dev.almadia.v1.BrokerCertificate;
+import dev.almadia.v1.SecurityMode;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The security mode and the refused certificates that this broker acts on. Any thread; the timer
+ * thread calls {@link #turn}.
+ *
+ * <p>The ports open before the metadata is replayed, and a replay passes through all earlier modes.
+ * The data directory therefore keeps a copy, which counts until the metadata has reached it.
+ */
+public final class SecurityState {
+  private static final Logger LOG = LoggerFactory.getLogger(SecurityState.class);
+
+  /** The mark of a new broker with certificates, which has not seen its cluster's mode yet. */
+  private static final long NEW_BROKER = 1;
+
+  private static final String REFUSED_NOTE = "refused";
+
+  private final BrokerConfig config;
+  private final BrokerIdentity identity;
+  private final BrokerTls tls;
+  private final Supplier<@Nullable MetadataImage> replayed;
+
+  // The directory's copy. Written by the timer thread, read by any.
+  private volatile long securedRevision;
+  private volatile Set<String> refused;
+
+  // Timer thread.
+  private long accessRevision = -1;
+  private boolean hasWarned;
+
+  /**
+   * Reads the directory's copy.
+   *
+   * @param replayed the metadata; null until it is replayed
+   */
+  public SecurityState(
+      BrokerConfig config,
+      BrokerIdentity identity,
+      BrokerTls tls,
+      Supplier<@Nullable MetadataImage> replayed) {
+    this.config = config;
+    this.identity = identity;
+    this.tls = tls;
+    this.replayed = replayed;
+    securedRevision = identity.securedRevision();
+    byte[] note = identity.note(REFUSED_NOTE);
+    refused =
+        note == null
+            ? Set.of()
+            : Set.copyOf(new String(note, StandardCharsets.US_ASCII).lines().toList());
+    if (!identity.hasEntered()) {
+      // Stored before the cluster forms, so that a crash cannot leave it unsecured.
+      mark(hasCerts() && !config.security().insecure() ? NEW_BROKER : 0);
+    }
+  }
+
+  /** Refuses to start a broker of a secured cluster without certificates. */
+  public static void checkStart(BrokerConfig config, BrokerIdentity identity)
+      throws StartupException {
+    if (identity.hasEntered()
+        && identity.securedRevision() > 0
+        && config.security().certs() == null) {
+      throw new StartupException(
+          "data directory "
+              + config.data()
+              + " belongs to a cluster that enforces security: set certs to this broker's certificates");
+    }
+  }
+
+  /** The effective mode. */
+  public SecurityMode mode() {
+    MetadataImage image = current();
+    if (image != null) {
+      return image.access().mode();
+    }
+    return securedRevision > 0
+        ? SecurityMode.SECURITY_MODE_ENFORCED
+        : SecurityMode.SECURITY_MODE_OFF;
+  }
+
+  /** Whether the effective mode is enforced. */
+  public boolean isEnforced() {
+    return mode() == SecurityMode.SECURITY_MODE_ENFORCED;
+  }
+
+  /** The rules for connections between brokers. */
+  public PeerPolicy peerPolicy() {
+    return new PeerPolicy(
+        isEnforced(), new BrokerNames(config.security().brokerNames()), refused, current() != null);
+  }
+
+  /** The metadata, or null while it is older than the directory's copy. */
+  private @Nullable MetadataImage current() {
+    MetadataImage image = replayed.get();
+    // A founder may register before the entry that names the cluster and sets its mode.
+    return image == null || image.clusterId().isEmpty() || image.revision() < securedRevision
+        ? null
+        : image;
+  }
+
+  /** Updates the directory's copy. */
+  public void turn() {
+    MetadataImage image = current();
+    if (image == null) {
+      return;
+    }
+    if (image.access().revision() != accessRevision) {
+      keep(image.access());
+      accessRevision = image.access().revision();
+    }
+    if (!hasWarned && isOpenToNetwork()) {
+      hasWarned = true;
+      LOG.warn(
+          "anyone who reaches this broker's ports may read and delete all data; see 'almadia explain OPEN_TO_NETWORK'");
+    }
+  }
+
+  private void keep(AccessImage access) {
+    boolean isEnforced = access.mode() == SecurityMode.SECURITY_MODE_ENFORCED;
+    mark(isEnforced ? access.revision() : 0);
+    keepRefused(access.refusedFingerprints());
+    if (isEnforced && !hasCerts()) {
+      LOG.error("the cluster enforces security: restart this broker with the setting certs");
+    }
+  }
+
+  private void keepRefused(List<String> fingerprints) {
+    Set<String> before = refused;
+    refused = Set.copyOf(fingerprints);
+    if (!refused.equals(before)) {
+      identity.keepNote(
+          REFUSED_NOTE, String.join("\n", fingerprints).getBytes(StandardCharsets.US_ASCII));
+    }
+  }
+
+  private void mark(long revision) {
+    if (revision != securedRevision) {
+      identity.setSecuredRevision(revision);
+      securedRevision = revision;
+    }
+  }
+
+  /**
+   * Whether other machines may call without credentials, and the operator has not accepted that.
+   */
+  public boolean isOpenToNetwork() {
+    return !isEnforced() && !config.security().insecure() && config.network().isBeyondLoopback();
+  }
+
+  /** The certificate in use. */
+  public BrokerCertificate certificate() {
+    return tls.describe().toBuilder().setBrokerId(config.brokerId()).setTls(hasCerts()).build();
+  }
+
+  /**
+   * Adds the certificate to a registration. A shared one gets no fingerprint, because
+   * decommissioning a broker refuses its fingerprint.
+   */
+  public BrokerRegistration addTo(BrokerRegistration registration) {
+    if (!hasCerts()) {
+      return registration;
+    }
+    BrokerCertificate own = tls.describe();
+    return registration.toBuilder()
+        .setTls(true)
+        .setCertificateFingerprint(
+            BrokerNames.isShared(own.getPrincipal()) ? "" : own.getFingerprint())
+        .build();
+  }
+
+  boolean hasCerts() {
+    return config.security().certs() != null;
+  }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.security.tls;
+
+import dev.almadia.broker.config.BrokerConfig;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ServerCredentials;
+import io.grpc.netty.InternalNettyChannelCredentials;
+import io.grpc.netty.InternalNettyServerCredentials;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.function.Supplier;
+
+/**
+ * The credentials of a broker's gRPC ports and of its channels to other brokers. They use internal
+ * types of grpc-netty, because its public API fixes one protocol and one TLS context per port. Any
+ * thread.
+ */
+public final class GrpcSecurity {
+  private final BrokerTls tls;
+  private final ConnectionLog publicLog;
+  private final ConnectionLog internalLog;
+  private final PeerChannelGuard inbound;
+  private final PeerChannelGuard outbound;
+
+  /** Reads the policy only once there are connections. */
+  public GrpcSecurity(BrokerTls tls, Supplier<PeerPolicy> policy, MeterRegistry meters) {
+    this.tls = tls;
+    publicLog = new ConnectionLog("public", meters);
+    internalLog = new ConnectionLog("internal", meters);
+    inbound = new PeerChannelGuard(() -> policy.get().inbound(), internalLog);
+    outbound = new PeerChannelGuard(policy, internalLog);
+    if (tls.isEnabled()) {
+      tls.register(meters);
+    }
+  }
+
+  /** The broker's certificate. */
+  public BrokerTls tls() {
+    return tls;
+  }
+
+  /** Credentials for the public port. */
+  public ServerCredentials publicPort(BrokerConfig.Limits limits) {
+    ConnectionLimits connections =
+        new ConnectionLimits(limits.maxConnections(), limits.maxConnectionsPerAddress());
+    return InternalNettyServerCredentials.create(
+        new PortSecurity(tls, connections, publicLog, null));
+  }
+
+  /** Credentials for the internal port. The limits for clients never keep brokers apart. */
+  public ServerCredentials internalPort() {
+    return InternalNettyServerCredentials.create(
+        new PortSecurity(tls, new ConnectionLimits(0, 0), internalLog, inbound));
+  }
+
+  /** Credentials for channels to the internal ports of other brokers. */
+  public ChannelCredentials toBrokers() {
+    return tls.isEnabled()
+        ? InternalNettyChannelCredentials.create(new PeerNegotiator(tls, outbound, internalLog))
+        : InsecureChannelCredentials.create();
+  }
+
+  /** Closes the connections with brokers that the policy no longer allows. */
+  public void recheck() {
+    inbound.recheck();
+    outbound.recheck();
+  }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.security.tls;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.v1.ErrorReason;
+import io.grpc.Attributes;
+import io.grpc.BindableService;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import javax.net.ssl.SSLSession;
+
+/**
+ * Compares the broker id that a peer claims with its certificate. A plain connection has nothing to
+ * compare, and {@link PortSecurity} decides whether it is allowed. Any thread.
+ */
+public final class PeerIdentity implements ServerInterceptor {
+  private static final Context.Key<Attributes> CONNECTION =
+      Context.keyWithDefault("almadia-peer", Attributes.EMPTY);
+
+  private PeerIdentity() {}
+
+  /** Wraps a service whose handlers call {@link #checkCaller}. */
+  public static ServerServiceDefinition around(BindableService service) {
+    return ServerInterceptors.intercept(service, new PeerIdentity());
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    return call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
+        ? next.startCall(call, headers)
+        : Contexts.interceptCall(
+            Context.current().withValue(CONNECTION, call.getAttributes()), call, headers, next);
+  }
+
+  /** Checks the caller of the handler that runs on this thread. */
+  public static Decision<Ok> checkCaller(int brokerId) {
+    return check(CONNECTION.get(), brokerId);
+  }
+
+  /** Checks the other end of a connection. */
+  public static Decision<Ok> check(Attributes connection, int brokerId) {
+    SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    return session == null
+        ? Decision.ok()
+        : CertificateNames.callerOf(session).then(peer -> checkName(peer.principal(), brokerId));
+  }
+
+  private static Decision<Ok> checkName(String principal, int brokerId) {
+    return BrokerNames.fits(principal, brokerId)
+        ? Decision.ok()
+        : Decision.refuse(
+            BrokerError.of(
+                ErrorReason.ERROR_REASON_UNAUTHENTICATED,
+                "Broker "
+                    + brokerId
+                    + " uses the certificate of "
+                    + principal
+                    + "; give it its own",
+                "cause",
+                "certificate_name"));
+  }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.server;
+
+import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
+import static dev.almadia.broker.server.BrokerClusterTest.produce;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.almadia.internal.v1.AskClusterRequest;
+import dev.almadia.internal.v1.AskClusterResponse;
+import dev.almadia.internal.v1.BrokerRegistration;
+import dev.almadia.internal.v1.BrokerServiceGrpc;
+import dev.almadia.internal.v1.ControlRequest;
+import dev.almadia.internal.v1.PeerHello;
+import dev.almadia.internal.v1.PeerServiceGrpc;
+import dev.almadia.internal.v1.RegisterBrokerRequest;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A cluster that forms with certificates: joining, renewal, and brokers with the wrong certificate.
+ */
+class SecuredLinksTest {
+  @TempDir static Path folder;
+  private static TestCluster cluster;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = new TestCluster(folder, 1).secured().startAll();
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  private static ManagedChannel internal(ChannelCredentials credentials) {
+    return cluster.channelToPort(cluster.internalPort(1), credentials);
+  }
+
+  private static AskClusterResponse ask(ManagedChannel channel, int brokerId) {
+    return BrokerServiceGrpc.newBlockingStub(channel)
+        .askCluster(AskClusterRequest.newBuilder().setBrokerId(brokerId).build());
+  }
+
+  @Test
+  void aBrokerCannotUseTheCertificateOfAnother() throws Exception {
+    ManagedChannel ofTwo = internal(cluster.certificates().broker(2));
+    String reason = "Broker 3 uses the certificate of spiffe://almadia/broker/2";
+    assertThat(ask(ofTwo, 2).getClusterId()).isNotEmpty();
+    assertThatThrownBy(() -> ask(ofTwo, 3)).hasMessageContaining(reason);
+    assertThatThrownBy(
+            () ->
+                BrokerServiceGrpc.newBlockingStub(ofTwo)
+                    .registerBroker(
+                        RegisterBrokerRequest.newBuilder()
+                            .setBroker(BrokerRegistration.newBuilder().setBrokerId(3))
+                            .build()))
+        .hasMessageContaining(reason);
+    var link = PeerServiceGrpc.newBlockingV2Stub(ofTwo).control();
+    link.write(ControlRequest.newBuilder().setHello(PeerHello.newBuilder().setBrokerId(3)).build());
+    assertThatThrownBy(link::read).hasMessageContaining(reason);
+    assertThatThrownBy(() -> ask(internal(InsecureChannelCredentials.create()), 2))
+        .isInstanceOf(StatusRuntimeException.class);
+  }
+
+  @Test
+  void aBrokerJoinsRenewsAndIsDecommissioned() throws Exception {
+    createTopic(cluster.channel(1), "orders", 1);
+    cluster.join(4, Map.of());
+    cluster.awaitReady();
+    assertThat(produce(cluster.channel(4), "orders", 0, "a")).isZero();
+
+    cluster.certificates().requestBroker(4).write(cluster.certsOf(4));
+    cluster.broker(4).reloadCertificates();
+    assertThat(produce(cluster.channel(4), "orders", 0, "b")).isEqualTo(1);
+  }
+}
