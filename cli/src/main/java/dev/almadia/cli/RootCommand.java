@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli;
 
+import dev.almadia.cli.access.AccessCommand;
+import dev.almadia.cli.access.KeysCommand;
+import dev.almadia.cli.access.QuotasCommand;
+import dev.almadia.cli.access.SecurityCommand;
 import dev.almadia.cli.apply.ApplyCommand;
 import dev.almadia.cli.bench.BenchCommand;
 import dev.almadia.cli.brokers.BrokersCommand;
@@ -18,6 +22,9 @@ import dev.almadia.cli.operations.OperationsCommand;
 import dev.almadia.cli.partitions.PartitionsCommand;
 import dev.almadia.cli.produce.ProduceCommand;
 import dev.almadia.cli.produce.ProducersCommand;
+import dev.almadia.cli.profile.LoginCommand;
+import dev.almadia.cli.profile.LogoutCommand;
+import dev.almadia.cli.profile.ProfileCommand;
 import dev.almadia.cli.server.ServerCommand;
 import dev.almadia.cli.topics.TopicsCommand;
 import dev.almadia.cli.transactions.TransactionsCommand;
@@ -62,6 +69,13 @@ final class RootCommand {
           ClusterCommand.class,
           BrokersCommand.class,
           OperationsCommand.class,
+          AccessCommand.class,
+          KeysCommand.class,
+          QuotasCommand.class,
+          SecurityCommand.class,
+          ProfileCommand.class,
+          LoginCommand.class,
+          LogoutCommand.class,
           TopCommand.class,
           DoctorCommand.class);
 

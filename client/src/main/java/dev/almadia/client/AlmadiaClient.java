@@ -7,6 +7,7 @@ import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
+import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
@@ -51,7 +52,12 @@ public final class AlmadiaClient implements AutoCloseable {
             calls, timeout, new ProducerPool(this::stagingProducer, timer), tracer);
   }
 
-  /** Creates a client. Connections open on first use. */
+  /**
+   * Creates a client. Connections open on first use.
+   *
+   * @throws IllegalArgumentException if a TLS file is unusable, or a token would be sent
+   *     unencrypted
+   */
   public static AlmadiaClient connect(ClientOptions options) {
     return new AlmadiaClient(options);
   }
@@ -70,6 +76,21 @@ public final class AlmadiaClient implements AutoCloseable {
   /** Like {@link #connect(List, Duration)}, with comma-separated addresses and a 10 s timeout. */
   public static AlmadiaClient connect(String addresses) {
     return connect(ClientOptions.to(addresses).build());
+  }
+
+  /**
+   * Opens a channel for generated stubs to the first of the options' brokers, with their TLS files
+   * and token. It has no retries or failover. The caller shuts it down.
+   *
+   * @throws IllegalArgumentException as {@link #connect(ClientOptions)} does
+   */
+  public static ManagedChannel openChannel(ClientOptions options) {
+    return new ChannelFactory(options).open(options.servers().get(0));
+  }
+
+  /** Returns the API for roles, API keys, quotas and the security mode. */
+  public AccessAdmin access() {
+    return new AccessAdmin(calls, timeout);
   }
 
   /** Returns the API for administering topics and the cluster. */

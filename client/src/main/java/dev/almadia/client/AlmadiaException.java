@@ -243,6 +243,9 @@ public final class AlmadiaException extends RuntimeException {
         }
       }
     }
+    if (status.getCause() instanceof SecurityFailures.CredentialsEnded) {
+      metadata = Reasons.withBackoff(metadata);
+    }
     return new Parsed(codeOf(status), message, reason, metadata, retryDelay, trailers);
   }
 

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
-import dev.almadia.net.HostTargets;
 import dev.almadia.v1.GetServerInfoResponse;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
-import io.netty.channel.ChannelOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * round-robin. A late failure from an earlier address is ignored.
  */
 final class BrokerConnections implements AutoCloseable {
-  /** Room for one stored batch of 3 MiB and its frame, and for the largest listing. */
-  private static final int INBOUND_BYTES_MAX = 16 << 20;
 
   /** How long a broker that sent GoingAway is avoided, if there is another. */
   private static final long LEAVING_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -37,7 +32,7 @@ final class BrokerConnections implements AutoCloseable {
   /** Most brokers beside the bootstrap addresses. */
   private static final int NAMED_MAX = 1_000;
 
-  private final ClientOptions options;
+  private final ChannelFactory channels;
   private final List<Target> targets;
 
   /** Brokers learned from routing hints, by address. Also guards {@code closed}. */
@@ -60,14 +55,13 @@ final class BrokerConnections implements AutoCloseable {
     /** Cached GetServerInfo response; null if unknown or possibly outdated. */
     private volatile @Nullable GetServerInfoResponse info;
 
-    private Target(int number, String address, ClientOptions options) {
+    private Target(int number, String address, ChannelFactory channels) {
       HostAndPort at = HostAndPort.parse(address);
       this.number = number;
       this.address = address;
-      this.channel = BrokerConnections.channel(at, options);
+      this.channel = channels.open(at);
       this.streams =
-          new StreamConnections(
-              channel.authority(), () -> BrokerConnections.channel(at, options), this::callsMax);
+          new StreamConnections(channel.authority(), () -> channels.open(at), this::callsMax);
     }
 
     private int callsMax() {
@@ -120,28 +114,12 @@ final class BrokerConnections implements AutoCloseable {
   }
 
   BrokerConnections(ClientOptions options) {
-    this.options = options;
+    this.channels = new ChannelFactory(options);
     List<Target> made = new ArrayList<>();
     for (HostAndPort address : options.servers()) {
-      made.add(new Target(made.size(), address.toString(), options));
+      made.add(new Target(made.size(), address.toString(), channels));
     }
     targets = List.copyOf(made);
-  }
-
-  /** Brokers record the name as the requester of operations. */
-  private static String userAgent(String name) {
-    return "almadia-java (" + name.replaceAll("[^\\x21-\\x7e]", "_") + ")";
-  }
-
-  private static ManagedChannel channel(HostAndPort address, ClientOptions options) {
-    return NettyChannelBuilder.forTarget(HostTargets.of(address.host(), address.port()))
-        .usePlaintext()
-        .userAgent(userAgent(options.name()))
-        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.connectTimeout().toMillis())
-        .keepAliveTime(options.pingInterval().toMillis(), TimeUnit.MILLISECONDS)
-        .keepAliveTimeout(options.pingTimeout().toMillis(), TimeUnit.MILLISECONDS)
-        .maxInboundMessageSize(INBOUND_BYTES_MAX)
-        .build();
   }
 
   /** Number of addresses, at least 1. */
@@ -166,7 +144,8 @@ final class BrokerConnections implements AutoCloseable {
    * The broker at an address that another one named. Its connection is kept like those to the
    * bootstrap addresses.
    *
-   * @return null if that is no address, or there are too many already
+   * @return null if that is no address, the token may not be sent there, or there are too many
+   *     already
    */
   @Nullable Target at(String endpoint) {
     for (Target target : targets) {
@@ -185,7 +164,7 @@ final class BrokerConnections implements AutoCloseable {
 
   private @Nullable Target newTarget(String endpoint) {
     try {
-      Target made = new Target(NOT_BOOTSTRAP, endpoint, options);
+      Target made = new Target(NOT_BOOTSTRAP, endpoint, channels);
       named.put(endpoint, made);
       return made;
     } catch (IllegalArgumentException e) {

@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How an {@link AlmadiaClient} connects. Immutable; made with a builder, so that later versions can
@@ -53,10 +59,19 @@ public final class ClientOptions {
    * @param servers 1 to 100 addresses
    */
   public static Builder to(List<HostAndPort> servers) {
+    return new Builder(checked(servers));
+  }
+
+  /** The default options for these comma-separated {@code host:port} addresses. */
+  public static ClientOptions of(String servers) {
+    return to(servers).build();
+  }
+
+  private static List<HostAndPort> checked(List<HostAndPort> servers) {
     check(
         !servers.isEmpty() && servers.size() <= SERVERS_MAX,
         "1 to " + SERVERS_MAX + " addresses are needed");
-    return new Builder(List.copyOf(servers));
+    return List.copyOf(servers);
   }
 
   private static void check(boolean holds, String rule) {
@@ -72,6 +87,33 @@ public final class ClientOptions {
   /** Returns a builder initialized with these options. */
   public Builder toBuilder() {
     return new Builder(values);
+  }
+
+  /** These options with other bootstrap brokers, 1 to 100. */
+  public ClientOptions withServers(List<HostAndPort> servers) {
+    Builder changed = toBuilder();
+    changed.servers = checked(servers);
+    return changed.build();
+  }
+
+  /** These options with {@link Builder#certs}. */
+  public ClientOptions withCerts(Path directory) {
+    return toBuilder().certs(directory).build();
+  }
+
+  /** These options with {@link Builder#ca}. */
+  public ClientOptions withCa(Path file) {
+    return toBuilder().ca(file).build();
+  }
+
+  /** These options with {@link Builder#token}. */
+  public ClientOptions withToken(TokenSource source) {
+    return toBuilder().token(source).build();
+  }
+
+  /** These options with a token that never changes. */
+  public ClientOptions withToken(String token) {
+    return withToken(TokenSource.of(token));
   }
 
   /** The bootstrap brokers. */
@@ -119,6 +161,27 @@ public final class ClientOptions {
     return values.tracer;
   }
 
+  /** The source of the bearer token, if there is one. */
+  public Optional<TokenSource> token() {
+    return Optional.ofNullable(values.token);
+  }
+
+  /**
+   * Reads the TLS files into a context for other libraries, for example to call the HTTP port. It
+   * is not reloaded.
+   *
+   * @return empty if these options do not use TLS
+   * @throws IOException if a file is unusable
+   */
+  public Optional<SSLContext> loadSslContext() throws IOException {
+    return values.tls == null ? Optional.empty() : Optional.of(values.tls.loadForJdk());
+  }
+
+  /** Null without TLS. */
+  @Nullable TlsFiles tlsFiles() {
+    return values.tls;
+  }
+
   ProducerOptions withListener(ProducerOptions options) {
     return options.listener() == ProducerListener.NONE
         ? options.withListener(values.producerListener)
@@ -133,7 +196,7 @@ public final class ClientOptions {
 
   /** Builds {@link ClientOptions}. Not thread-safe. */
   public static final class Builder {
-    private final List<HostAndPort> servers;
+    private List<HostAndPort> servers;
     private String name = System.getProperty("user.name", "unknown");
     private Duration timeout = Duration.ofSeconds(10);
     private Duration connectTimeout = Duration.ofSeconds(3);
@@ -142,6 +205,8 @@ public final class ClientOptions {
     private ProducerListener producerListener = ProducerListener.NONE;
     private ConsumerListener consumerListener = ConsumerListener.NONE;
     private ClientTracer tracer = ClientTracer.NONE;
+    private @Nullable TlsFiles tls;
+    private @Nullable TokenSource token;
 
     private Builder(List<HostAndPort> servers) {
       this.servers = servers;
@@ -157,6 +222,8 @@ public final class ClientOptions {
       this.producerListener = other.producerListener;
       this.consumerListener = other.consumerListener;
       this.tracer = other.tracer;
+      this.tls = other.tls;
+      this.token = other.token;
     }
 
     /**
@@ -228,6 +295,50 @@ public final class ClientOptions {
     public Builder tracer(ClientTracer wanted) {
       tracer = wanted;
       return this;
+    }
+
+    /** Uses TLS. Without {@link #ca} or {@link #certs}, the JVM's trust store verifies brokers. */
+    public Builder tls() {
+      tls = tlsOrDefault();
+      return this;
+    }
+
+    /** Uses TLS, and trusts only the CAs in this PEM file. The file is reloaded when it changes. */
+    public Builder ca(Path file) {
+      TlsFiles before = tlsOrDefault();
+      tls = new TlsFiles(file, before.certificate(), before.key());
+      return this;
+    }
+
+    /** Uses TLS, and authenticates with these PEM files. They are reloaded when they change. */
+    public Builder certificate(Path chain, Path key) {
+      tls = new TlsFiles(tlsOrDefault().ca(), chain, key);
+      return this;
+    }
+
+    /**
+     * Uses TLS with a directory from {@code almadia certs} or a Kubernetes TLS secret: {@code
+     * ca.crt} as the {@link #ca}, and {@code tls.crt} and {@code tls.key} as the {@link
+     * #certificate} if they exist.
+     */
+    public Builder certs(Path directory) {
+      Path chain = directory.resolve("tls.crt");
+      Path key = directory.resolve("tls.key");
+      Builder trusting = ca(directory.resolve("ca.crt"));
+      return Files.exists(chain) || Files.exists(key) ? trusting.certificate(chain, key) : trusting;
+    }
+
+    /**
+     * Authenticates with an API key or a JWT, which brokers prefer to a certificate. A token needs
+     * TLS, except on loopback.
+     */
+    public Builder token(TokenSource source) {
+      token = source;
+      return this;
+    }
+
+    private TlsFiles tlsOrDefault() {
+      return tls == null ? TlsFiles.NONE : tls;
     }
 
     /** Builds the options. The builder can be reused. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -57,6 +59,12 @@ public record HostAndPort(String host, int port) {
       throw new IllegalArgumentException("more than " + ADDRESSES_MAX + " addresses");
     }
     return addresses;
+  }
+
+  /** Whether the host is {@code localhost} or a loopback address. Names are not resolved. */
+  public boolean isLoopback() {
+    InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
+    return address == null ? host.equalsIgnoreCase("localhost") : address.isLoopbackAddress();
   }
 
   @Override

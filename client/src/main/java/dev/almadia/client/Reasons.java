@@ -5,6 +5,7 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ErrorsProto;
 import dev.almadia.v1.ReasonInfo;
 import dev.almadia.v1.RetryClass;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -58,6 +59,13 @@ public final class Reasons {
       }
     }
     return retryClass(name);
+  }
+
+  /** The same metadata, with the retry class that allows a retry after a backoff. */
+  static Map<String, String> withBackoff(Map<String, String> metadata) {
+    Map<String, String> changed = new HashMap<>(metadata);
+    changed.put(RETRY_CLASS, "BACKOFF");
+    return Map.copyOf(changed);
   }
 
   /** The write outcome from the error's metadata, or else from this client's table. */

@@ -19,6 +19,7 @@ import dev.almadia.v1.RetentionImpact;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.UpdateTopicResponse;
+import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -167,7 +168,7 @@ final class ApplyPlanner {
       return;
     }
     int limit = admin.serverInfo().getLimits().getMaxPartitions();
-    long present = admin.cluster().getPartitions();
+    long present = presentPartitions();
     if (present + added > limit) {
       throw new CliException(
           ExitCode.PRECONDITION,
@@ -177,6 +178,18 @@ final class ApplyPlanner {
               added,
               present,
               limit));
+    }
+  }
+
+  /** An owner of topics may not describe the cluster. The brokers still check each creation. */
+  private long presentPartitions() {
+    try {
+      return admin.cluster().getPartitions();
+    } catch (AlmadiaException e) {
+      if (e.code() != Status.Code.PERMISSION_DENIED) {
+        throw e;
+      }
+      return admin.listTopics("").stream().mapToLong(Topic::getPartitions).sum();
     }
   }
 

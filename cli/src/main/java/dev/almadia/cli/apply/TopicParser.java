@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.apply;
 
-import dev.almadia.cli.apply.YamlFile.Field;
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.YamlFile;
+import dev.almadia.cli.common.YamlFile.Field;
 import dev.almadia.cli.topics.TopicConfigs;
 import dev.almadia.cli.topics.TopicDocument;
 import dev.almadia.codec.text.Suggestions;

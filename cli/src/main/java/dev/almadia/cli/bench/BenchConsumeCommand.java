@@ -105,7 +105,7 @@ final class BenchConsumeCommand implements Callable<Integer> {
     CpuUsage processors;
     try (AlmadiaClient client = global.connect()) {
       stretches = stretches(client.admin());
-      processors = CpuUsage.of(client);
+      processors = CpuUsage.of(client, global.clientOptions());
     }
     if (stretches.isEmpty()) {
       throw new CliException(
@@ -168,7 +168,7 @@ final class BenchConsumeCommand implements Callable<Integer> {
         maxStaleness == null
             ? ReadOptions.defaults()
             : ReadOptions.defaults().withMaxStaleness(maxStaleness);
-    try (AlmadiaClient client = AlmadiaClient.connect(addresses, global.timeoutOrDefault());
+    try (AlmadiaClient client = global.connect(addresses);
         Subscription subscription = client.subscribe(topic, stretches, options)) {
       while (!subscription.isDone()
           && (records == 0 || figures.allRecords() < records)

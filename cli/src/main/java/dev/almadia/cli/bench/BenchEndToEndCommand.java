@@ -102,7 +102,7 @@ final class BenchEndToEndCommand implements Callable<Integer> {
     try (AlmadiaClient client = global.connect()) {
       int unused = topic.prepare(client);
       List<Stretch> ends = ends(client);
-      CpuUsage processors = CpuUsage.of(client);
+      CpuUsage processors = CpuUsage.of(client, global.clientOptions());
       LoadStats figures = new LoadStats(time);
       LoadRunner watch = new LoadRunner(console, global, figures, processors);
       watch.run(

@@ -14,7 +14,6 @@ import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.client.HostAndPort;
 import dev.almadia.v1.Topic;
 import java.time.Duration;
 import java.util.List;
@@ -128,12 +127,13 @@ final class BenchFloodCommand implements Callable<Integer> {
       partitions = client.admin().getTopic(topic).getPartitions();
       flood = client.admin().getTopic(floodTopic);
     }
-    List<HostAndPort> addresses = global.addresses();
+
     double floodSeconds = 0;
     long floodBytes;
     try (LightProducers others =
-            new LightProducers(addresses, topic, partitions, connections, RECORD_BYTES);
-        Flooder flooder = new Flooder(addresses.get(0), flood)) {
+            new LightProducers(
+                global.clientOptions(), topic, partitions, connections, RECORD_BYTES);
+        Flooder flooder = new Flooder(global.clientOptions(), flood)) {
       others.connect(uncounted);
       load(others, uncounted, warm);
       // Big batches warm up, too: their code, and the memory that the brokers' stores take for

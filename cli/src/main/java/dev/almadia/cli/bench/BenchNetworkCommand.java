@@ -94,7 +94,7 @@ final class BenchNetworkCommand implements Callable<Integer> {
 
   private void measure(Broker broker, JsonObject item, Table table) {
     List<HostAndPort> address = HostAndPort.parseList(broker.getEndpoint());
-    try (AlmadiaClient client = AlmadiaClient.connect(address, global.timeoutOrDefault())) {
+    try (AlmadiaClient client = global.connect(address)) {
       Admin admin = client.admin();
       double unused = call(admin, new Latencies(), WARM_PART);
       Latencies latencies = new Latencies();

@@ -168,7 +168,7 @@ final class BenchProduceCommand implements Callable<Integer> {
     PreparedBatch batch = single ? null : PreparedBatch.of(made);
     try (AlmadiaClient client = global.connect()) {
       count = topic.prepare(client);
-      processors = CpuUsage.of(client);
+      processors = CpuUsage.of(client, global.clientOptions());
     }
     int unit = batch == null ? 1 : batch.records();
     long sends = records > 0 ? (records + unit - 1) / unit : Long.MAX_VALUE;
@@ -239,7 +239,7 @@ final class BenchProduceCommand implements Callable<Integer> {
     // Each stream starts at another broker, as many clients would.
     List<HostAndPort> addresses = new ArrayList<>(global.addresses());
     Collections.rotate(addresses, -number);
-    try (AlmadiaClient client = AlmadiaClient.connect(addresses, global.timeoutOrDefault())) {
+    try (AlmadiaClient client = global.connect(addresses)) {
       if (transactions.isOn()) {
         runTransactions(client, number, plan, figures);
       } else {

@@ -2,21 +2,29 @@
 package dev.almadia.cli.bench;
 
 import com.google.gson.JsonObject;
+import dev.almadia.cli.oidc.LoginException;
 import dev.almadia.cli.text.Table;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.ClientOptions;
+import dev.almadia.client.HostAndPort;
+import dev.almadia.client.TokenSource;
 import dev.almadia.v1.Broker;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,17 +44,19 @@ final class CpuUsage {
   private record Used(long bytes, long clientNanos, Map<Integer, Double> brokers) {}
 
   private final Map<Integer, String> endpoints;
+  private final ClientOptions credentials;
   private Used from;
   private Used to;
 
-  private CpuUsage(Map<Integer, String> endpoints) {
+  private CpuUsage(Map<Integer, String> endpoints, ClientOptions credentials) {
+    this.credentials = credentials;
     this.endpoints = endpoints;
     from = read(0);
     to = from;
   }
 
   /** Of the brokers that this client knows; what they use from now on counts. */
-  static CpuUsage of(AlmadiaClient client) {
+  static CpuUsage of(AlmadiaClient client, ClientOptions credentials) {
     Map<Integer, String> endpoints = new TreeMap<>();
     try {
       for (Broker broker : client.admin().listBrokers()) {
@@ -58,7 +68,7 @@ final class CpuUsage {
       // Then there are no figures of brokers; the load itself does not need them.
       endpoints.clear();
     }
-    return new CpuUsage(endpoints);
+    return new CpuUsage(endpoints, credentials);
   }
 
   /** What is used from now on counts, not what was before. */
@@ -88,10 +98,9 @@ final class CpuUsage {
   }
 
   /** Null if the broker does not tell: it ended, or its HTTP port is not for this machine. */
-  private static @Nullable Double nanosOf(String endpoint) {
+  private @Nullable Double nanosOf(String endpoint) {
     try {
-      URLConnection connection =
-          URI.create("http://" + endpoint + "/metrics").toURL().openConnection();
+      URLConnection connection = openMetrics(endpoint);
       connection.setConnectTimeout(TIMEOUT_MS);
       connection.setReadTimeout(TIMEOUT_MS);
       try (BufferedReader lines =
@@ -104,9 +113,24 @@ final class CpuUsage {
             .findFirst()
             .orElse(null);
       }
-    } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
+    } catch (IOException | UncheckedIOException | IllegalArgumentException | LoginException e) {
       return null;
     }
+  }
+
+  private URLConnection openMetrics(String endpoint) throws IOException {
+    Optional<SSLContext> tls = credentials.loadSslContext();
+    URI uri = URI.create((tls.isPresent() ? "https://" : "http://") + endpoint + "/metrics");
+    HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+    connection.setInstanceFollowRedirects(false);
+    if (tls.isPresent()) {
+      ((HttpsURLConnection) connection).setSSLSocketFactory(tls.get().getSocketFactory());
+    }
+    Optional<TokenSource> source = credentials.token();
+    if (source.isPresent() && (tls.isPresent() || HostAndPort.parse(endpoint).isLoopback())) {
+      connection.setRequestProperty("Authorization", "Bearer " + source.get().token());
+    }
+    return connection;
   }
 
   /** Adds milliseconds per megabyte; nothing if nothing was carried. */

@@ -2,8 +2,9 @@
 package dev.almadia.cli.bench;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.Batches;
-import dev.almadia.client.HostAndPort;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.v1.ProduceStreamBatch;
 import dev.almadia.v1.ProduceStreamOpen;
 import dev.almadia.v1.ProduceStreamRequest;
@@ -11,8 +12,6 @@ import dev.almadia.v1.ProduceStreamResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.Topic;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
@@ -36,10 +35,9 @@ final class Flooder implements AutoCloseable {
   private final List<Stream> streams = new ArrayList<>();
   private final AtomicLong sentBytes = new AtomicLong();
 
-  /** A connection to this broker; nothing is sent. */
-  Flooder(HostAndPort address, Topic topic) {
-    this.channel =
-        Grpc.newChannelBuilder(address.toString(), InsecureChannelCredentials.create()).build();
+  /** A connection to the first broker; nothing is sent. */
+  Flooder(ClientOptions cluster, Topic topic) {
+    this.channel = AlmadiaClient.openChannel(cluster);
     this.topic = topic.getTopic();
     this.partitions = topic.getPartitions();
     this.batchBytes = (int) topic.getConfig().getMaxBatchBytes();

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.Batches;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.client.HostAndPort;
 import dev.almadia.client.PreparedBatch;
 import dev.almadia.client.Producer;
@@ -87,8 +88,7 @@ final class LightProducers implements AutoCloseable {
   private long next;
 
   /** Writers that are not connected yet. */
-  LightProducers(
-      List<HostAndPort> addresses, String topic, int partitions, int count, int recordBytes) {
+  LightProducers(ClientOptions cluster, String topic, int partitions, int count, int recordBytes) {
     this.topic = topic;
     this.partitions = partitions;
     this.record = Record.newBuilder().setValue(ByteString.copyFrom(new byte[recordBytes])).build();
@@ -96,9 +96,10 @@ final class LightProducers implements AutoCloseable {
     ProducerOptions options =
         ProducerOptions.defaults().withoutIdempotence().withTimeouts(PATIENCE, PATIENCE);
     for (int i = 0; i < count; i++) {
-      List<HostAndPort> turned = new ArrayList<>(addresses);
+      List<HostAndPort> turned = new ArrayList<>(cluster.servers());
       Collections.rotate(turned, -(i / 2));
-      AlmadiaClient client = AlmadiaClient.connect(turned, PATIENCE);
+      AlmadiaClient client =
+          AlmadiaClient.connect(cluster.withServers(turned).toBuilder().timeout(PATIENCE).build());
       writers.add(new Writer(client, i % 2 == 0 ? null : client.producer(topic, options)));
     }
   }

@@ -83,7 +83,7 @@ public final class Errors {
   /** Why it failed, without what to do about it. */
   public static String why(AlmadiaException e) {
     String message = e.getMessage() == null || e.getMessage().isEmpty() ? "" : e.getMessage();
-    if (!e.reason().isEmpty()) {
+    if (!e.reason().isEmpty() || isAboutCredentials(e)) {
       return message;
     }
     if (e.isStranger()) {
@@ -130,7 +130,15 @@ public final class Errors {
         : text.replaceFirst("^finishConnect\\S* failed with error\\(-?\\d+\\): ", "");
   }
 
+  /** Whether TLS or the token source failed. The client's message then has cause and remedy. */
+  private static boolean isAboutCredentials(AlmadiaException e) {
+    return String.valueOf(e.getMessage()).matches("(?s)(TLS handshake failed|no token): .*");
+  }
+
   private static String whatNow(AlmadiaException e) {
+    if (isAboutCredentials(e)) {
+      return "";
+    }
     if (isRefusedByTopic(e)) {
       return "raise it with: almadia topics alter "
           + oneLine(e.metadata().getOrDefault("topic", "TOPIC"))

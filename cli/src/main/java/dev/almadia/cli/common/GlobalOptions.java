@@ -3,11 +3,16 @@ package dev.almadia.cli.common;
 
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.client.HostAndPort;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** Options that every command has. Filled in by picocli. */
 public final class GlobalOptions {
@@ -40,7 +45,15 @@ public final class GlobalOptions {
               + " (env ALMADIA_SERVER; default "
               + SERVER_DEFAULT
               + ")")
-  public String server = SERVER_DEFAULT;
+  String server = SERVER_DEFAULT;
+
+  @Option(
+      names = "--profile",
+      paramLabel = "NAME",
+      description = "Take brokers and credentials from this profile (env ALMADIA_PROFILE)")
+  @Nullable String profile;
+
+  @Mixin CredentialOptions credentials = new CredentialOptions();
 
   @Option(
       names = {"-o", "--output"},
@@ -69,6 +82,16 @@ public final class GlobalOptions {
       description = "Show this help")
   boolean help;
 
+  @Spec(Spec.Target.MIXEE)
+  @Nullable CommandSpec command;
+
+  private final Console console;
+  private @Nullable ClientOptions resolved;
+
+  public GlobalOptions(Console console) {
+    this.console = console;
+  }
+
   /** The form asked for, table if none. */
   public Format format() {
     return output == null ? Format.table : output;
@@ -86,11 +109,33 @@ public final class GlobalOptions {
 
   /** The brokers to ask. */
   public List<HostAndPort> addresses() {
-    try {
-      return HostAndPort.parseList(server);
-    } catch (IllegalArgumentException e) {
-      throw CliException.usage("--server: " + e.getMessage());
+    return resolved().servers();
+  }
+
+  /** Resolves once, because a token file may be a pipe. Commands call it from several threads. */
+  private synchronized ClientOptions resolved() {
+    if (resolved == null) {
+      Map<ProfileKey, String> given = credentials.settings();
+      if (command != null && command.commandLine().getParseResult().hasMatchedOption("--server")) {
+        given.put(ProfileKey.SERVER, server);
+      }
+      resolved = ConnectionSettings.resolve(console, profile, given, server);
     }
+    return resolved;
+  }
+
+  /** The brokers and credentials, with this timeout. */
+  public ClientOptions clientOptions(Duration callTimeout) {
+    try {
+      return resolved().toBuilder().timeout(callTimeout).build();
+    } catch (IllegalArgumentException e) {
+      throw CliException.usage(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** The brokers and credentials, with the timeout asked for. */
+  public ClientOptions clientOptions() {
+    return clientOptions(timeoutOrDefault());
   }
 
   /** A client with the timeout asked for. */
@@ -100,10 +145,11 @@ public final class GlobalOptions {
 
   /** A client with its own timeout. */
   public AlmadiaClient connect(Duration callTimeout) {
-    try {
-      return AlmadiaClient.connect(addresses(), callTimeout);
-    } catch (IllegalArgumentException e) {
-      throw CliException.usage(String.valueOf(e.getMessage()));
-    }
+    return ConnectionSettings.connect(clientOptions(callTimeout));
+  }
+
+  /** A client of other brokers, with the same credentials and timeout. */
+  public AlmadiaClient connect(List<HostAndPort> brokers) {
+    return ConnectionSettings.connect(clientOptions().withServers(brokers));
   }
 }

@@ -8,6 +8,7 @@ import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.common.Output;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.HostAndPort;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.Partition;
 import dev.almadia.v1.Severity;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -107,7 +109,7 @@ public final class DoctorCommand implements Callable<Integer> {
   private DoctorReport report() throws InterruptedException {
     Duration timeout = global.timeoutOr(TIMEOUT_DEFAULT);
     try (AlmadiaClient client = global.connect(timeout)) {
-      DoctorFacts facts = DoctorFacts.gather(client, timeout);
+      DoctorFacts facts = DoctorFacts.gather(client, global.clientOptions(timeout));
 
       DoctorReport report = new DoctorChecks(facts).run();
       if (!report.findings().isEmpty()) {
@@ -131,7 +133,8 @@ public final class DoctorCommand implements Callable<Integer> {
     return Finding.newBuilder()
         .setSeverity(Severity.SEVERITY_CRITICAL)
         .setCode("NO_BROKER_ANSWERS")
-        .setResource(global.server)
+        .setResource(
+            global.addresses().stream().map(HostAndPort::toString).collect(Collectors.joining(",")))
         .setMessage(Errors.why(e))
         .setHint("check --server and that the brokers run")
         .build();

@@ -5,12 +5,12 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.client.HostAndPort;
 import dev.almadia.v1.Broker;
 import dev.almadia.v1.GetClusterHealthResponse;
 import dev.almadia.v1.GetClusterResponse;
 import dev.almadia.v1.GetServerInfoResponse;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -67,28 +67,29 @@ record DoctorFacts(
   /**
    * Looks at everything.
    *
-   * @param timeout for each broker
+   * @param options the credentials and timeout for each broker
    * @throws AlmadiaException if no broker tells of the cluster
    */
-  static DoctorFacts gather(AlmadiaClient client, Duration timeout) throws InterruptedException {
+  static DoctorFacts gather(AlmadiaClient client, ClientOptions options)
+      throws InterruptedException {
     Admin admin = client.admin();
     GetClusterResponse cluster = admin.cluster();
     GetClusterHealthResponse health = admin.monitoring().allChecks();
-    List<Probe> probes = probe(cluster.getBrokersList(), timeout);
+    List<Probe> probes = probe(cluster.getBrokersList(), options);
     if (health.getChecksCount() == 0) {
       health = OlderBrokerChecks.run(admin, new DoctorFacts(cluster, health, probes));
     }
     return new DoctorFacts(cluster, health, probes);
   }
 
-  private static List<Probe> probe(List<Broker> brokers, Duration timeout)
+  private static List<Probe> probe(List<Broker> brokers, ClientOptions options)
       throws InterruptedException {
     ExecutorService pool =
         Executors.newFixedThreadPool(Math.max(1, Math.min(THREADS_MAX, brokers.size())));
     try {
       List<Future<Probe>> futures = new ArrayList<>();
       for (Broker broker : brokers) {
-        futures.add(pool.submit(() -> probe(broker, timeout)));
+        futures.add(pool.submit(() -> probe(broker, options)));
       }
       List<Probe> probes = new ArrayList<>();
       for (Future<Probe> future : futures) {
@@ -102,14 +103,11 @@ record DoctorFacts(
     }
   }
 
-  private static Probe probe(Broker broker, Duration timeout) {
-    HostAndPort address;
-    try {
-      address = HostAndPort.parse(broker.getEndpoint());
-    } catch (IllegalArgumentException e) {
-      return silent(broker, String.valueOf(e.getMessage()));
-    }
-    try (AlmadiaClient client = AlmadiaClient.connect(List.of(address), timeout)) {
+  private static Probe probe(Broker broker, ClientOptions options) {
+
+    try (AlmadiaClient client =
+        AlmadiaClient.connect(
+            options.withServers(List.of(HostAndPort.parse(broker.getEndpoint()))))) {
       List<Broker> sees = client.admin().listBrokers();
       // The connection is open by now, so the clocks are compared over one short call.
       long sentMs = System.currentTimeMillis();
@@ -117,6 +115,8 @@ record DoctorFacts(
       return new Probe(broker, info, sees, "", sentMs, System.currentTimeMillis());
     } catch (AlmadiaException e) {
       return silent(broker, Errors.oneLine(Errors.why(e)));
+    } catch (IllegalArgumentException e) {
+      return silent(broker, String.valueOf(e.getMessage()));
     }
   }
 

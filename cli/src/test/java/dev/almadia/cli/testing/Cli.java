@@ -10,6 +10,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -22,6 +23,9 @@ public final class Cli {
 
   /** Whether a person types it. */
   public boolean inIsTerminal;
+
+  /** The environment variables. */
+  public final Map<String, String> environment = new HashMap<>();
 
   /**
    * What came of it.
@@ -68,7 +72,7 @@ public final class Cli {
             new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
             new PrintStream(out, false, StandardCharsets.UTF_8),
             new PrintStream(err, true, StandardCharsets.UTF_8),
-            Map.of(),
+            environment,
             inIsTerminal,
             false,
             false);

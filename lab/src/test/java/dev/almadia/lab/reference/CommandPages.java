@@ -16,7 +16,7 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 /** The commands with their options, as Markdown. */
 final class CommandPages {
   private static final List<OptionSpec> COMMON =
-      CommandSpec.forAnnotatedObject(new GlobalOptions()).options();
+      CommandSpec.forAnnotatedObject(new GlobalOptions(Console.ofProcess())).options();
 
   private static final Set<String> COMMON_NAMES =
       COMMON.stream().map(CommandPages::key).collect(Collectors.toUnmodifiableSet());

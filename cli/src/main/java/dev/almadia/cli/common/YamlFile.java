@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.cli.apply;
+package dev.almadia.cli.common;
 
-import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.text.Units;
 import java.io.StringReader;
 import java.util.ArrayList;
@@ -31,7 +30,7 @@ import org.yaml.snakeyaml.reader.ReaderException;
  * {@code off} into false and {@code 010} into 8. Mistakes are thrown as {@link CliException}s that
  * begin with FILE:LINE. One thread.
  */
-final class YamlFile {
+public final class YamlFile {
   /** Aliases can multiply a small file without end. 100,000 topics need fewer keys than this. */
   private static final int KEYS_MAX = 3_000_000;
 
@@ -44,13 +43,13 @@ final class YamlFile {
   private static final Pattern NO_BREAK_SPACE = Pattern.compile("(?m)^ *+([\\w.-]++:)?\\xA0");
 
   /** A key of a mapping, with the line of the key. */
-  record Field(String key, int line, Node value) {
+  public record Field(String key, int line, Node value) {
     /** Whether the value is absent, or an unquoted {@code null} or {@code ~}. */
-    boolean isNull() {
+    public boolean isNull() {
       return value.getTag().equals(Tag.NULL);
     }
 
-    boolean isAbsent() {
+    public boolean isAbsent() {
       return isNull() && value instanceof ScalarNode scalar && scalar.getValue().isEmpty();
     }
   }
@@ -59,22 +58,22 @@ final class YamlFile {
   private final String text;
   private int keys;
 
-  YamlFile(String name, String text) {
+  public YamlFile(String name, String text) {
     this.name = name;
     // JSON is YAML, except that it may be indented with tabs.
     this.text = text.stripLeading().startsWith("{") ? text.replace('\t', ' ') : text;
   }
 
-  String name() {
+  public String name() {
     return name;
   }
 
-  CliException mistake(long line, String problem) {
+  public CliException mistake(long line, String problem) {
     return CliException.usage(name + ":" + line + ": " + problem);
   }
 
   /** The top-level fields of all documents. */
-  List<Field> topFields() {
+  public List<Field> topFields() {
     List<Field> fields = new ArrayList<>();
     for (Node document : documents()) {
       if (document instanceof MappingNode mapping) {
@@ -133,7 +132,7 @@ final class YamlFile {
   }
 
   /** The fields of a mapping, including those merged with {@code <<}. None if it is null. */
-  Collection<Field> fields(Field parent) {
+  public Collection<Field> fields(Field parent) {
     if (parent.value() instanceof MappingNode mapping) {
       return merged(mapping, 0).values();
     }
@@ -183,7 +182,7 @@ final class YamlFile {
   }
 
   /** The value as it was written. */
-  String text(Field field) {
+  public String text(Field field) {
     if (!(field.value() instanceof ScalarNode scalar)) {
       throw mistake(
           field.line(), quoted(field.key()) + " takes one value, not " + kindOf(field.value()));
@@ -207,7 +206,7 @@ final class YamlFile {
     return node instanceof SequenceNode ? "a list" : "a mapping";
   }
 
-  static String quoted(String text) {
+  public static String quoted(String text) {
     return "'"
         + (text.length() <= QUOTED_CHARS_MAX ? text : text.substring(0, QUOTED_CHARS_MAX) + "…")
         + "'";

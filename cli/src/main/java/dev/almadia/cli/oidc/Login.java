@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.oidc;
+
+import com.google.gson.JsonObject;
+import dev.almadia.client.TokenSource;
+import dev.almadia.codec.text.SmallFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.InstantSource;
+import java.util.Base64;
+
+/** A profile's tokens, which are kept in a file and renewed before they expire. Thread-safe. */
+public final class Login implements TokenSource {
+  /** Brokers ask streams to reopen 30 s before their token expires. */
+  private static final long RENEW_AHEAD_SECONDS = 60;
+
+  private static final long RETRY_SECONDS = 10;
+
+  private final String profile;
+  private final Issuer issuer;
+  private final Path file;
+  private final InstantSource clock;
+  private JsonObject saved = new JsonObject();
+
+  public Login(String profile, Issuer issuer, Path file, InstantSource clock) {
+    this.profile = profile;
+    this.issuer = issuer;
+    this.file = file;
+    this.clock = clock;
+  }
+
+  /**
+   * Lets the user log in, and saves the tokens.
+   *
+   * @throws IOException if the issuer is unavailable
+   */
+  public synchronized void start(String scope, String audience, Issuer.User user)
+      throws IOException, InterruptedException {
+    save(issuer.login(scope, audience, user), "");
+  }
+
+  @Override
+  public synchronized String token() throws IOException {
+    if (hasPassed("renew_at")) {
+      load();
+    }
+    if (hasPassed("renew_at")) {
+      // Issuers may accept a refresh token only once, and both ends of a pipeline get here
+      // together.
+      try (FileChannel lock =
+          FileChannel.open(
+              file.resolveSibling(".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        var unused = lock.lock();
+        load();
+        if (hasPassed("renew_at")) {
+          renew();
+        }
+      }
+    }
+    return Issuer.text(saved, "token");
+  }
+
+  private void load() throws IOException {
+    JsonObject found = Issuer.object(Files.exists(file) ? SmallFiles.read(file) : "");
+    // The profile may have been edited, and another issuer must not get these tokens.
+    if (!Issuer.text(found, "issuer").equals(issuer.url())) {
+      throw ended("you are not logged in");
+    }
+    saved = found;
+  }
+
+  /** A failure matters only once the present token has expired. */
+  private void renew() throws IOException {
+    String refreshToken = Issuer.text(saved, "refresh_token");
+    saved.addProperty(
+        "renew_at", Math.min(nowSeconds() + RETRY_SECONDS, Issuer.number(saved, "expires_at", 0)));
+    try {
+      if (refreshToken.isEmpty()) {
+        throw new LoginException("the issuer gave no refresh token");
+      }
+      save(issuer.refresh(refreshToken), refreshToken);
+    } catch (LoginException e) {
+      if (hasPassed("expires_at")) {
+        throw ended("your login has expired: " + e.getMessage());
+      }
+    } catch (IOException e) {
+      if (hasPassed("expires_at")) {
+        throw e;
+      }
+    }
+  }
+
+  private void save(JsonObject response, String previousRefreshToken) {
+    // Some issuers' access tokens are opaque, and brokers take only JWTs.
+    boolean isOpaque = expiryOf(Issuer.text(response, "access_token")) == 0;
+    String token = Issuer.text(response, isOpaque ? "id_token" : "access_token");
+    if (expiryOf(token) == 0) {
+      throw new LoginException(
+          issuer.url() + " gave no JWT with an expiry; check the profile's scope and audience");
+    }
+    long now = nowSeconds();
+    long byClaim = expiryOf(token) - now;
+    long lifetimeSeconds = isOpaque ? byClaim : Issuer.number(response, "expires_in", byClaim);
+    String refreshToken = Issuer.text(response, "refresh_token");
+    saved = new JsonObject();
+    saved.addProperty("issuer", issuer.url());
+    saved.addProperty("token", token);
+    saved.addProperty(
+        "refresh_token", refreshToken.isEmpty() ? previousRefreshToken : refreshToken);
+    saved.addProperty(
+        "renew_at", now + Math.max(lifetimeSeconds / 3, lifetimeSeconds - RENEW_AHEAD_SECONDS));
+    saved.addProperty("expires_at", now + lifetimeSeconds);
+    try {
+      PrivateFiles.write(file, saved + "\n");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The exp claim, unverified; 0 if the token is not a JWT. */
+  private static long expiryOf(String token) {
+    String[] parts = token.split("\\.", -1);
+    try {
+      byte[] claims = Base64.getUrlDecoder().decode(parts.length == 3 ? parts[1] : "");
+      return Issuer.number(Issuer.object(new String(claims, StandardCharsets.UTF_8)), "exp", 0);
+    } catch (IllegalArgumentException e) {
+      return 0;
+    }
+  }
+
+  private boolean hasPassed(String time) {
+    return nowSeconds() >= Issuer.number(saved, time, 0);
+  }
+
+  private long nowSeconds() {
+    return clock.instant().getEpochSecond();
+  }
+
+  private LoginException ended(String why) {
+    return new LoginException(why + "; run: almadia login --profile " + profile);
+  }
+}

@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.profile;
+
+import com.google.gson.JsonObject;
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.ConnectionSettings;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.CredentialOptions;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.common.ProfileKey;
+import dev.almadia.cli.common.Profiles;
+import dev.almadia.cli.text.Table;
+import dev.almadia.client.ClientOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code profile} commands. */
+@Command(
+    name = "profile",
+    description = "Save the brokers and credentials of a cluster under a name.",
+    footerHeading = "Examples:%n",
+    footer = {
+      "  almadia profile create prod --server broker1:9400 --certs certs/admin",
+      "  almadia topics list --profile prod",
+      ""
+    },
+    commandListHeading = "%nCommands:%n",
+    subcommands = {
+      ProfileCommand.Create.class,
+      ProfileCommand.ListProfiles.class,
+      ProfileCommand.Delete.class
+    })
+@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+public final class ProfileCommand {
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Show this help")
+  private boolean help;
+
+  @Command(
+      name = "create",
+      description = {
+        "Create a profile in ~/.config/almadia/profiles.",
+        "It names the credentials' files and does not copy them."
+      },
+      footerHeading = "Examples:%n",
+      footer = {
+        "  almadia profile create prod --server broker1:9400 --certs certs/admin",
+        "  almadia profile create ci --server broker1:9400 --ca ca.crt --token-file ci.token",
+        "  almadia profile create me --server broker1:9400 --tls --oidc https://id.example.com",
+        ""
+      })
+  static final class Create implements Callable<Integer> {
+    private final Console console;
+
+    @Option(
+        names = {"-h", "--help"},
+        usageHelp = true,
+        description = "Show this help")
+    private boolean help;
+
+    @Parameters(paramLabel = "NAME", description = "The profile's name")
+    private String name;
+
+    @Option(
+        names = "--server",
+        required = true,
+        paramLabel = "HOST:PORT[,...]",
+        description = "The cluster's brokers")
+    private String server;
+
+    @Mixin private CredentialOptions credentials;
+
+    @Option(
+        names = "--oidc",
+        paramLabel = "ISSUER",
+        description = "URL of the OpenID Connect issuer for 'almadia login'")
+    private String oidc = "";
+
+    @Option(
+        names = "--client-id",
+        paramLabel = "ID",
+        description =
+            "The public client at the issuer (default " + Profiles.CLIENT_ID_DEFAULT + ")")
+    private String clientId = "";
+
+    @Option(
+        names = "--scope",
+        paramLabel = "SCOPES",
+        description = "Scopes to request (default '" + LoginCommand.SCOPE_DEFAULT + "')")
+    private String scope = "";
+
+    @Option(
+        names = "--audience",
+        paramLabel = "NAME",
+        description = "Audience to request, if the issuer needs that")
+    private String audience = "";
+
+    @Option(names = "--replace", description = "Replace the profile if it exists")
+    private boolean replace;
+
+    Create(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+      Profiles profiles = new Profiles(console);
+      if (!replace && Files.exists(profiles.file(name))) {
+        throw new CliException(
+            ExitCode.PRECONDITION, "profile '" + name + "' exists; add --replace to replace it");
+      }
+      if (oidc.isEmpty() && !(clientId + scope + audience).isEmpty()) {
+        throw CliException.usage("--client-id, --scope and --audience need --oidc");
+      }
+      Map<ProfileKey, String> settings = credentials.settings();
+      settings.put(ProfileKey.OIDC, oidc);
+      settings.put(ProfileKey.CLIENT_ID, clientId);
+      settings.put(ProfileKey.SCOPE, scope);
+      settings.put(ProfileKey.AUDIENCE, audience);
+      settings.values().removeIf(String::isEmpty);
+      settings.put(ProfileKey.SERVER, server);
+      // Creating a client checks the files, and that a token would be encrypted. It calls nobody.
+      ClientOptions options = ConnectionSettings.toClientOptions(settings);
+      ConnectionSettings.connect(oidc.isEmpty() ? options : options.withToken(() -> "")).close();
+      settings.replaceAll(
+          (key, value) -> key.isPath() ? Path.of(value).toAbsolutePath().toString() : value);
+      profiles.write(name, settings);
+      boolean unused = profiles.logOut(name);
+      console.say(
+          "saved "
+              + profiles.file(name)
+              + "; next: almadia "
+              + (oidc.isEmpty() ? "access whoami" : "login")
+              + " --profile "
+              + name);
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(
+      name = "list",
+      description = "List the profiles.",
+      footerHeading = "Examples:%n",
+      footer = {"  almadia profile list", ""})
+  static final class ListProfiles implements Callable<Integer> {
+    private final Console console;
+
+    @Option(
+        names = {"-h", "--help"},
+        usageHelp = true,
+        description = "Show this help")
+    private boolean help;
+
+    @Option(
+        names = {"-o", "--output"},
+        paramLabel = "FORMAT",
+        description = "table, json, jsonl or yaml")
+    private GlobalOptions.Format format = GlobalOptions.Format.table;
+
+    ListProfiles(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      Profiles profiles = new Profiles(console);
+      JsonObject all = new JsonObject();
+      Table table = new Table("NAME", "SERVER", "CREDENTIALS");
+      for (String name : profiles.names()) {
+        Map<ProfileKey, String> settings = profiles.read(name);
+        JsonObject fields = new JsonObject();
+        settings.forEach((key, value) -> fields.addProperty(key.key(), value));
+        all.add(name, fields);
+        table.row(
+            name,
+            settings.getOrDefault(ProfileKey.SERVER, "-"),
+            Stream.of(ProfileKey.OIDC, ProfileKey.TOKEN_FILE, ProfileKey.CERTS)
+                .filter(settings::containsKey)
+                .map(key -> key.key() + " " + settings.get(key))
+                .findFirst()
+                .orElse("-"));
+      }
+      new Output(console, format).tree(all, table);
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(
+      name = "delete",
+      description = "Delete a profile and its login. The files that it names stay.",
+      footerHeading = "Examples:%n",
+      footer = {"  almadia profile delete prod", ""})
+  static final class Delete implements Callable<Integer> {
+    private final Console console;
+
+    @Option(
+        names = {"-h", "--help"},
+        usageHelp = true,
+        description = "Show this help")
+    private boolean help;
+
+    @Parameters(paramLabel = "NAME", description = "The profile's name")
+    private String name;
+
+    Delete(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+      Profiles profiles = new Profiles(console);
+      profiles.delete(name);
+      console.say("deleted profile " + name);
+      return ExitCode.OK;
+    }
+  }
+}
