@@ -292,12 +292,16 @@ public final class JsonRecords implements RecordInput {
     private Header listed() throws IOException {
       String name = null;
       ByteString value = ByteString.EMPTY;
+      boolean isNull = false;
       json.beginObject();
       while (json.hasNext()) {
         String field = json.nextName();
         switch (field) {
           case "key" -> name = json.nextString();
-          case "value" -> value = nullable();
+          case "value" -> {
+            isNull = json.peek() == JsonToken.NULL;
+            value = nullable();
+          }
           case "valueBase64" -> value = base64(field);
           default ->
               throw new IllegalArgumentException(
@@ -308,7 +312,7 @@ public final class JsonRecords implements RecordInput {
       if (name == null) {
         throw new IllegalArgumentException("a header has no key");
       }
-      return header(name, value);
+      return header(name, value).toBuilder().setValueIsNull(isNull && value.isEmpty()).build();
     }
 
     private Header header(String name, ByteString value) {

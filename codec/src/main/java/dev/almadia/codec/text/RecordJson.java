@@ -70,7 +70,8 @@ public final class RecordJson {
       for (Header header : record.getHeadersList()) {
         JsonObject item = new JsonObject();
         item.addProperty("key", header.getKey());
-        put(item, "value", header.getValue());
+        boolean isNull = header.getValueIsNull() && header.getValue().isEmpty();
+        put(item, "value", isNull ? null : header.getValue());
         headers.add(item);
       }
       object.add("headers", headers);
