@@ -26,6 +26,7 @@
   </Appenders>
   <Loggers>
     <Logger name="dev.almadia" level="${env:ALMADIA_LOG_LEVEL:-info}"/>
+    <Logger name="dev.almadia.audit" level="info"/>
     <!-- Would log a stack trace when a peer closes its connection during a response. -->
     <Logger name="io.grpc.netty" level="error"/>
     <!-- Would log a stack trace every second while a peer's name does not resolve. The broker reports that once. -->

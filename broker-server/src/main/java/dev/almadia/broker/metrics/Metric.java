@@ -393,6 +393,38 @@ public enum Metric {
       "almadia.transaction.lost.records",
       "records",
       "Committed records that a partition had lost before their release"),
+  AUDIT_CHANGES(Kind.COUNTER, "almadia.audit.changes", "calls", "Changes written to the audit log"),
+  AUDIT_REFUSALS(
+      Kind.COUNTER,
+      "almadia.audit.refusals",
+      "calls",
+      "Calls that security refused, or would refuse once enforced",
+      "reason",
+      "verdict"),
+  AUTHENTICATION_DELAYS(
+      Kind.COUNTER,
+      "almadia.authentication.delays",
+      "calls",
+      "Refusals delayed because their address sent many wrong credentials"),
+  JWT_KEY_FAILURES(
+      Kind.COUNTER,
+      "almadia.jwt.key.failures",
+      "attempts",
+      "Failed attempts to load the JWT issuer's keys"),
+  QUOTA_DELAY(
+      Kind.COUNTER,
+      "almadia.quota.delay.seconds",
+      "seconds",
+      "Time that calls waited for a rate quota; principal is * for the default quota",
+      "principal",
+      "quota"),
+  QUOTA_REFUSALS(
+      Kind.COUNTER,
+      "almadia.quota.refusals",
+      "calls",
+      "Calls refused by a quota on rates, connections or calls",
+      "principal",
+      "quota"),
   RETENTION_CUTS(
       Kind.COUNTER,
       "almadia.retention.cuts",

@@ -14,6 +14,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.MetadataStateMachine;
+import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.broker.metadata.core.features.Features;
@@ -26,6 +27,10 @@ import dev.almadia.broker.routing.LeaderCache;
 import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.broker.routing.ViewHub;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.security.SecurityRuntime;
+import dev.almadia.broker.security.audit.AuditLog;
+import dev.almadia.broker.security.auth.Authenticator;
+import dev.almadia.broker.security.quota.Quotas;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.peer.PeerAddresses;
@@ -43,6 +48,7 @@ import dev.almadia.raft.shard.RaftShard;
 import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.RestoredGroup;
+import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.SecurityMode;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
@@ -94,6 +100,9 @@ public final class RunningBroker implements BrokerContext {
   private final MembershipLoop membership;
   private final Readiness readiness;
   private final SecurityState securityState;
+  private final Authenticator authenticator;
+  private final AuditLog audit;
+  private final Quotas quotas;
   // Set once each by stop, in this order; read by all calls.
   private volatile boolean shuttingDown;
   private volatile boolean stopping;
@@ -138,6 +147,11 @@ public final class RunningBroker implements BrokerContext {
                 MetadataStateMachine::resultOf));
     partitions = new PartitionManager(identity, config.brokerId(), node, machines, leaders);
     securityState = new SecurityState(config, identity, platform.tls(), this::replayedImage);
+    SecurityRuntime runtime =
+        new SecurityRuntime(this::wallMillis, this::nanoTime, platform.timers(), meters);
+    authenticator = new Authenticator(config.security().jwt(), () -> image().access(), runtime);
+    audit = new AuditLog(runtime);
+    quotas = new Quotas(this::quotaOf, runtime);
     metadata.addListener(partitions);
     metadata.addListener(new MetadataObserver());
     metadata.addListener(new CatchUpThrottle(node, config.limits().catchUpBytesPerSecond()));
@@ -279,6 +293,8 @@ public final class RunningBroker implements BrokerContext {
     membership.close();
     peers.close();
     platform.close();
+    authenticator.close();
+    audit.flush();
   }
 
   /** One line per Raft group, to be logged after a fatal error. */
@@ -341,6 +357,26 @@ public final class RunningBroker implements BrokerContext {
   /** The effective security mode, which is also known before the metadata is replayed. */
   public SecurityMode securityMode() {
     return securityState.mode();
+  }
+
+  /** Identifies callers. */
+  public Authenticator authenticator() {
+    return authenticator;
+  }
+
+  /** Records changes and refusals. */
+  public AuditLog audit() {
+    return audit;
+  }
+
+  /** The principals' use of this broker. */
+  public Quotas quotas() {
+    return quotas;
+  }
+
+  private @Nullable PrincipalQuota quotaOf(String principal) {
+    AccessImage rights = image().access();
+    return rights.mode() == SecurityMode.SECURITY_MODE_OFF ? null : rights.quotaOf(principal);
   }
 
   SecurityState securityState() {

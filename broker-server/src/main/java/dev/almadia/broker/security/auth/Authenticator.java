@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.security.auth;
+
+import dev.almadia.broker.config.SecurityConfig;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.metadata.core.access.AccessImage;
+import dev.almadia.broker.metadata.core.access.ApiTokens;
+import dev.almadia.broker.metadata.core.access.StoredKey;
+import dev.almadia.broker.security.SecurityRuntime;
+import dev.almadia.broker.security.audit.AuditLog;
+import dev.almadia.broker.security.tls.CertificateNames;
+import dev.almadia.v1.ErrorReason;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.net.SocketAddress;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Identifies the caller by its bearer token, or else by its client certificate. Any thread; nothing
+ * blocks.
+ *
+ * <p>A bad token never falls back to the certificate. The security mode is not considered here.
+ */
+public final class Authenticator implements AutoCloseable {
+  private static final String BEARER = "Bearer ";
+  private static final int TOKEN_CHARS_MAX = 8 << 10;
+
+  private final Supplier<AccessImage> access;
+  private final SecurityRuntime runtime;
+  private final FailureDelay delay;
+  private final List<ExecutorService> threads = new ArrayList<>();
+  private final @Nullable JwtVerifier jwts;
+  private final @Nullable OidcLogin login;
+
+  /** Starts to load the issuer's keys. Without JWT settings it has no threads and no timers. */
+  public Authenticator(
+      SecurityConfig.@Nullable Jwt jwt, Supplier<AccessImage> access, SecurityRuntime runtime) {
+    this.access = access;
+    this.runtime = runtime;
+    delay = new FailureDelay(runtime);
+    if (jwt == null) {
+      jwts = null;
+      login = null;
+      return;
+    }
+    Issuer issuer = new Issuer(jwt);
+    SigningKeys keys = new SigningKeys(issuer::keys, newThread("keys"), runtime);
+    keys.keepFresh();
+    jwts = new JwtVerifier(jwt, keys, newThread("verifier"), runtime);
+    login =
+        jwt.consoleClientId().isEmpty()
+            ? null
+            : new OidcLogin(jwt, issuer, newThread("login"), runtime);
+  }
+
+  /** Its user bounds the queue. */
+  private Executor newThread(String name) {
+    ExecutorService thread =
+        Executors.newSingleThreadExecutor(new DefaultThreadFactory("almadia-jwt-" + name, true));
+    threads.add(thread);
+    return thread;
+  }
+
+  /**
+   * Returns the caller, {@link Caller#ANONYMOUS} without credentials, or fails with a {@link
+   * BrokerException}. The future is already complete, except for a new JWT and for a delayed
+   * refusal.
+   *
+   * @param authorization the header's value
+   * @param session null on a plain connection
+   * @param address the caller's; many failures from one host delay its refusals
+   */
+  public CompletableFuture<Caller> authenticate(
+      @Nullable String authorization,
+      @Nullable SSLSession session,
+      @Nullable SocketAddress address) {
+    CompletableFuture<Caller> result = new CompletableFuture<>();
+    var unused =
+        identify(authorization, session, address)
+            .thenApply(caller -> recheck(caller).map(ok -> caller).value())
+            .whenComplete(
+                (caller, thrown) -> {
+                  if (thrown == null) {
+                    result.complete(caller);
+                  } else {
+                    fail(result, Objects.requireNonNullElse(thrown.getCause(), thrown), address);
+                  }
+                });
+    return result;
+  }
+
+  /** An error that may be retried is not the caller's fault. */
+  private void fail(
+      CompletableFuture<Caller> result, Throwable cause, @Nullable SocketAddress address) {
+    if (cause instanceof BrokerException refused && refused.error().retryAfterMs() == 0) {
+      delay.refuse(AuditLog.hostOf(address), () -> result.completeExceptionally(cause));
+    } else {
+      result.completeExceptionally(cause);
+    }
+  }
+
+  private CompletableFuture<Caller> identify(
+      @Nullable String authorization,
+      @Nullable SSLSession session,
+      @Nullable SocketAddress address) {
+    try {
+      if (authorization == null) {
+        return CompletableFuture.completedFuture(
+            session == null ? Caller.ANONYMOUS : CertificateNames.callerOf(session).value());
+      }
+      String token = tokenOf(authorization);
+      if (token.startsWith(ApiTokens.PREFIX)) {
+        return CompletableFuture.completedFuture(callerOfKey(token));
+      }
+      if (jwts == null) {
+        throw CredentialProblem.JWT_NOT_ENABLED.exception();
+      }
+      return jwts.verify(token, () -> delay.isSuspect(AuditLog.hostOf(address)));
+    } catch (BrokerException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private static String tokenOf(String authorization) {
+    if (!authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+      throw CredentialProblem.MALFORMED_HEADER.exception();
+    }
+    String token = authorization.substring(BEARER.length()).strip();
+    if (token.length() > TOKEN_CHARS_MAX) {
+      throw CredentialProblem.TOKEN_TOO_LONG.exception();
+    }
+    return token;
+  }
+
+  /** An unknown id and a wrong secret get the same error. */
+  private Caller callerOfKey(String token) {
+    String id = ApiTokens.idOf(token);
+    StoredKey key = id == null ? null : access.get().key(id);
+    if (key == null || !key.matches(token)) {
+      throw CredentialProblem.UNKNOWN_API_KEY.exception();
+    }
+    return key.caller();
+  }
+
+  /**
+   * Refuses a caller whose credentials have expired, or were deleted or refused, since it
+   * authenticated.
+   */
+  public Decision<Ok> recheck(Caller caller) {
+    if (caller.kind() == Caller.Kind.API_KEY && access.get().key(caller.credentialId()) == null) {
+      return Decision.refuse(CredentialProblem.UNKNOWN_API_KEY.error());
+    }
+    if (caller.kind() == Caller.Kind.CERTIFICATE && access.get().isRefused(caller.credentialId())) {
+      return Decision.refuse(CredentialProblem.CERTIFICATE_REFUSED.error());
+    }
+    if (caller.expireTimeMs() == Caller.NEVER || runtime.nowMs() < caller.expireTimeMs()) {
+      return Decision.ok();
+    }
+    return Decision.refuse(
+        BrokerError.of(
+            ErrorReason.ERROR_REASON_CREDENTIALS_EXPIRED,
+            "The credentials of "
+                + SafeText.of(caller.principal())
+                + " expired at "
+                + Instant.ofEpochMilli(caller.expireTimeMs())
+                + " and the broker's clock shows "
+                + Instant.ofEpochMilli(runtime.nowMs())
+                + "; get new ones",
+            "expire_time_ms",
+            caller.expireTimeMs(),
+            "principal",
+            SafeText.of(caller.principal())));
+  }
+
+  /** The console's login at the issuer; null unless jwt-console-client is set. */
+  public @Nullable OidcLogin login() {
+    return login;
+  }
+
+  @Override
+  public void close() {
+    threads.forEach(ExecutorService::shutdownNow);
+  }
+}

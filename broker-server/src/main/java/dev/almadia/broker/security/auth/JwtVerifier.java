@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.security.auth;
+
+import com.google.common.cache.CacheBuilder;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+import com.nimbusds.jose.Header;
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObject;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.crypto.ECDSAVerifier;
+import com.nimbusds.jose.crypto.RSASSAVerifier;
+import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.JWKMatcher;
+import com.nimbusds.jose.jwk.JWKSelector;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.RSAKey;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import dev.almadia.broker.config.SecurityConfig;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.security.SecurityRuntime;
+import dev.almadia.v1.ErrorReason;
+import java.nio.charset.StandardCharsets;
+import java.text.ParseException;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns JWTs into callers. Any thread. The {@link Authenticator} checks their expiry.
+ *
+ * <p>Anybody can send tokens, and signatures are expensive. So a new token is verified by a worker,
+ * never on an event loop. The result is remembered by the token's hash until the issuer's keys
+ * change.
+ */
+final class JwtVerifier {
+  /** The allowed difference between the clocks of issuer and broker. */
+  static final long LEEWAY_MS = 60_000;
+
+  /** An address that sends many wrong credentials gets only these places in the queue. */
+  static final int SUSPECT_PENDING_MAX = 16;
+
+  private static final int PENDING_MAX = 2_000;
+  private static final int REMEMBERED_MAX = 10_000;
+  private static final int RSA_BITS_MIN = 2048;
+  private static final Set<JWSAlgorithm> ALGORITHMS =
+      Set.of(JWSAlgorithm.ES256, JWSAlgorithm.ES384, JWSAlgorithm.RS256, JWSAlgorithm.PS256);
+  private static final Pattern NAME = Pattern.compile("\\P{C}{1,255}");
+
+  private record Verified(Caller caller, JWKSet keys) {}
+
+  private final SecurityConfig.Jwt config;
+  private final SigningKeys keys;
+  private final Executor worker;
+  private final SecurityRuntime runtime;
+  private final AtomicInteger pending = new AtomicInteger();
+  private final Map<HashCode, Verified> remembered =
+      CacheBuilder.newBuilder().maximumSize(REMEMBERED_MAX).<HashCode, Verified>build().asMap();
+
+  JwtVerifier(
+      SecurityConfig.Jwt config, SigningKeys keys, Executor worker, SecurityRuntime runtime) {
+    this.config = config;
+    this.keys = keys;
+    this.worker = worker;
+    this.runtime = runtime;
+  }
+
+  /** The future is already complete for a remembered token. */
+  CompletableFuture<Caller> verify(String token, BooleanSupplier isSuspect) {
+    HashCode hash = Hashing.sha256().hashBytes(token.getBytes(StandardCharsets.UTF_8));
+    Caller known = recall(hash);
+    if (known != null) {
+      return CompletableFuture.completedFuture(known);
+    }
+    int pendingMax = isSuspect.getAsBoolean() ? SUSPECT_PENDING_MAX : PENDING_MAX;
+    if (pending.incrementAndGet() > pendingMax) {
+      pending.decrementAndGet();
+      throw new BrokerException(Errors.throttled("queue of new JWTs", pendingMax));
+    }
+    return CompletableFuture.supplyAsync(() -> parse(token), worker)
+        .thenCompose(
+            jwt ->
+                keys.lookFor(jwt.getHeader().getKeyID())
+                    .thenApplyAsync(
+                        found ->
+                            Objects.requireNonNullElseGet(recall(hash), () -> verifyNew(jwt, hash)),
+                        worker))
+        .whenComplete((caller, thrown) -> pending.decrementAndGet());
+  }
+
+  private @Nullable Caller recall(HashCode hash) {
+    Verified verified = remembered.get(hash);
+    return verified != null && verified.keys().equals(keys.current()) ? verified.caller() : null;
+  }
+
+  /** The parser's exceptions are dropped, because they quote the token. */
+  private static SignedJWT parse(String token) {
+    try {
+      if (ALGORITHMS.contains(Header.parse(JOSEObject.split(token)[0]).getAlgorithm())) {
+        return SignedJWT.parse(token);
+      }
+    } catch (ParseException | RuntimeException e) {
+      throw CredentialProblem.MALFORMED_TOKEN.exception();
+    }
+    throw CredentialProblem.WRONG_ALGORITHM.exception();
+  }
+
+  private Caller verifyNew(SignedJWT jwt, HashCode hash) {
+    JWKSet current = keys.current();
+    if (current == null) {
+      // The token may be valid, so the client should retry, here or on another broker.
+      throw new BrokerException(
+          BrokerError.of(
+                  ErrorReason.ERROR_REASON_BROKER_STARTING,
+                  "The broker cannot load the JWT issuer's keys; its log says why",
+                  "cause",
+                  "keys_unavailable")
+              .retryAfter(Errors.RETRY_AFTER_MS));
+    }
+    List<JWK> candidates =
+        new JWKSelector(JWKMatcher.forJWSHeader(jwt.getHeader())).select(current);
+    demand(!candidates.isEmpty(), CredentialProblem.UNKNOWN_SIGNING_KEY);
+    demand(
+        candidates.stream().anyMatch(key -> isSigned(jwt, key)), CredentialProblem.WRONG_SIGNATURE);
+    try {
+      Caller caller = callerOf(jwt.getJWTClaimsSet());
+      remembered.put(hash, new Verified(caller, current));
+      return caller;
+    } catch (ParseException e) {
+      throw CredentialProblem.MALFORMED_TOKEN.exception();
+    }
+  }
+
+  private static boolean isSigned(SignedJWT jwt, JWK key) {
+    try {
+      return key instanceof RSAKey rsa
+          ? rsa.size() >= RSA_BITS_MIN && jwt.verify(new RSASSAVerifier(rsa))
+          : jwt.verify(new ECDSAVerifier(key.toECKey()));
+    } catch (JOSEException e) {
+      return false;
+    }
+  }
+
+  private Caller callerOf(JWTClaimsSet claims) {
+    demand(config.issuer().equals(claims.getIssuer()), CredentialProblem.WRONG_ISSUER);
+    demand(claims.getAudience().contains(config.audience()), CredentialProblem.WRONG_AUDIENCE);
+    demand(claims.getExpirationTime() != null, CredentialProblem.NO_EXPIRY);
+    Date start = claims.getNotBeforeTime();
+    demand(
+        start == null || start.toInstant().toEpochMilli() <= runtime.nowMs() + LEEWAY_MS,
+        CredentialProblem.NOT_YET_VALID);
+    demand(isName(claims.getSubject()), CredentialProblem.INVALID_SUBJECT);
+    // Some issuers write a single group as a string.
+    Object claim = claims.getClaim("groups");
+    Stream<?> groups = claim instanceof List<?> list ? list.stream() : Stream.ofNullable(claim);
+    return new Caller(
+        Caller.Kind.JWT,
+        "jwt:" + claims.getSubject(),
+        groups.filter(JwtVerifier::isName).map(name -> "group:" + name).distinct().toList(),
+        "",
+        claims.getExpirationTime().toInstant().toEpochMilli() + LEEWAY_MS);
+  }
+
+  private static boolean isName(@Nullable Object claim) {
+    return claim instanceof String text && NAME.matcher(text).matches();
+  }
+
+  private static void demand(boolean holds, CredentialProblem otherwise) {
+    if (!holds) {
+      throw otherwise.exception();
+    }
+  }
+}

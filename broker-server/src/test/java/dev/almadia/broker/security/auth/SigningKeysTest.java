@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.security.auth;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.JWKSet;
+import dev.almadia.broker.config.SecurityConfig;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.security.ManualTime;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SigningKeysTest {
+  private static final SecurityConfig.Jwt CONFIG =
+      new SecurityConfig.Jwt(TestJwts.ISSUER, TestJwts.AUDIENCE, "", "");
+
+  private final ManualTime time = new ManualTime();
+  private final SigningKeys keys = new SigningKeys(this::load, Runnable::run, time.runtime);
+  private final JwtVerifier verifier = new JwtVerifier(CONFIG, keys, Runnable::run, time.runtime);
+  private final List<JWK> published = new ArrayList<>();
+  private boolean isDown;
+  private int loads;
+
+  @Test
+  void anUnknownKeyAsksTheIssuerAtMostEvery30Seconds() throws Exception {
+    keys.keepFresh();
+    String token = tokenOfNewKey();
+    time.advance(SigningKeys.PAUSE_MS - 1);
+    assertThat(outcome(token)).isEqualTo("unknown_signing_key");
+    assertThat(loads).isEqualTo(1);
+    time.advance(1);
+    assertThat(outcome(token)).isEqualTo("jwt:ann");
+    assertThat(loads).isEqualTo(2);
+  }
+
+  @Test
+  void aWithdrawnKeyEndsItsRememberedTokens() throws Exception {
+    String token = tokenOfNewKey();
+    keys.keepFresh();
+    assertThat(outcome(token)).isEqualTo("jwt:ann");
+    published.clear();
+    time.advance(SigningKeys.REFRESH_MS);
+    assertThat(outcome(token)).isEqualTo("unknown_signing_key");
+  }
+
+  @Test
+  void anOutageIsBridgedForADay() throws Exception {
+    String token = tokenOfNewKey();
+    keys.lookFor(null).join();
+    isDown = true;
+    time.advance(SigningKeys.OUTAGE_MS - 1);
+    keys.keepFresh();
+    assertThat(Metric.JWT_KEY_FAILURES.counter(time.runtime.meters()).count()).isEqualTo(1);
+    assertThat(outcome(token)).isEqualTo("jwt:ann");
+    time.advance(1);
+    assertThat(outcome(token)).isEqualTo("keys_unavailable");
+
+    isDown = false;
+    time.advance(SigningKeys.PAUSE_MS);
+    assertThat(outcome(token)).isEqualTo("jwt:ann");
+  }
+
+  @Test
+  void aSuspectAddressCannotFillTheQueue() {
+    JwtVerifier busy = new JwtVerifier(CONFIG, keys, task -> {}, time.runtime);
+    for (int i = 0; i < JwtVerifier.SUSPECT_PENDING_MAX; i++) {
+      assertThat(busy.verify("token", () -> true)).isNotDone();
+    }
+    assertThatThrownBy(() -> assertThat(busy.verify("token", () -> true)).isNull())
+        .hasMessageContaining("queue of new JWTs");
+    assertThat(busy.verify("token", () -> false)).isNotDone();
+  }
+
+  private JWKSet load() throws IOException {
+    loads++;
+    if (isDown) {
+      throw new IOException("down");
+    }
+    return new JWKSet(List.copyOf(published));
+  }
+
+  private String tokenOfNewKey() throws JOSEException {
+    JWK key = TestJwts.key("a");
+    published.add(key);
+    return TestJwts.sign(key, JWSAlgorithm.ES256, TestJwts.claims(2 * time.runtime.nowMs()));
+  }
+
+  private String outcome(String token) {
+    return AuthenticatorTest.outcome(verifier.verify(token, () -> false));
+  }
+}
