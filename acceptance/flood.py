@@ -46,6 +46,7 @@ def terms(cluster):
 
 
 def flood(cluster, args):
+    rounds = args.rounds or 5
     cluster.start()
     cluster.wait_ready()
     cluster.cli("topics", "create", TOPIC, "--partitions", "12", "--replication-factor", "3")
@@ -54,10 +55,10 @@ def flood(cluster, args):
     watch = Watch(cluster)
     watch.start()
     load = cluster.popen("bench", "flood", "--topic", TOPIC, "--connections", "199", "--warm", "60s",
-                         "--rounds", str(args.rounds), "-o", "json",
+                         "--rounds", str(rounds), "-o", "json",
                          stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     cluster.helpers.append(load)
-    out, err = load.communicate(timeout=180 + 30 * args.rounds)
+    out, err = load.communicate(timeout=180 + 30 * rounds)
     watch.stop()
     demand(load.returncode in (0, 7), f"bench flood: exit {load.returncode}: {err}")
     answer = json.loads(out)

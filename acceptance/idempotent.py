@@ -4,7 +4,6 @@
 import json
 import random
 import re
-import statistics
 import subprocess
 import tempfile
 import time
@@ -128,31 +127,3 @@ def idempotent(cluster, args):
 def name_of(producer, place):
     """Half of them have a name, the others make one for themselves."""
     return ("--idempotent", producer) if place % 2 == 0 else ()
-
-
-def idempotence_cost(cluster, args):
-    """The same load with and without numbers, one after the other, again and again."""
-    cluster.start()
-    cluster.wait_ready()
-    cluster.cli("topics", "create", "load", "--partitions", "16", "--replication-factor", "3")
-    cluster.wait_healthy()
-    bench = ("bench", "produce", "--topic", "load", "--record-bytes", "1024", "--batch-bytes", "128KiB", "--producers", "4",
-             "--direct")
-    ways = {"without": (), "with": ("--idempotent",)}
-    for way in ways.values():
-        cluster.cli(*bench, *way, "--duration", "8s")
-    rates = {way: [] for way in ways}
-    for round_number in range(args.rounds):
-        # Who comes second finds a bigger log: they take turns in that.
-        for way in list(ways)[::1 if round_number % 2 == 0 else -1]:
-            answer = cluster.json(*bench, *ways[way], "--duration", "10s")
-            demand(int(answer["failedRecords"]) == 0, f"{answer['failedRecords']} records failed")
-            rates[way].append(float(answer["megabytesPerSecond"]))
-            print(f"  {way:7} {rates[way][-1]:7.1f} MB/s", flush=True)
-    medians = {way: statistics.median(found) for way, found in rates.items()}
-    # Of runs that followed each other, so that what else the machine does at times matters less.
-    ratio = statistics.median(on / off for on, off in zip(rates["with"], rates["without"]))
-    told = (f"{args.rounds} pairs of runs: {medians['with']:.1f} MB/s idempotent, {medians['without']:.1f} MB/s not (medians); "
-            f"the median pair differs by {100 * (ratio - 1):+.1f} %")
-    demand(ratio >= 0.95, told)
-    return told

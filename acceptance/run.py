@@ -17,7 +17,7 @@
   acceptance/run.py alerts [--quick]                each alert fires in a real Prometheus when its fault is caused
   acceptance/run.py wrong-orders                    each is refused in one line
   acceptance/run.py idempotent [--records 1000000]  each record once, while leaders are killed and paused
-  acceptance/run.py idempotence-cost [--rounds 5]   throughput with and without numbered records
+  acceptance/run.py idempotence-cost [--rounds 12]  throughput with and without numbered records
   acceptance/run.py retention [--minutes 10] [--limit 1GiB]   space comes back while a topic is written at full speed
   acceptance/run.py groups [--minutes 10]           a consumer group in three languages while members and brokers die
   acceptance/run.py transactions [--minutes 10]     a bank and an exactly-once pipeline under kills, pauses and cuts
@@ -48,11 +48,12 @@ import time
 from alerts import alerts
 from cluster import TOP, Cluster, Failed, demand
 from console import console, console_load
+from costs import idempotence_cost
 from flood import flood
 from groups import groups, many_groups, slow_consumer
 from helm_chart import kubernetes
 from http_port import http_port
-from idempotent import idempotence_cost, idempotent
+from idempotent import idempotent
 from locales import locales
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
 from retention import retention
@@ -341,7 +342,7 @@ def main():
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")
     parser.add_argument("--write-rate", type=int, default=5_000, help="records/s of the idempotent producers together")
     parser.add_argument("--seed", type=int, help="of the faults in idempotent and transactions")
-    parser.add_argument("--rounds", type=int, default=5, help="of idempotence-cost and flood")
+    parser.add_argument("--rounds", type=int, help="of flood and of the cost scenarios")
     parser.add_argument("--minutes", type=float, default=10, help="of full speed in retention, of load in groups, of faults in transactions")
     parser.add_argument("--limit", default="1GiB", help="retention.bytes of the topic in retention")
     parser.add_argument("--screenshots", action="store_true", help="console also writes the pictures in docs/console")
