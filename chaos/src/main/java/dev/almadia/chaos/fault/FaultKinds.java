@@ -13,7 +13,8 @@ public final class FaultKinds {
               NetworkFaults.all(),
               DiskFaults.all(),
               MachineFaults.all(),
-              AdminOperations.all())
+              AdminOperations.all(),
+              SecurityFaults.all())
           .flatMap(List::stream)
           .toList();
 

@@ -8,7 +8,7 @@ import java.util.SplittableRandom;
 
 /** Clock jumps and shortages of CPU, memory or sockets. */
 final class MachineFaults {
-  private static final Kind.Need CLOCK = site -> site.machine(site.brokers().get(0)).clockMissing();
+  static final Kind.Need CLOCK = site -> site.machine(site.brokers().get(0)).clockMissing();
   private static final Kind.Need LIMITS =
       site -> site.machine(site.brokers().get(0)).limitsMissing();
 

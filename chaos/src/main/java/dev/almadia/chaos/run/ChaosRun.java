@@ -2,6 +2,7 @@
 package dev.almadia.chaos.run;
 
 import dev.almadia.chaos.fault.FaultKind;
+import dev.almadia.chaos.site.Certificates;
 import dev.almadia.chaos.site.Site;
 import dev.almadia.chaos.workload.WorkloadKind;
 import dev.almadia.client.AlmadiaClient;
@@ -84,9 +85,14 @@ public final class ChaosRun {
     Schedule schedule = new Schedule(order.plan(), order.seed(), faults);
     List<ChaosReport.Episode> episodes = new ArrayList<>();
     site.startAll();
-    try (AlmadiaClient client = AlmadiaClient.connect(Addresses.of(site), CALL);
+    try (AlmadiaClient client =
+            AlmadiaClient.connect(
+                SiteClients.options(site, Certificates.ADMIN).toBuilder().timeout(CALL).build());
         Sampler sampler = new Sampler(site, this::seconds)) {
       awaitWhole(client);
+      if (site.certificates().isPresent()) {
+        SiteClients.grantWorkloads(client);
+      }
       say(
           Summary.counted(site.brokers().size(), "broker")
               + " up; about "

@@ -5,6 +5,7 @@ import dev.almadia.chaos.fault.Fault;
 import dev.almadia.chaos.fault.FaultContext;
 import dev.almadia.chaos.fault.FaultKind;
 import dev.almadia.chaos.fault.Recovery;
+import dev.almadia.chaos.site.Certificates;
 import dev.almadia.chaos.site.Site;
 import dev.almadia.chaos.workload.Account;
 import dev.almadia.chaos.workload.Meter;
@@ -13,6 +14,7 @@ import dev.almadia.chaos.workload.Workload;
 import dev.almadia.chaos.workload.WorkloadContext;
 import dev.almadia.chaos.workload.WorkloadKind;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.history.check.Anomaly;
 import dev.almadia.history.check.Checks;
 import dev.almadia.history.check.Vacuity;
@@ -92,9 +94,10 @@ final class EpisodeRun {
     this.random = new SplittableRandom(next.seed());
     SortedMap<Integer, String> addresses = new TreeMap<>();
     stage.site().brokers().forEach(id -> addresses.put(id, stage.site().address(id)));
+    ClientOptions options = SiteClients.options(stage.site(), Certificates.WORKLOAD);
     steady =
         new SteadyWorkload(
-            Addresses.of(stage.site()),
+            options,
             new SteadyWorkload.Terms(
                 prefix() + "steady", PARTITIONS, stage.plan().rate(), Long.MAX_VALUE, false));
     workloads.put("steady", steady);
@@ -102,6 +105,7 @@ final class EpisodeRun {
       WorkloadContext context =
           new WorkloadContext(
               addresses,
+              options,
               prefix() + kind.name() + "-",
               random.nextLong() >>> 1,
               stage.plan().clientRate());
@@ -245,7 +249,8 @@ final class EpisodeRun {
   private record Attempt(Fault fault, boolean hasBegun) {}
 
   private List<Attempt> begin() {
-    FaultContext context = new FaultContext(stage.site(), stage.client().admin());
+    FaultContext context =
+        new FaultContext(stage.site(), stage.client().admin(), stage.client().access());
     List<Attempt> attempts = new ArrayList<>();
     for (FaultKind kind : next.faults()) {
       Fault fault = kind.draw(random.split(), context);

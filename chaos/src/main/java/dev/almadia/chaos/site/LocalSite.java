@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
+import dev.almadia.client.HostAndPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -8,10 +9,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Runs brokers on this machine, with addresses from a {@link HostNetwork}. Every resource is listed
@@ -24,7 +27,7 @@ final class LocalSite implements Site {
   private final BrokerHosts maker;
   private final SortedMap<Integer, BrokerHost> hosts = new ConcurrentSkipListMap<>();
 
-  /** How each broker finds the cluster. */
+  /** The flags with which each broker finds the cluster and proves its identity. */
   private final Map<Integer, List<String>> membership = new HashMap<>();
 
   private final Map<Integer, Long> processIds = new HashMap<>();
@@ -50,7 +53,16 @@ final class LocalSite implements Site {
   private void addHost(int broker, List<String> flags) {
     try {
       hosts.put(broker, maker.make(broker));
-      membership.put(broker, flags);
+      List<String> all = new ArrayList<>(flags);
+      List<String> names =
+          Stream.of(address(broker), internalAddress(broker))
+              .map(address -> HostAndPort.parse(address).host())
+              .toList();
+      certificates()
+          .ifPresent(
+              issuer ->
+                  all.addAll(List.of("--certs", issuer.issueBroker(broker, names).toString())));
+      membership.put(broker, all);
     } catch (IOException e) {
       throw new SiteException("cannot make the disk of broker " + broker, e);
     }
@@ -151,6 +163,11 @@ final class LocalSite implements Site {
   @Override
   public Network network() {
     return network;
+  }
+
+  @Override
+  public Optional<Certificates> certificates() {
+    return Optional.ofNullable(spec.certificates());
   }
 
   @Override

@@ -4,6 +4,7 @@ package dev.almadia.chaos.site;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A cluster of broker processes on this machine, each with its own address and disk, with fault
@@ -67,6 +68,9 @@ public interface Site extends AutoCloseable {
 
   /** The network between all brokers and clients. */
   Network network();
+
+  /** The certificates; empty if the cluster runs without security. */
+  Optional<Certificates> certificates();
 
   /** The disk of a broker. */
   Disk disk(int broker);

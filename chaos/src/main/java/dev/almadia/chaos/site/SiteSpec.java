@@ -4,6 +4,7 @@ package dev.almadia.chaos.site;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The brokers to run and their directory.
@@ -13,13 +14,15 @@ import java.util.Map;
  * @param command the broker command, {@code almadia server} with any common flags
  * @param environment additional environment variables for the brokers
  * @param keepData whether to keep their data for diagnosis
+ * @param certificates null for a cluster without security
  */
 public record SiteSpec(
     int brokers,
     Path directory,
     List<String> command,
     Map<String, String> environment,
-    boolean keepData) {
+    boolean keepData,
+    @Nullable Certificates certificates) {
   /** Copies, and checks. */
   public SiteSpec {
     if (brokers < 1 || brokers > Site.BROKERS_MAX) {
@@ -35,6 +38,6 @@ public record SiteSpec(
 
   /** Without more environment; the data does not stay. */
   public static SiteSpec of(int brokers, Path directory, List<String> command) {
-    return new SiteSpec(brokers, directory, command, Map.of(), false);
+    return new SiteSpec(brokers, directory, command, Map.of(), false, null);
   }
 }

@@ -4,7 +4,6 @@ package dev.almadia.chaos.workload;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.client.HostAndPort;
 import dev.almadia.history.History;
 import dev.almadia.history.check.Anomaly;
 import dev.almadia.simulation.kernel.SimRandom;
@@ -13,7 +12,6 @@ import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.GroupSummary;
 import dev.almadia.v1.Topic;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -116,9 +114,7 @@ final class ClientWorkload implements Workload {
   }
 
   private void deleteAll() {
-    List<HostAndPort> addresses = new ArrayList<>();
-    context.addresses().values().forEach(address -> addresses.add(HostAndPort.parse(address)));
-    try (AlmadiaClient client = AlmadiaClient.connect(addresses, CALL)) {
+    try (AlmadiaClient client = Clients.connect(context.options(), CALL)) {
       Admin admin = client.admin();
       for (GroupSummary group : admin.groups().list(context.prefix())) {
         tryTo(() -> admin.groups().delete(group.getGroup()));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.workload;
 
+import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.HostAndPort;
 import dev.almadia.history.PartitionId;
 import dev.almadia.history.check.Anomaly;
@@ -15,9 +16,7 @@ import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.ConnectivityState;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
-import io.netty.channel.ChannelOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,10 +38,6 @@ final class RealEnvironment implements ClientEnvironment {
   /** Of broken promises the first tell all. */
   private static final int BROKEN_MAX = 50;
 
-  private static final int INBOUND_BYTES_MAX = 16 << 20;
-  private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
-  private static final int KEEPALIVE_SECONDS = 10;
-  private static final int KEEPALIVE_ANSWER_SECONDS = 5;
   private static final long ASK_MILLIS = 1_000;
   private static final long CLOSE_MILLIS_MAX = 3_000;
 
@@ -95,16 +90,11 @@ final class RealEnvironment implements ClientEnvironment {
     if (address == null) {
       throw new IllegalArgumentException("no broker " + broker);
     }
-    HostAndPort place = HostAndPort.parse(address);
     ManagedChannel made =
-        NettyChannelBuilder.forAddress(place.host(), place.port())
-            .usePlaintext()
-            .executor(time)
-            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
-            .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(KEEPALIVE_ANSWER_SECONDS, TimeUnit.SECONDS)
-            .maxInboundMessageSize(INBOUND_BYTES_MAX)
-            .build();
+        new OnWorkloadThread(
+            AlmadiaClient.openChannel(
+                context.options().withServers(List.of(HostAndPort.parse(address)))),
+            time);
     channels.add(made);
     return made;
   }

@@ -3,7 +3,7 @@ package dev.almadia.chaos.workload;
 
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.client.HostAndPort;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Stretch;
 import dev.almadia.client.Subscription;
@@ -36,7 +36,7 @@ public final class SteadyReaders {
 
   private final Recorder recorder;
   private final PartitionId topic;
-  private final List<HostAndPort> addresses;
+  private final ClientOptions cluster;
   private final int clientsBefore;
   private final AtomicLongArray reached;
   private final List<Thread> threads = new ArrayList<>();
@@ -53,11 +53,11 @@ public final class SteadyReaders {
       Recorder recorder,
       PartitionId topic,
       int partitions,
-      List<HostAndPort> addresses,
+      ClientOptions cluster,
       int clientsBefore) {
     this.recorder = recorder;
     this.topic = topic;
-    this.addresses = addresses;
+    this.cluster = cluster;
     this.clientsBefore = clientsBefore;
     this.reached = new AtomicLongArray(partitions);
   }
@@ -78,11 +78,10 @@ public final class SteadyReaders {
   }
 
   private void read(int number, List<Stretch> mine) {
-    List<HostAndPort> turned = new ArrayList<>(addresses);
-    Collections.rotate(turned, -number);
+
     int client = clientsBefore + number;
     long[] next = new long[reached.length()];
-    try (AlmadiaClient connected = AlmadiaClient.connect(turned, TIMEOUT);
+    try (AlmadiaClient connected = Clients.connectRotated(cluster, number, TIMEOUT);
         Subscription subscription = connected.subscribe(topic.topic(), mine)) {
       while (!stopping) {
         Subscription.Chunk chunk = subscription.poll(POLL);
@@ -128,7 +127,7 @@ public final class SteadyReaders {
   public List<Integer> finish(Duration atMost) throws InterruptedException {
     long endNanos = System.nanoTime() + atMost.toNanos();
     Map<Integer, Long> ends = new TreeMap<>();
-    try (AlmadiaClient client = AlmadiaClient.connect(addresses, TIMEOUT)) {
+    try (AlmadiaClient client = Clients.connect(cluster, TIMEOUT)) {
       Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
       for (ResolvedOffset end : client.admin().resolveOffsets(topic.topic(), List.of(), latest)) {
         ends.put(end.getPartition(), end.getOffset());

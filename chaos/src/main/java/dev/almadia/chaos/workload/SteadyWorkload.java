@@ -3,6 +3,7 @@ package dev.almadia.chaos.workload;
 
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.client.HostAndPort;
 import dev.almadia.client.ProducerOptions;
 import dev.almadia.history.PartitionId;
@@ -42,7 +43,7 @@ public final class SteadyWorkload implements Workload {
   public record Terms(
       String topic, int partitions, int ratePerSecond, long recordsMax, boolean keeps) {}
 
-  private final List<HostAndPort> addresses;
+  private final ClientOptions cluster;
   private final Terms terms;
   private final Recorder recorder = new Recorder(System::nanoTime);
   private final Meter meter = new Meter(System.nanoTime());
@@ -54,8 +55,8 @@ public final class SteadyWorkload implements Workload {
   private volatile boolean stopping;
 
   /** Nothing is written yet. */
-  public SteadyWorkload(List<HostAndPort> addresses, Terms terms) {
-    this.addresses = List.copyOf(addresses);
+  public SteadyWorkload(ClientOptions cluster, Terms terms) {
+    this.cluster = cluster;
     this.terms = terms;
     thread.setDaemon(true);
   }
@@ -72,8 +73,8 @@ public final class SteadyWorkload implements Workload {
     SteadyWriters writing =
         new SteadyWriters(recorder, topic, partitions, ProducerOptions.defaults(), meter);
     writers = writing;
-    writing.connect(addresses, STREAMS, false);
-    SteadyReaders reading = new SteadyReaders(recorder, topic, partitions, addresses, STREAMS);
+    writing.connect(cluster, STREAMS, false);
+    SteadyReaders reading = new SteadyReaders(recorder, topic, partitions, cluster, STREAMS);
     readers = reading;
     reading.start(READERS);
     thread.start();
@@ -82,11 +83,11 @@ public final class SteadyWorkload implements Workload {
   private PartitionId create() {
     Topic wanted =
         Topic.newBuilder().setTopic(terms.topic()).setPartitions(terms.partitions()).build();
-    try (AlmadiaClient client = AlmadiaClient.connect(addresses, CALL)) {
+    try (AlmadiaClient client = Clients.connect(cluster, CALL)) {
       Topic topic =
           client.admin().createTopic(CreateTopicRequest.newBuilder().setTopic(wanted).build());
       made = true;
-      addresses.forEach(this::awaitKnown);
+      cluster.servers().forEach(this::awaitKnown);
       return new PartitionId(topic.getTopic(), topic.getTopicId(), PartitionId.UNKNOWN);
     }
   }
@@ -95,7 +96,7 @@ public final class SteadyWorkload implements Workload {
   private void awaitKnown(HostAndPort broker) {
     long startNanos = System.nanoTime();
     boolean isOver = false;
-    try (AlmadiaClient client = AlmadiaClient.connect(List.of(broker), KNOWN)) {
+    try (AlmadiaClient client = Clients.connectTo(cluster, broker, KNOWN)) {
       while (!isOver) {
         try {
           isOver = client.admin().getTopic(terms.topic()).getTopicId() != 0;
@@ -188,7 +189,7 @@ public final class SteadyWorkload implements Workload {
     if (!made || terms.keeps()) {
       return;
     }
-    try (AlmadiaClient client = AlmadiaClient.connect(addresses, CALL)) {
+    try (AlmadiaClient client = Clients.connect(cluster, CALL)) {
       client.admin().deleteTopic(DeleteTopicRequest.newBuilder().setTopic(terms.topic()).build());
     } catch (AlmadiaException e) {
       // What stays has a name of its own, and disturbs nobody.

@@ -6,6 +6,7 @@ import dev.almadia.client.Acknowledged;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.Batches;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.client.HostAndPort;
 import dev.almadia.client.Outcome;
 import dev.almadia.client.Producer;
@@ -116,16 +117,14 @@ public final class SteadyWriters implements AutoCloseable {
   }
 
   /** Adds as many streams, and a prober for each address if there are to be any. */
-  public void connect(List<HostAndPort> addresses, int streamCount, boolean isProbed) {
+  public void connect(ClientOptions cluster, int streamCount, boolean isProbed) {
     for (int i = 0; i < streamCount; i++) {
-      List<HostAndPort> turned = new ArrayList<>(addresses);
-      Collections.rotate(turned, -i);
-      AlmadiaClient client = AlmadiaClient.connect(turned, PROBE_DEADLINE);
+      AlmadiaClient client = Clients.connectRotated(cluster, i, PROBE_DEADLINE);
       clients.add(client);
       streams.add(client.producer(topic.topic(), options));
     }
-    for (HostAndPort address : isProbed ? addresses : List.<HostAndPort>of()) {
-      AlmadiaClient client = AlmadiaClient.connect(List.of(address), PROBE_DEADLINE);
+    for (HostAndPort address : isProbed ? cluster.servers() : List.<HostAndPort>of()) {
+      AlmadiaClient client = Clients.connectTo(cluster, address, PROBE_DEADLINE);
       clients.add(client);
       int number = streamCount + probes.size();
       Semaphore room = new Semaphore(PROBES_UNDER_WAY_MAX);

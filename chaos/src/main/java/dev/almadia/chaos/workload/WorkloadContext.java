@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.workload;
 
+import dev.almadia.client.ClientOptions;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -9,12 +10,17 @@ import java.util.TreeMap;
  * The context of a workload.
  *
  * @param addresses all brokers by id, {@code host:port}
+ * @param options the same brokers, and the credentials
  * @param prefix starts the names of its topics and groups, to keep workloads apart
  * @param seed the source of all random choices
  * @param ratePerSecond operations that its clients begin in a second, while the cluster serves
  */
 public record WorkloadContext(
-    SortedMap<Integer, String> addresses, String prefix, long seed, int ratePerSecond) {
+    SortedMap<Integer, String> addresses,
+    ClientOptions options,
+    String prefix,
+    long seed,
+    int ratePerSecond) {
   /** Copies the addresses. */
   public WorkloadContext {
     addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));

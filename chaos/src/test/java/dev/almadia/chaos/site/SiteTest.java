@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
@@ -295,8 +294,7 @@ class SiteTest {
 
   @Test
   void saysWhichCommandIsNotThere() {
-    SiteSpec spec =
-        new SiteSpec(1, directory, List.of("/no/such/almadia", "server"), Map.of(), false);
+    SiteSpec spec = SiteSpec.of(1, directory, List.of("/no/such/almadia", "server"));
     site = Sites.openOnLoopback(spec);
 
     // Whether this process or a shell looks for it, it is told: here, or in the log.

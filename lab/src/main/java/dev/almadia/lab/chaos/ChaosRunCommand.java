@@ -106,6 +106,9 @@ final class ChaosRunCommand implements Callable<Integer> {
       description = "Directory for report.html and report.json (default chaos-report)")
   private Path reportDirectory = Path.of("chaos-report");
 
+  @Option(names = "--secure", description = "Run with certificates and enforced security")
+  private boolean secure;
+
   @Option(names = "--keep", description = "Keep logs and data even if the run passes")
   private boolean keep;
 
@@ -170,7 +173,12 @@ final class ChaosRunCommand implements Callable<Integer> {
             keepGoing);
     SiteSpec spec =
         new SiteSpec(
-            plan.brokers(), place.resolve("site"), BrokerCommandLine.get(), Map.of(), keep);
+            plan.brokers(),
+            place.resolve("site"),
+            BrokerCommandLine.get(),
+            Map.of(),
+            keep,
+            secure ? new SiteCertificates(place.resolve("certs")) : null);
     try (Site site = Sites.open(spec)) {
       console.say("chaos: " + site.text());
       ChaosReport report = new ChaosRun(order, site, console::say).run(this::write);
@@ -266,7 +274,7 @@ final class ChaosRunCommand implements Callable<Integer> {
     if (!workloads.isEmpty()) {
       command.append(" --workloads ").append(String.join(",", workloads));
     }
-    return command.toString();
+    return command.append(secure ? " --secure" : "").toString();
   }
 
   /** A wrong directory is told now, not after the run. */

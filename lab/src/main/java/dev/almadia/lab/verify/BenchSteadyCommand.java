@@ -16,7 +16,7 @@ import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.client.HostAndPort;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.client.ProducerOptions;
 import dev.almadia.history.History;
 import dev.almadia.history.PartitionId;
@@ -132,7 +132,7 @@ final class BenchSteadyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     check();
-    List<HostAndPort> addresses = global.addresses();
+    ClientOptions cluster = global.clientOptions();
     PartitionId id;
     int count;
     try (AlmadiaClient client = global.connect()) {
@@ -144,9 +144,9 @@ final class BenchSteadyCommand implements Callable<Integer> {
     Recorder recorder = new Recorder(System::nanoTime);
     SteadyPhases phases = new SteadyPhases("start", System.currentTimeMillis(), System.nanoTime());
     try (SteadyWriters writers = new SteadyWriters(recorder, id, count, OPTIONS, phases)) {
-      writers.connect(addresses, producers, probeRate > 0);
+      writers.connect(cluster, producers, probeRate > 0);
       SteadyReaders readers =
-          new SteadyReaders(recorder, id, count, addresses, producers + writers.probeCount());
+          new SteadyReaders(recorder, id, count, cluster, producers + writers.probeCount());
       readers.start(consumers);
       if (phased) {
         followInput(phases);

@@ -105,7 +105,7 @@ final class VerifyRunCommand implements Callable<Integer> {
     if (wanted != null) {
       prepare(wanted);
     }
-    SteadyWorkload workload = new SteadyWorkload(global.addresses(), terms);
+    SteadyWorkload workload = new SteadyWorkload(global.clientOptions(), terms);
     Account account;
     // Ctrl-C must not leave the topic behind.
     ExitHook hook = new ExitHook("almadia-verify-end", workload::close);
