@@ -5,6 +5,7 @@ import argparse
 import statistics
 from typing import Callable, NamedTuple
 
+from certificates import Certificates
 from cluster import Cluster, demand
 
 # Single pairs differ by 10 % and more on a shared machine. The number is even, so each side runs first equally often.
@@ -60,3 +61,19 @@ def idempotence_cost(cluster: Cluster, args: argparse.Namespace) -> str:
     result = compare(lambda: produce(cluster), lambda: produce(cluster, "--idempotent"), args.rounds or PAIRS)
     demand(result.ratio.megabytes_per_second >= 0.95, result.describe("idempotence"))
     return result.describe("idempotence")
+
+
+def tls_cost(cluster: Cluster, args: argparse.Namespace) -> str:
+    """An enforced cluster beside a plain one."""
+    secured = Cluster(cluster.directory / "secured")
+    try:
+        certificates = Certificates(secured)
+        certificates.install()
+        certificates.log_in()
+        prepare(secured)
+        prepare(cluster)
+        result = compare(lambda: produce(cluster), lambda: produce(secured), args.rounds or PAIRS)
+    finally:
+        secured.stop()
+    demand(result.ratio.broker_ms_per_megabyte <= 1.1, result.describe("TLS"))
+    return result.describe("TLS")

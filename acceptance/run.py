@@ -11,6 +11,8 @@
   acceptance/run.py grow-shrink [--rate 2000]       3 to 5 to 3 brokers under load
   acceptance/run.py rolling-drain [--rate 2000]     all brokers restarted by drain under load
   acceptance/run.py upgrade [--rate 2000]           brokers of the released version become today's under load
+  acceptance/run.py secure-upgrade [--rate 2000]    a released cluster is secured under load, then its CA is replaced
+  acceptance/run.py tls-cost [--rounds 12]          processor time with TLS on all links and without
   acceptance/run.py kubernetes                      the Helm chart: install, upgrade and scale under load
   acceptance/run.py wiped-disk [--gib 1]            a broker comes back with an empty disk
   acceptance/run.py flipped-bits                    a disk damages what it holds, while its broker runs
@@ -48,7 +50,7 @@ import time
 from alerts import alerts
 from cluster import TOP, Cluster, Failed, demand
 from console import console, console_load
-from costs import idempotence_cost
+from costs import idempotence_cost, tls_cost
 from flood import flood
 from groups import groups, many_groups, slow_consumer
 from helm_chart import kubernetes
@@ -57,6 +59,7 @@ from idempotent import idempotent
 from locales import locales
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
 from retention import retention
+from secure_upgrade import secure_upgrade
 from transactions import transactions
 from upgrade import upgrade
 from wire_encodings import encodings
@@ -319,6 +322,7 @@ def throughput(cluster, args):
 
 
 SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kubernetes, "catch-up": catch_up, "partitions": partitions,
+             "secure-upgrade": secure_upgrade, "tls-cost": tls_cost,
              "failover": failover, "throughput": throughput, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
              "console": console, "console-load": console_load,

@@ -13,8 +13,8 @@ class Steady:
 
     def __init__(self, cluster, topic, *flags, servers=None, command=ALMADIA):
         self.cluster = cluster
-        self.out = open(cluster.directory / "steady.json", "w+", encoding="utf-8")
-        self.err = open(cluster.directory / "steady.err", "w+", encoding="utf-8")
+        self.out = open(cluster.directory / f"steady-{topic}.json", "w+", encoding="utf-8")
+        self.err = open(cluster.directory / f"steady-{topic}.err", "w+", encoding="utf-8")
         self.process = subprocess.Popen(
             [command, "bench", "steady", "--topic", topic, "--phases", "-o", "json",
              "--server", servers or cluster.servers(), *flags],
