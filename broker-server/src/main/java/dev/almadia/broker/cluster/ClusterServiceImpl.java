@@ -12,6 +12,7 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Answers;
+import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.SetClusterConfig;
@@ -256,13 +257,14 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
 
   @Override
   public void getOperation(GetOperationRequest request, StreamObserver<Operation> out) {
-    Answers.sendWhenDone(out, operations.get(request));
+    Answers.sendWhenDone(out, operations.get(request).thenApply(redaction()::redact));
   }
 
   @Override
   public void listOperations(
       ListOperationsRequest request, StreamObserver<ListOperationsResponse> out) {
     PageBytes.checkSize(request.getPageSize());
+    ClusterRedaction redaction = redaction();
     long endId = Operations.endOf(request.getPageToken()).value();
     Answers.sendWhenDone(
         out,
@@ -270,6 +272,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
             .gather()
             .thenApply(
                 facts -> Operations.list(context.image(), facts, request.getRunningOnly(), endId))
+            .thenApply(all -> all.stream().map(redaction::redact).toList())
             .thenApply(
                 all ->
                     request.getPageSize() == 0 ? fitting(all) : page(all, request.getPageSize())));
@@ -352,7 +355,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
 
   @Override
   public void watchCluster(WatchClusterRequest request, StreamObserver<ClusterEvent> out) {
-    watches.add(request, (ServerCallStreamObserver<ClusterEvent>) out);
+    watches.add(request, redaction()::shows, (ServerCallStreamObserver<ClusterEvent>) out);
   }
 
   @Override
@@ -379,7 +382,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
 
   @Override
   public void getCluster(GetClusterRequest request, StreamObserver<GetClusterResponse> out) {
-    Answers.sendWhenDone(out, brokers.cluster(context.image()));
+    Answers.sendWhenDone(out, brokers.cluster(context.image()).thenApply(redaction()::redact));
   }
 
   @Override
@@ -395,7 +398,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   @Override
   public void getClusterHealth(
       GetClusterHealthRequest request, StreamObserver<GetClusterHealthResponse> out) {
-    Answers.sendWhenDone(out, health.health(request));
+    Answers.sendWhenDone(out, health.health(request).thenApply(redaction()::redact));
   }
 
   @Override
@@ -411,5 +414,10 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   @Override
   public void explain(ExplainRequest request, StreamObserver<ExplainResponse> out) {
     Answers.send(out, MonitorQueries.explain(request));
+  }
+
+  /** Must be called on the handler's thread. */
+  private ClusterRedaction redaction() {
+    return new ClusterRedaction(context.access().visibleTo(CallContext.current().caller()));
   }
 }

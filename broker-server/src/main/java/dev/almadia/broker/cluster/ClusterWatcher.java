@@ -8,6 +8,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * One WatchCluster stream and its bounded queue. When the queue is full, events are dropped and
@@ -19,16 +20,21 @@ final class ClusterWatcher {
 
   private final ServerCallStreamObserver<ClusterEvent> out;
   private final Deque<ClusterEvent> waiting = new ArrayDeque<>();
+  private final Predicate<ClusterEvent> isVisible;
   private long skipped;
   private boolean ended;
 
-  ClusterWatcher(ServerCallStreamObserver<ClusterEvent> out) {
+  ClusterWatcher(ServerCallStreamObserver<ClusterEvent> out, Predicate<ClusterEvent> isVisible) {
     this.out = out;
+    this.isVisible = isVisible;
   }
 
   /** Keeps the events until they can be sent. */
   synchronized void offer(List<ClusterEvent> events) {
     for (ClusterEvent event : events) {
+      if (!isVisible.test(event)) {
+        continue;
+      }
       if (waiting.size() >= WAITING_MAX) {
         skipped++;
       } else {

@@ -24,6 +24,7 @@ import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Serves WatchCluster and remembers recent events. It polls for changes of metadata, links and
@@ -75,8 +76,11 @@ final class ClusterWatches {
   }
 
   /** Adds a watcher. */
-  void add(WatchClusterRequest request, ServerCallStreamObserver<ClusterEvent> out) {
-    ClusterWatcher watcher = new ClusterWatcher(out);
+  void add(
+      WatchClusterRequest request,
+      Predicate<ClusterEvent> isVisible,
+      ServerCallStreamObserver<ClusterEvent> out) {
+    ClusterWatcher watcher = new ClusterWatcher(out, isVisible);
     out.setOnCancelHandler(() -> remove(watcher));
     out.setOnReadyHandler(watcher::drain);
     Decision<Ok> checked = begin(watcher, request);

@@ -14,6 +14,7 @@ import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.TopicLookup;
+import dev.almadia.broker.security.Visibility;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -175,7 +176,7 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
 
   @Override
   public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> out) {
-    Page<TopicImage> page = TopicQueries.list(image(), request).value();
+    Page<TopicImage> page = TopicQueries.list(image(), request, visibility()::seesTopic).value();
     ListTopicsResponse.Builder answer =
         ListTopicsResponse.newBuilder().setNextPageToken(page.nextPageToken());
     PageBytes bytes = new PageBytes(context.maxSendBytes());
@@ -201,10 +202,12 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   @Override
   public void listPartitions(
       ListPartitionsRequest request, StreamObserver<ListPartitionsResponse> out) {
+    Visibility visible = visibility();
     Answers.sendWhenDone(
         out,
         imageWith(request.getTopic())
-            .thenApply(image -> TopicQueries.listPartitions(image, request).value())
+            .thenApply(
+                image -> TopicQueries.listPartitions(image, request, visible::seesTopic).value())
             .thenCompose(page -> reported(page.items(), found -> list(page, found))));
   }
 
@@ -292,6 +295,10 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
                 String.valueOf(config.getMaxBatchBytes()),
                 "must be at most " + max + " (setting max-batch-bytes of the broker)"))
         : Decision.ok();
+  }
+
+  private Visibility visibility() {
+    return context.access().visibleTo(CallContext.current().caller());
   }
 
   private MetadataImage image() {

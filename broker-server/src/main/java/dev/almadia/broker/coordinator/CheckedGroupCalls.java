@@ -6,10 +6,13 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.topics.NearNames;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.security.Visibility;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.MemberRecord;
+import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.LagSummary;
@@ -23,14 +26,41 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps {@link GroupCalls} for client requests. Refusals become exceptions, and the error for an
- * unknown group suggests a similar name. Any thread; nothing blocks.
+ * Wraps {@link GroupCalls} for one client request, and leaves out what its caller may not see.
+ * Refusals become exceptions, and the error for an unknown group suggests a similar name. Any
+ * thread; nothing blocks.
  */
 final class CheckedGroupCalls {
   private final GroupCalls calls;
+  private final Visibility visible;
 
-  CheckedGroupCalls(GroupCalls calls) {
+  CheckedGroupCalls(GroupCalls calls, Visibility visible) {
     this.calls = calls;
+    this.visible = visible;
+  }
+
+  boolean seesTopic(String topic) {
+    return visible.seesTopic(topic);
+  }
+
+  private ReadGroupsResponse withVisibleTopics(ReadGroupsResponse read) {
+    if (visible.seesAllTopics()) {
+      return read;
+    }
+    ReadGroupsResponse.Builder filtered = read.toBuilder();
+    for (GroupRecord.Builder group : filtered.getGroupsBuilderList()) {
+      List<PartitionRecord> partitions =
+          group.getPartitionsList().stream()
+              .filter(one -> seesTopic(one.getSource().getTopic()))
+              .toList();
+      group.clearPartitions().addAllPartitions(partitions);
+      for (MemberRecord.Builder member : group.getMembersBuilderList()) {
+        List<String> topics =
+            member.getJoin().getTopicsList().stream().filter(this::seesTopic).toList();
+        member.getJoinBuilder().clearTopics().addAllTopics(topics);
+      }
+    }
+    return filtered.build();
   }
 
   /** Refuses what cannot be a group's name. */
@@ -42,6 +72,7 @@ final class CheckedGroupCalls {
   CompletableFuture<ReadGroupsResponse> read(String group, @Nullable Deadline deadline) {
     return calls
         .read(group, deadline)
+        .thenApply(this::withVisibleTopics)
         .thenCompose(
             read ->
                 read.getGroupsCount() > 0
@@ -53,6 +84,7 @@ final class CheckedGroupCalls {
   CompletableFuture<GroupRecord> readOrNew(String group, @Nullable Deadline deadline) {
     return calls
         .read(group, deadline)
+        .thenApply(this::withVisibleTopics)
         .thenApply(
             read ->
                 read.getGroupsCount() > 0
@@ -64,13 +96,15 @@ final class CheckedGroupCalls {
   record Listing(NavigableMap<String, GroupRecord> groups, Map<String, LagSummary> lags) {}
 
   CompletableFuture<Listing> readAll(long topicId, @Nullable Deadline deadline) {
-    return calls.readAll(topicId, deadline).thenApply(CheckedGroupCalls::byName);
+    return calls.readAll(topicId, deadline).thenApply(this::byName);
   }
 
-  private static Listing byName(List<ReadGroupsResponse> all) {
+  private Listing byName(List<ReadGroupsResponse> all) {
     Listing listing = new Listing(new TreeMap<>(), new HashMap<>());
     for (ReadGroupsResponse one : all) {
-      one.getGroupsList().forEach(group -> listing.groups().put(group.getGroup(), group));
+      one.getGroupsList().stream()
+          .filter(group -> visible.seesGroup(group.getGroup()))
+          .forEach(group -> listing.groups().put(group.getGroup(), group));
       listing.lags().putAll(one.getLagsMap());
     }
     return listing;
@@ -92,16 +126,14 @@ final class CheckedGroupCalls {
             });
   }
 
-  /** Broker that coordinates a group; 0 if there is none at the moment. */
-  int coordinatorOf(String group) {
-    return calls.coordinatorOf(group);
-  }
-
   private <T> CompletableFuture<T> notFound(String group, @Nullable Deadline deadline) {
     return readAll(0, deadline)
         .handle(
             (all, thrown) -> {
-              String near = all == null ? null : NearNames.nearest(group, all.groups().keySet());
+              String near =
+                  all == null
+                      ? null
+                      : NearNames.nearest(group, all.groups().keySet(), visible::seesGroup);
               throw new BrokerException(notFound(group, near));
             });
   }

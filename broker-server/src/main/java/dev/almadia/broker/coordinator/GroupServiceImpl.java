@@ -59,10 +59,9 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
 
   private final BrokerContext broker;
   private final Function<Predicate<MetadataImage>, CompletableFuture<Void>> imageWaits;
-  private final CheckedGroupCalls groups;
+  private final GroupCalls calls;
+  private final OffsetLookup offsetLookup;
   private final GroupLags lags;
-  private final OffsetCommits commits;
-  private final OffsetResets resets;
 
   /**
    * The service.
@@ -76,10 +75,18 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
       OffsetLookup offsetLookup) {
     this.broker = broker;
     this.imageWaits = imageWaits;
-    this.groups = new CheckedGroupCalls(calls);
+    this.calls = calls;
+    this.offsetLookup = offsetLookup;
     this.lags = new GroupLags(offsetLookup);
-    this.commits = new OffsetCommits(broker, groups, offsetLookup);
-    this.resets = new OffsetResets(broker, groups, offsetLookup);
+  }
+
+  /** The groups as the current caller sees them. Must be called on the handler's thread. */
+  private CheckedGroupCalls groups() {
+    return new CheckedGroupCalls(calls, broker.access().visibleTo(CallContext.current().caller()));
+  }
+
+  private OffsetCommits commits() {
+    return new OffsetCommits(broker, groups(), offsetLookup);
   }
 
   @Override
@@ -93,6 +100,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
       throw refused("filter", request.getFilter(), "must be at most 200 characters");
     }
     CallContext call = CallContext.current();
+    CheckedGroupCalls groups = groups();
     CompletableFuture<Long> topicId =
         request.getTopic().isEmpty()
             ? CompletableFuture.completedFuture(0L)
@@ -119,7 +127,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
       if (page.getGroupsCount() == size) {
         return page.setNextPageToken(page.getGroups(size - 1).getGroup()).build();
       }
-      int coordinator = groups.coordinatorOf(group.getGroup());
+      int coordinator = calls.coordinatorOf(group.getGroup());
       GroupSummary summary = GroupDescriptions.summary(group, coordinator, broker.wallMillis());
       LagSummary lag = request.getIncludeLag() ? all.lags().get(group.getGroup()) : null;
       page.addGroups(lag == null ? summary : summary.toBuilder().setLag(lag).build());
@@ -134,7 +142,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
     Context call = Context.current();
     Answers.sendWhenDone(
         out,
-        groups
+        groups()
             .read(request.getGroup(), call.getDeadline())
             .thenCompose(read -> topicsKnown(read).thenApply(done -> read))
             .thenCompose(read -> described(read, request.getIncludeLag(), paging, call))
@@ -172,7 +180,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
     List<PartitionRecord> partitions = GroupDescriptions.partitionsOf(record, image);
     Group group =
         GroupDescriptions.group(record, partitions, read, broker.wallMillis()).toBuilder()
-            .setCoordinatorBrokerId(groups.coordinatorOf(record.getGroup()))
+            .setCoordinatorBrokerId(calls.coordinatorOf(record.getGroup()))
             .build();
     GroupPaging.Part part = paging.part(group);
     return includeLag
@@ -183,18 +191,19 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
   @Override
   public void commitOffsets(
       CommitOffsetsRequest request, StreamObserver<CommitOffsetsResponse> out) {
-    Answers.sendWhenDone(out, commits.commit(request, Context.current()));
+    Answers.sendWhenDone(out, commits().commit(request, Context.current()));
   }
 
   @Override
   public void getCommittedOffsets(
       GetCommittedOffsetsRequest request, StreamObserver<GetCommittedOffsetsResponse> out) {
-    Answers.sendWhenDone(out, commits.get(request, Context.current()));
+    Answers.sendWhenDone(out, commits().get(request, Context.current()));
   }
 
   @Override
   public void resetOffsets(ResetOffsetsRequest request, StreamObserver<ResetOffsetsResponse> out) {
-    Answers.sendWhenDone(out, resets.reset(request, Context.current()));
+    Answers.sendWhenDone(
+        out, new OffsetResets(broker, groups(), offsetLookup).reset(request, Context.current()));
   }
 
   @Override
@@ -254,6 +263,6 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
 
   private CompletableFuture<?> change(GroupCommand.Builder command) {
     CheckedGroupCalls.checkName("group", command.getGroup());
-    return groups.change(command.build(), Context.current().getDeadline());
+    return groups().change(command.build(), Context.current().getDeadline());
   }
 }

@@ -149,7 +149,7 @@ final class OffsetResets {
     List<TopicImage> matches =
         broker.image().topics().values().stream()
             // Internal topics fail the name check.
-            .filter(topic -> TopicNames.isValid(topic.name()))
+            .filter(topic -> TopicNames.isValid(topic.name()) && groups.seesTopic(topic.name()))
             .filter(topic -> NamePattern.matches(pattern, topic.name()))
             .toList();
     matches.forEach(topic -> found.put(topic.name(), topic));

@@ -11,6 +11,7 @@ import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Measurements;
 import dev.almadia.broker.routing.core.LeaderTable;
+import dev.almadia.broker.security.AccessControl;
 import dev.almadia.internal.v1.DiskRuns;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.raft.shard.GroupView;
@@ -118,6 +119,12 @@ public interface BrokerContext {
 
   /** A number from 0 to below {@code bound}. */
   int random(int bound);
+
+  /** Unpredictable bytes, for secrets. */
+  byte[] secureRandom(int bytes);
+
+  /** Decides what callers may do. */
+  AccessControl access();
 
   /**
    * Calls the listener after each change of the Raft group's view, to wake long polls. It runs on

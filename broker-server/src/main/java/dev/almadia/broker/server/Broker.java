@@ -234,9 +234,8 @@ public final class Broker {
     publicServer =
         servers.startPublic(
             network.listen(),
-            services.forClients(),
+            network.servesReflection() ? services.withReflection() : services.forClients(),
             health,
-            network.servesReflection(),
             grpcSecurity.publicPort(config.limits()));
     Endpoint httpListen = network.httpListen();
     if (httpListen != null) {

@@ -19,9 +19,11 @@ import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.partition.retention.RetentionLoop;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.security.tls.PeerIdentity;
+import dev.almadia.broker.server.gate.AccessGate;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -30,6 +32,7 @@ public final class BrokerServices implements AutoCloseable {
   private final DataServices data;
   private final ConsumeSessions consuming;
   private final CatchUpCheck catchUp;
+  private final AccessGate gate;
   private final List<ServerServiceDefinition> forClients;
   private final List<ServerServiceDefinition> forBrokers;
 
@@ -76,8 +79,9 @@ public final class BrokerServices implements AutoCloseable {
     for (BindableService service : running.links().services()) {
       internal.add(PeerIdentity.around(service));
     }
-    forClients = List.copyOf(open);
-    forBrokers = List.copyOf(internal);
+    gate = new AccessGate(running);
+    forClients = open.stream().map(gate::forClients).toList();
+    forBrokers = internal.stream().map(gate::forBrokers).toList();
   }
 
   private static ControlParts controlParts(BrokerConfig config, RunningBroker running) {
@@ -113,6 +117,13 @@ public final class BrokerServices implements AutoCloseable {
   /** The services of the public port. */
   public List<ServerServiceDefinition> forClients() {
     return forClients;
+  }
+
+  /** The services of the public port and gRPC's reflection. */
+  List<ServerServiceDefinition> withReflection() {
+    List<ServerServiceDefinition> all = new ArrayList<>(forClients);
+    all.add(gate.forClients(ProtoReflectionServiceV1.newInstance().bindService()));
+    return all;
   }
 
   /**

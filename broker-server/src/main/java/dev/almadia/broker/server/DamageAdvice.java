@@ -8,6 +8,7 @@ import dev.almadia.broker.security.tls.BrokerNames;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.security.tls.GrpcSecurity;
 import dev.almadia.broker.security.tls.PeerPolicy;
+import dev.almadia.broker.transport.grpc.ForwardedCallers;
 import dev.almadia.broker.transport.grpc.PeerChannels;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.Finding;
@@ -15,6 +16,8 @@ import dev.almadia.v1.GetClusterHealthRequest;
 import dev.almadia.v1.GetClusterHealthResponse;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -60,6 +63,10 @@ final class DamageAdvice {
         new GrpcSecurity(tls, () -> policy, new SimpleMeterRegistry()).toBrokers();
     List<ManagedChannel> channels =
         others.stream().map(address -> PeerChannels.open(address, credentials)).toList();
+    Metadata headers = new Metadata();
+    if (tls.isEnabled()) {
+      headers.put(ForwardedCallers.HEADER, ForwardedCallers.SYSTEM);
+    }
     try {
       List<ListenableFuture<GetClusterHealthResponse>> answers = new ArrayList<>();
       for (ManagedChannel channel : channels) {
@@ -67,6 +74,7 @@ final class DamageAdvice {
             ClusterServiceGrpc.newFutureStub(channel)
                 .withDeadlineAfter(ASK_SECONDS, TimeUnit.SECONDS)
                 .withWaitForReady()
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .getClusterHealth(GetClusterHealthRequest.getDefaultInstance()));
       }
       return fromAnswers(answers);

@@ -25,6 +25,9 @@ public interface Platform extends AutoCloseable {
   /** Clocks and random numbers; any thread. */
   ShardEnvironment environment();
 
+  /** Unpredictable bytes, for secrets; any thread. */
+  byte[] secureRandom(int bytes);
+
   /** The same monotonic clock, for deadlines of calls. */
   Deadline.Ticker ticker();
 

@@ -27,6 +27,7 @@ import dev.almadia.broker.routing.LeaderCache;
 import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.broker.routing.ViewHub;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.SecurityRuntime;
 import dev.almadia.broker.security.audit.AuditLog;
 import dev.almadia.broker.security.auth.Authenticator;
@@ -103,6 +104,8 @@ public final class RunningBroker implements BrokerContext {
   private final Authenticator authenticator;
   private final AuditLog audit;
   private final Quotas quotas;
+  private final AccessControl access;
+  private final Forwarder forwarder;
   // Set once each by stop, in this order; read by all calls.
   private volatile boolean shuttingDown;
   private volatile boolean stopping;
@@ -152,6 +155,8 @@ public final class RunningBroker implements BrokerContext {
     authenticator = new Authenticator(config.security().jwt(), () -> image().access(), runtime);
     audit = new AuditLog(runtime);
     quotas = new Quotas(this::quotaOf, runtime);
+    access = newAccessControl();
+    forwarder = peers.forwarder().withCallers(access);
     metadata.addListener(partitions);
     metadata.addListener(new MetadataObserver());
     metadata.addListener(new CatchUpThrottle(node, config.limits().catchUpBytesPerSecond()));
@@ -165,6 +170,19 @@ public final class RunningBroker implements BrokerContext {
     BrokerMeters.register(meters, node, hub, disk);
     BrokerMeters.register(meters, machines);
     Metric.LEADER_CHANGES.read(meters, leaders, LeaderCache::changeCount);
+  }
+
+  private AccessControl newAccessControl() {
+    return new AccessControl(
+        config.brokerId(),
+        config.security(),
+        new AccessControl.State(
+            metadata::image,
+            securityState::mode,
+            securityState::isCurrent,
+            platform.tls()::acceptedCas),
+        authenticator,
+        audit);
   }
 
   private RaftNodeServices nodeServices(BiConsumer<String, Throwable> onFatal) {
@@ -341,7 +359,7 @@ public final class RunningBroker implements BrokerContext {
 
   /** Forwards calls to other brokers. */
   public Forwarder forwarder() {
-    return peers.forwarder();
+    return forwarder;
   }
 
   /** Lets calls wait for the local metadata. */
@@ -481,6 +499,16 @@ public final class RunningBroker implements BrokerContext {
   @Override
   public Deadline.Ticker ticker() {
     return platform.ticker();
+  }
+
+  @Override
+  public AccessControl access() {
+    return access;
+  }
+
+  @Override
+  public byte[] secureRandom(int bytes) {
+    return platform.secureRandom(bytes);
   }
 
   @Override

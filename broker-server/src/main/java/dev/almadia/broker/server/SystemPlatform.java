@@ -16,6 +16,7 @@ import dev.almadia.raft.shard.Waker;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -24,6 +25,8 @@ import java.util.function.BiConsumer;
 
 /** The real machine: system clocks, threads and sockets. Any thread. */
 public final class SystemPlatform implements Platform {
+  private static final SecureRandom SECRETS = new SecureRandom();
+
   private final SystemEnvironment environment = new SystemEnvironment();
   private final MeterRegistry meters;
   private final GrpcSecurity security;
@@ -51,6 +54,13 @@ public final class SystemPlatform implements Platform {
   @Override
   public ShardEnvironment environment() {
     return environment;
+  }
+
+  @Override
+  public byte[] secureRandom(int bytes) {
+    byte[] secret = new byte[bytes];
+    SECRETS.nextBytes(secret);
+    return secret;
   }
 
   @Override

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** What a reader gets that is slower than what happens. */
 class ClusterWatcherTest {
   private final Reader reader = new Reader();
-  private final ClusterWatcher watcher = new ClusterWatcher(reader);
+  private final ClusterWatcher watcher = new ClusterWatcher(reader, event -> true);
 
   @Test
   void aSlowReaderIsToldHowMuchWasLeftOut() {

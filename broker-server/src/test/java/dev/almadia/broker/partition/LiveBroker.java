@@ -16,6 +16,8 @@ import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.TestAccess;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -73,6 +75,8 @@ import org.jspecify.annotations.Nullable;
  * handed out, and batches are passed from node to node.
  */
 final class LiveBroker implements BrokerContext {
+  private final AccessControl access = new TestAccess().control;
+
   private static final RaftTimings TIMINGS = new RaftTimings(20, 75, 5);
 
   private final LiveCluster cluster;
@@ -136,6 +140,16 @@ final class LiveBroker implements BrokerContext {
                 new Endpoint("127.0.0.1", 0),
                 services.definitions(this::consume),
                 InsecureServerCredentials.create());
+  }
+
+  @Override
+  public AccessControl access() {
+    return access;
+  }
+
+  @Override
+  public byte[] secureRandom(int bytes) {
+    throw new UnsupportedOperationException("there are no secrets here");
   }
 
   private StreamObserver<ConsumeRequest> consume(

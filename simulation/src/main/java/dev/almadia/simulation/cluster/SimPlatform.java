@@ -77,6 +77,15 @@ final class SimPlatform implements Platform {
   }
 
   @Override
+  public byte[] secureRandom(int bytes) {
+    byte[] secret = new byte[bytes];
+    for (int i = 0; i < bytes; i++) {
+      secret[i] = (byte) ground.process().random().below(1 << Byte.SIZE);
+    }
+    return secret;
+  }
+
+  @Override
   public Deadline.Ticker ticker() {
     return ticker;
   }

@@ -98,6 +98,11 @@ public final class SecurityState {
         : SecurityMode.SECURITY_MODE_OFF;
   }
 
+  /** Whether the metadata is replayed and has reached the directory's copy. */
+  public boolean isCurrent() {
+    return current() != null;
+  }
+
   /** Whether the effective mode is enforced. */
   public boolean isEnforced() {
     return mode() == SecurityMode.SECURITY_MODE_ENFORCED;

@@ -81,7 +81,7 @@ final class AssignmentPlan {
         (subscription, those) -> {
           int number = readersBySubscription.size();
           readersBySubscription.add(those);
-          subscription.among(image.topics()).forEach(topic -> addTopic(topic, number));
+          subscription.among(image).forEach(topic -> addTopic(topic, number));
         });
     dropTopicsOverLimit();
   }

@@ -63,7 +63,10 @@ public final class GroupReconciler {
   /** The topics at the last turn. */
   private Map<String, TopicImage> topics = Map.of();
 
-  /** Raised whenever topics or partitions change; 0 before the first turn. */
+  /** The revision of the rights at the last turn. They limit what a pattern matches. */
+  private long accessRevision;
+
+  /** Raised whenever rights, topics or partitions change; 0 before the first turn. */
   private long topicsVersion;
 
   /**
@@ -98,11 +101,14 @@ public final class GroupReconciler {
    * groups after the topics changed.
    */
   public List<GroupCommand> turn(GroupMachine machine, MetadataImage image, Now now) {
-    if (topicsVersion == 0 || topicsChanged(image.topics())) {
+    if (topicsVersion == 0
+        || accessRevision != image.access().revision()
+        || topicsChanged(image.topics())) {
       topicsVersion++;
       machine.groups().forEach(group -> changed.add(group.name()));
     }
     topics = image.topics();
+    accessRevision = image.access().revision();
     while (!dues.isEmpty() && dues.first().atMs() <= now.monotonicMs()) {
       changed.add(dues.first().group());
       dues.remove(dues.first());

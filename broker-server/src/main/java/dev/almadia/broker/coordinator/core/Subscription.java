@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.topics.NamePattern;
 import dev.almadia.internal.v1.JoinGroup;
+import dev.almadia.v1.Permission;
+import dev.almadia.v1.SecurityMode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,14 +20,19 @@ import java.util.TreeSet;
  *
  * @param topics names; must not be modified
  * @param glob pattern, empty for none: * matches any characters, ? matches one
+ * @param principals if there are any, the pattern matches only topics that one of them may read
  */
-record Subscription(SortedSet<String> topics, String glob) {
+record Subscription(SortedSet<String> topics, String glob, List<String> principals) {
   static Subscription of(JoinGroup join) {
-    return new Subscription(new TreeSet<>(join.getTopicsList()), join.getTopicGlob());
+    return new Subscription(
+        new TreeSet<>(join.getTopicsList()),
+        join.getTopicGlob(),
+        List.copyOf(join.getPrincipalsList()));
   }
 
   /** Those of the topics that it reads. */
-  List<TopicImage> among(Map<String, TopicImage> all) {
+  List<TopicImage> among(MetadataImage image) {
+    Map<String, TopicImage> all = image.topics();
     List<TopicImage> read = new ArrayList<>();
     if (glob.isEmpty()) {
       for (String name : topics) {
@@ -36,11 +45,22 @@ record Subscription(SortedSet<String> topics, String glob) {
     }
     for (TopicImage topic : all.values()) {
       if (!isInternal(topic.name())
-          && (topics.contains(topic.name()) || NamePattern.matches(glob, topic.name()))) {
+          && (topics.contains(topic.name()) || NamePattern.matches(glob, topic.name()))
+          && mayRead(image.access(), topic.name())) {
         read.add(topic);
       }
     }
     return read;
+  }
+
+  private boolean mayRead(AccessImage access, String topic) {
+    return principals.isEmpty()
+        || access.mode() != SecurityMode.SECURITY_MODE_ENFORCED
+        || principals.stream()
+            .anyMatch(
+                principal ->
+                    access.bindingThatAllows(principal, Permission.PERMISSION_TOPIC_READ, topic)
+                        != null);
   }
 
   private static boolean isInternal(String topic) {

@@ -220,6 +220,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
             .setGroup(named.getGroup())
             .setJoin(
                 MemberOptions.join(named)
+                    .addAllPrincipals(context.patternPrincipals())
                     .setBrokerId(broker.brokerId())
                     .setMetadataRevision(broker.image().revision()))
             .build();

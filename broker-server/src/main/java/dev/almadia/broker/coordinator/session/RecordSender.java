@@ -168,7 +168,7 @@ final class RecordSender {
     if (!partition.wantsRecords()) {
       return;
     }
-    if (!mayRead()) {
+    if (!mayRead() || !context.mayRead(partition.source().getTopic())) {
       waiting.add(partition);
       return;
     }
@@ -296,6 +296,11 @@ final class RecordSender {
     }
     if (!partition.maySend()) {
       dropBuffer(partition);
+      return;
+    }
+    if (!context.mayRead(partition.source().getTopic())) {
+      dropBuffer(partition);
+      waiting.add(partition);
       return;
     }
     BufferedBatches.Piece piece = take(partition, buffered);

@@ -2,12 +2,18 @@
 package dev.almadia.broker.coordinator.session;
 
 import dev.almadia.broker.coordinator.transaction.DecisionCalls;
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.DeliveryMode;
+import dev.almadia.v1.Permission;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The objects that the parts of one session share.
@@ -34,5 +40,28 @@ record SessionContext(
   /** Whether each commit is a transaction. */
   boolean isExactlyOnce() {
     return options.getDelivery() == DeliveryMode.DELIVERY_MODE_EXACTLY_ONCE;
+  }
+
+  /**
+   * Whether the member may read an assigned topic. The access gate checks named topics. A pattern's
+   * topics stay assigned for a moment after a revocation.
+   */
+  boolean mayRead(String topic) {
+    return options.getTopicGlob().isEmpty()
+        || broker.access().allows(call.caller(), Permission.PERMISSION_TOPIC_READ, topic);
+  }
+
+  /**
+   * The principals whose rights limit the member's pattern at the coordinator; empty for no limit.
+   */
+  List<String> patternPrincipals() {
+    Caller caller = call.caller();
+    if (options.getTopicGlob().isEmpty()
+        || caller.principal().isEmpty()
+        || broker.access().isListedAdmin(caller)
+        || !Features.isUsed(Feature.SECURITY, broker.image())) {
+      return List.of();
+    }
+    return Stream.concat(Stream.of(caller.principal()), caller.groups().stream()).toList();
   }
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.transaction;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
-import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.DecideResponse;
 import dev.almadia.internal.v1.TransactionCommit;
@@ -37,10 +38,10 @@ interface DecidingLog {
   /** A handle like this one with a new id, whose timeout runs from this time of the log. */
   static TransactionHandle newHandle(
       BrokerContext broker, long log, TransactionHandle like, long nowMs) {
-    int halfBits = TransactionId.RANDOM_BITS / 2;
-    long random = ((long) broker.random(1 << halfBits) << halfBits) | broker.random(1 << halfBits);
+    ByteString secret = ByteString.copyFrom(broker.secureRandom(Handles.SECRET_BYTES));
     return like.toBuilder()
-        .setId(TransactionId.of(nowMs + like.getTimeoutMs(), log, random).toString())
+        .setSecret(secret)
+        .setId(Handles.idOf(nowMs + like.getTimeoutMs(), log, secret).toString())
         .build();
   }
 

@@ -26,6 +26,7 @@ public final class TransactionServices {
   private final TransactionHandler handler;
   private final AtomicProduceHandler atomic;
   private final TransactionQueries queries;
+  private final TransactionAccess checked;
 
   /** Starts to deliver decisions and to drop abandoned records. */
   public TransactionServices(
@@ -43,6 +44,7 @@ public final class TransactionServices {
     handler = new TransactionHandler(broker, calls, data.offsetLookup());
     atomic = new AtomicProduceHandler(data.produceHandler(), handler);
     queries = new TransactionQueries(leaders, partitions, coordinators, calls);
+    checked = new TransactionAccess(broker.access(), queries, handler);
     StagedSweeper sweeper = new StagedSweeper(broker, partitions, calls);
     sweeper.start();
     Metric.TRANSACTION_UNDELIVERED.read(
@@ -78,10 +80,10 @@ public final class TransactionServices {
         .addMethod(
             TransactionServiceGrpc.getCommitTransactionMethod(), Answers.unary(handler::commit))
         .addMethod(
-            TransactionServiceGrpc.getAbortTransactionMethod(), Answers.unary(handler::abort))
+            TransactionServiceGrpc.getAbortTransactionMethod(), Answers.unary(checked::abort))
         .addMethod(DataMethods.PRODUCE_ATOMIC, Answers.unary(atomic::produce))
-        .addMethod(TransactionServiceGrpc.getGetTransactionMethod(), Answers.unary(queries::get))
-        .addMethod(TransactionServiceGrpc.getListTransactionsMethod(), Answers.unary(queries::list))
+        .addMethod(TransactionServiceGrpc.getGetTransactionMethod(), Answers.unary(checked::get))
+        .addMethod(TransactionServiceGrpc.getListTransactionsMethod(), Answers.unary(checked::list))
         .build();
   }
 

@@ -2,6 +2,7 @@
 package dev.almadia.broker.transport.grpc;
 
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.transport.core.Hop;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -99,6 +100,18 @@ public record CallContext(
         Hop.PROXY, false, requestedBy, clientBytesMax, 0, connection, caller, context);
   }
 
+  /** The gRPC context in which the handlers of this call see its authenticated caller. */
+  public Context contextWith(Caller known) {
+    String shown =
+        hop == Hop.FORWARDED || known.principal().isEmpty()
+            ? requestedBy
+            : shorten(SafeText.of(known.principal()) + ", " + requestedBy);
+    return context.withValue(
+        KEY,
+        new CallContext(
+            hop, isChecksummed, shown, clientBytesMax, topicId, connection, known, Context.ROOT));
+  }
+
   /** The call's deadline, null if it has none. */
   public @Nullable Deadline deadline() {
     return context.getDeadline();
@@ -123,6 +136,7 @@ public record CallContext(
         headers.discardAll(Forwarder.FORWARDED);
         headers.discardAll(Forwarder.REQUESTED_BY);
         headers.discardAll(Forwarder.TOPIC_ID);
+        headers.discardAll(ForwardedCallers.HEADER);
       }
       SocketAddress address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
       boolean isForwarded = headers.containsKey(Forwarder.FORWARDED);
@@ -152,7 +166,10 @@ public record CallContext(
         address instanceof InetSocketAddress inet && inet.getAddress() != null
             ? "from " + inet.getAddress().getHostAddress()
             : "";
-    String text = (name.replaceAll("\\p{Cntrl}", " ") + " " + from).strip();
+    return shorten((name.replaceAll("\\p{Cntrl}", " ") + " " + from).strip());
+  }
+
+  private static String shorten(String text) {
     return text.substring(0, Math.min(text.length(), REQUESTED_BY_CHARS_MAX));
   }
 

@@ -4,6 +4,7 @@ package dev.almadia.broker.transport.grpc;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.security.AccessControl;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -84,11 +85,12 @@ public final class Forwarder {
   }
 
   private final int self;
+  private final @Nullable AccessControl access;
   private final Deadline.Ticker ticker;
   private final IntFunction<@Nullable ManagedChannel> channels;
 
   /**
-   * A forwarder.
+   * A forwarder that names no callers, for internal methods.
    *
    * @param self this broker's id
    * @param ticker the broker's clock
@@ -96,9 +98,23 @@ public final class Forwarder {
    */
   public Forwarder(
       int self, Deadline.Ticker ticker, IntFunction<@Nullable ManagedChannel> channels) {
+    this(self, ticker, channels, null);
+  }
+
+  private Forwarder(
+      int self,
+      Deadline.Ticker ticker,
+      IntFunction<@Nullable ManagedChannel> channels,
+      @Nullable AccessControl access) {
+    this.access = access;
     this.self = self;
     this.ticker = ticker;
     this.channels = channels;
+  }
+
+  /** A forwarder that also names the callers of public methods. */
+  public Forwarder withCallers(AccessControl control) {
+    return new Forwarder(self, ticker, channels, control);
   }
 
   /**
@@ -204,6 +220,12 @@ public final class Forwarder {
       }
       if (to.topicId() != 0) {
         headers.put(TOPIC_ID, Long.toString(to.topicId()));
+      }
+      Caller caller = to.caller();
+      if (access != null && caller != null && isPublic(method) && access.isForwarded(caller)) {
+        headers.put(
+            ForwardedCallers.HEADER,
+            ForwardedCallers.encode(caller, access.revision(), access.isListedAdmin(caller)));
       }
       return headers;
     }

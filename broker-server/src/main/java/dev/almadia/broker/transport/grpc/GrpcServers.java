@@ -15,7 +15,6 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
-import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.ChannelOption;
 import java.io.IOException;
@@ -44,6 +43,10 @@ public final class GrpcServers {
   private static final String PUBLIC = "public";
   private static final String HTTP = "http";
   private static final int METADATA_BYTES_MAX = 8 << 10;
+
+  /** A forwarded call lists the groups of its caller's JWT, each with a prefix. */
+  private static final int PEER_METADATA_BYTES_MAX = 32 << 10;
+
   private static final int CLIENT_WINDOW_BYTES = 1 << 20;
   private static final int PEER_WINDOW_BYTES = 4 << 20;
   private static final int BACKLOG = 1024;
@@ -107,7 +110,6 @@ public final class GrpcServers {
       Endpoint endpoint,
       List<ServerServiceDefinition> services,
       HealthService health,
-      boolean servesReflection,
       ServerCredentials credentials)
       throws StartupException {
     NettyServerBuilder builder =
@@ -122,9 +124,7 @@ public final class GrpcServers {
             .maxRstFramesPerWindow(RESETS_MAX, RESETS_WINDOW_SECONDS)
             .addService(health.definition())
             .fallbackHandlerRegistry(new UnknownMethods());
-    if (servesReflection) {
-      builder.addService(ProtoReflectionServiceV1.newInstance());
-    }
+
     interceptors(false).forEach(builder::intercept);
     services.forEach(
         service -> builder.addService(LateParsing.of(service, PUBLIC_MESSAGE_BYTES_MAX)));
@@ -142,6 +142,7 @@ public final class GrpcServers {
     NettyServerBuilder builder =
         builder(endpoint, credentials)
             .flowControlWindow(PEER_WINDOW_BYTES)
+            .maxInboundMetadataSize(PEER_METADATA_BYTES_MAX)
             .maxInboundMessageSize(INTERNAL_MESSAGE_BYTES_MAX)
             .maxConcurrentCallsPerConnection(PEER_CALLS_MAX)
             .maxConnectionIdle(PEER_IDLE_MINUTES, TimeUnit.MINUTES)

@@ -88,6 +88,7 @@ final class MessageChecksum {
 
   /** The checksum for a call's requests. */
   static MessageChecksum ofRequests(String method, Metadata headers) {
+    String caller = headers.get(ForwardedCallers.HEADER);
     return new MessageChecksum(
         "request\n"
             + method
@@ -99,7 +100,8 @@ final class MessageChecksum {
             + headers.get(Forwarder.TOPIC_ID)
             + '\n'
             + headers.get(Forwarder.REQUESTED_BY)
-            + '\n');
+            + '\n'
+            + (caller == null ? "" : caller));
   }
 
   /** The checksum for a call's responses. */

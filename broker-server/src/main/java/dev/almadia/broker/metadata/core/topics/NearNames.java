@@ -2,6 +2,7 @@
 package dev.almadia.broker.metadata.core.topics;
 
 import java.util.Locale;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Suggests the closest existing name for a mistyped one. */
@@ -14,8 +15,9 @@ public final class NearNames {
 
   private NearNames() {}
 
-  /** The nearest of the candidates, the first of equals; null if none is near. */
-  public static @Nullable String nearest(String name, Iterable<String> candidates) {
+  /** The nearest of the visible candidates, the first of equals; null if none is near. */
+  public static @Nullable String nearest(
+      String name, Iterable<String> candidates, Predicate<String> isVisible) {
     String wanted = name.toLowerCase(Locale.ROOT);
     int limit = Math.min(DISTANCE_MAX, Math.max(1, wanted.length() / 3));
     String best = null;
@@ -25,7 +27,7 @@ public final class NearNames {
         break;
       }
       int distance = distance(wanted, candidate.toLowerCase(Locale.ROOT), limit);
-      if (distance <= limit) {
+      if (distance <= limit && isVisible.test(candidate)) {
         best = candidate;
         limit = distance - 1;
       }

@@ -9,6 +9,8 @@ import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.SecurityMode;
+import java.util.function.Predicate;
 
 /** Names of topics, and the errors about them. */
 public final class TopicNames {
@@ -60,11 +62,24 @@ public final class TopicNames {
         || c == '-';
   }
 
-  /** No topic of this name, with a near name if there is one. */
+  /**
+   * No topic of this name. It suggests a near name unless security is enforced, because the caller
+   * is unknown here.
+   */
   public static BrokerError notFound(MetadataImage image, String name) {
+    return image.access().mode() == SecurityMode.SECURITY_MODE_ENFORCED
+        ? TopicErrors.notFound(name)
+        : notFound(image, name, topic -> true);
+  }
+
+  /** No topic of this name, with a near name among the visible ones if there is one. */
+  public static BrokerError notFound(
+      MetadataImage image, String name, Predicate<String> isVisible) {
     String shown = SafeText.of(name);
     String near =
-        name.length() > CHARS_MAX ? null : NearNames.nearest(name, image.topics().keySet());
+        name.length() > CHARS_MAX
+            ? null
+            : NearNames.nearest(name, image.topics().keySet(), isVisible);
     if (near == null) {
       return TopicErrors.notFound(name);
     }

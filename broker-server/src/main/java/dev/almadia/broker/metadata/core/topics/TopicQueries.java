@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.function.Predicate;
 
 /**
  * Looks up and lists topics and partitions. A page token names the last item returned, so topics
@@ -47,7 +48,8 @@ public final class TopicQueries {
   }
 
   /** Topics by name. The token is the name of the last topic of the page before. */
-  public static Decision<Page<TopicImage>> list(MetadataImage image, ListTopicsRequest request) {
+  public static Decision<Page<TopicImage>> list(
+      MetadataImage image, ListTopicsRequest request, Predicate<String> isVisible) {
     Decision<Ok> sizeCheck = PageRules.check(request.getPageSize());
     if (sizeCheck.isRefused()) {
       return Decision.refuse(sizeCheck.error());
@@ -63,7 +65,9 @@ public final class TopicQueries {
     int size = pageSize(request.getPageSize());
     List<TopicImage> items = new ArrayList<>();
     for (TopicImage topic : image.topics().tailMap(token, false).values()) {
-      if (TopicNames.isInternal(topic.name()) || !topic.name().contains(request.getFilter())) {
+      if (TopicNames.isInternal(topic.name())
+          || !topic.name().contains(request.getFilter())
+          || !isVisible.test(topic.name())) {
         continue;
       }
       if (items.size() == size) {
@@ -79,7 +83,7 @@ public final class TopicQueries {
    * before, with a slash between.
    */
   public static Decision<Page<PartitionOfTopic>> listPartitions(
-      MetadataImage image, ListPartitionsRequest request) {
+      MetadataImage image, ListPartitionsRequest request, Predicate<String> isVisible) {
     Decision<Ok> sizeCheck = PageRules.check(request.getPageSize());
     if (sizeCheck.isRefused()) {
       return Decision.refuse(sizeCheck.error());
@@ -97,13 +101,16 @@ public final class TopicQueries {
       }
       topics = List.of(one.value());
     }
-    return Decision.accept(page(topics, after, pageSize(request.getPageSize())));
+    return Decision.accept(page(topics, after, pageSize(request.getPageSize()), isVisible));
   }
 
   private static Page<PartitionOfTopic> page(
-      Collection<TopicImage> topics, PartitionPlace after, int size) {
+      Collection<TopicImage> topics, PartitionPlace after, int size, Predicate<String> isVisible) {
     List<PartitionOfTopic> items = new ArrayList<>();
     for (TopicImage topic : topics) {
+      if (!isVisible.test(topic.name())) {
+        continue;
+      }
       int from = topic.name().equals(after.topic()) ? after.partition() + 1 : 0;
       List<PartitionImage> partitions = topic.partitions();
       for (int number = from; number < partitions.size(); number++) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.transaction;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.core.Decision;
@@ -11,10 +12,34 @@ import java.nio.ByteBuffer;
 
 /** The handle of a transaction as clients hold it: the serialized message and its CRC32C. */
 public final class Handles {
-  /** No handle is longer: it has an id, one name and two numbers. */
+  /** No handle is longer: it has an id, a secret, one name and two numbers. */
   public static final int BYTES_MAX = 300;
 
+  /** Length of a handle's secret. */
+  public static final int SECRET_BYTES = 12;
+
   private Handles() {}
+
+  /** The id of the transaction with this secret. Its random bits are taken from a SHA-256. */
+  public static TransactionId idOf(long deadlineMs, long log, ByteString secret) {
+    long hash =
+        Hashing.sha256()
+            .newHasher()
+            .putLong(deadlineMs)
+            .putLong(log)
+            .putBytes(secret.toByteArray())
+            .hash()
+            .asLong();
+    return TransactionId.of(deadlineMs, log, hash >>> (Long.SIZE - TransactionId.RANDOM_BITS));
+  }
+
+  /** Refuses a handle that was made up for the id of somebody else's transaction. */
+  public static Decision<Decision.Ok> checkSecret(TransactionHandle handle) {
+    TransactionId id = TransactionId.of(handle.getId());
+    return id.equals(idOf(id.deadlineMs(), id.log(), handle.getSecret()))
+        ? Decision.ok()
+        : Decision.refuse(invalid(encode(handle)).error());
+  }
 
   /** The bytes for a client. */
   public static ByteString encode(TransactionHandle handle) {

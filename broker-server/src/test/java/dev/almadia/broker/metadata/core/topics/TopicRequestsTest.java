@@ -225,7 +225,8 @@ class TopicRequestsTest {
                       .setPageSize(5)
                       .setPageToken(token)
                       .setFilter("t")
-                      .build()));
+                      .build(),
+                  name -> true));
       page.items().forEach(topic -> topics.add(topic.name()));
       token = page.nextPageToken();
     } while (!token.isEmpty());
@@ -237,7 +238,8 @@ class TopicRequestsTest {
           value(
               TopicQueries.listPartitions(
                   many,
-                  ListPartitionsRequest.newBuilder().setPageSize(7).setPageToken(token).build()));
+                  ListPartitionsRequest.newBuilder().setPageSize(7).setPageToken(token).build(),
+                  name -> true));
       page.items().forEach(placed -> groups.add(placed.partition().groupId()));
       token = page.nextPageToken();
     } while (!token.isEmpty());
@@ -252,7 +254,9 @@ class TopicRequestsTest {
     assertThat(
             error(
                 TopicQueries.listPartitions(
-                    image, ListPartitionsRequest.newBuilder().setPageToken(token).build())))
+                    image,
+                    ListPartitionsRequest.newBuilder().setPageToken(token).build(),
+                    name -> true)))
         .isNotNull();
   }
 
@@ -262,7 +266,9 @@ class TopicRequestsTest {
       assertThat(
               error(
                   TopicQueries.list(
-                      image, ListTopicsRequest.newBuilder().setPageSize(size).build())))
+                      image,
+                      ListTopicsRequest.newBuilder().setPageSize(size).build(),
+                      name -> true)))
           .isNotNull();
     }
   }

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.transaction;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.AccessRefusals;
+import dev.almadia.broker.security.Visibility;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.v1.AbortTransactionRequest;
+import dev.almadia.v1.AbortTransactionResponse;
+import dev.almadia.v1.GetTransactionRequest;
+import dev.almadia.v1.GetTransactionResponse;
+import dev.almadia.v1.ListTransactionsRequest;
+import dev.almadia.v1.ListTransactionsResponse;
+import dev.almadia.v1.Permission;
+import dev.almadia.v1.TransactionInfo;
+import dev.almadia.v1.TransactionServiceGrpc;
+import dev.almadia.v1.TransactionState;
+import java.net.SocketAddress;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Applies the caller's rights to transactions that a request does not name by their handle. An id
+ * names no topic, so the access gate cannot do that. Any thread; nothing blocks.
+ */
+record TransactionAccess(
+    AccessControl access, TransactionQueries queries, TransactionHandler handler) {
+  CompletableFuture<GetTransactionResponse> get(GetTransactionRequest request, CallContext call) {
+    return queries
+        .get(request, call)
+        .thenApply(
+            found ->
+                found.toBuilder().setTransaction(redact(found.getTransaction(), call)).build());
+  }
+
+  /** Lists the transactions of which the caller sees a name. A short page need not be the last. */
+  CompletableFuture<ListTransactionsResponse> list(
+      ListTransactionsRequest request, CallContext call) {
+    boolean seesAll = access.visibleTo(call.caller()).seesAllTopics();
+    return queries
+        .list(request, call)
+        .thenApply(
+            page ->
+                page.toBuilder()
+                    .clearTransactions()
+                    .addAllTransactions(
+                        page.getTransactionsList().stream()
+                            .map(info -> redact(info, call))
+                            .filter(info -> seesAll || hasNames(info))
+                            .toList())
+                    .build());
+  }
+
+  private static boolean hasNames(TransactionInfo info) {
+    return info.getStagedCount() + info.getPendingCount() > 0
+        || !info.getGroup().isEmpty()
+        || !info.getProducerId().isEmpty();
+  }
+
+  private TransactionInfo redact(TransactionInfo info, CallContext call) {
+    Visibility visible = access.visibleTo(call.caller());
+    TransactionInfo.Builder shown = info.toBuilder().clearStaged().clearPending();
+    info.getStagedList().stream()
+        .filter(staged -> visible.seesTopic(staged.getSource().getTopic()))
+        .forEach(shown::addStaged);
+    info.getPendingList().stream()
+        .filter(pending -> visible.seesTopic(pending.getTopic()))
+        .forEach(shown::addPending);
+    if (!visible.seesGroup(info.getGroup())) {
+      shown.clearGroup();
+    }
+    if (!visible.seesProducer(info.getProducerId())) {
+      shown.clearProducerId().clearProducerEpoch();
+    }
+    return shown.build();
+  }
+
+  /**
+   * Without the handle, the caller must manage the transaction's producer, its group, or all of its
+   * topics.
+   */
+  CompletableFuture<AbortTransactionResponse> abort(
+      AbortTransactionRequest request, CallContext call) {
+    Caller caller = call.caller();
+    if (!request.getTransaction().isEmpty()
+        || access.isOff()
+        || access.holds(caller, Permission.PERMISSION_TOPIC_MANAGE, "")) {
+      return handler.abort(request, call);
+    }
+    String id = request.getTransactionId();
+    return queries
+        .get(GetTransactionRequest.newBuilder().setTransactionId(id).build(), call)
+        .thenCompose(
+            found -> {
+              if (!mayAbort(caller, found)) {
+                BrokerError denied =
+                    AccessRefusals.denied(
+                        caller, Permission.PERMISSION_PRODUCER_MANAGE, "transactions/" + id);
+                var origin =
+                    new AccessControl.Origin(
+                        call.connection() instanceof SocketAddress address ? address : null,
+                        TransactionServiceGrpc.getAbortTransactionMethod().getFullMethodName());
+                access.enforce(Decision.refuse(denied), caller, origin).require();
+              }
+              return handler.abort(request, call);
+            });
+  }
+
+  private boolean mayAbort(Caller caller, GetTransactionResponse found) {
+    TransactionInfo info = found.getTransaction();
+    if (info.getStagedCount() == 0) {
+      // Its names are unknown. A repeated abort passes, because it changes nothing.
+      return info.getState() != TransactionState.TRANSACTION_STATE_OPEN;
+    }
+    return manages(caller, Permission.PERMISSION_PRODUCER_MANAGE, info.getProducerId())
+        || manages(caller, Permission.PERMISSION_GROUP_MANAGE, info.getGroup())
+        || (found.getUnreachableBrokerIdsCount() == 0
+            && info.getStagedList().stream()
+                .allMatch(
+                    staged ->
+                        manages(
+                            caller,
+                            Permission.PERMISSION_TOPIC_MANAGE,
+                            staged.getSource().getTopic())));
+  }
+
+  private boolean manages(Caller caller, Permission permission, String name) {
+    return !name.isEmpty() && access.holds(caller, permission, name);
+  }
+}

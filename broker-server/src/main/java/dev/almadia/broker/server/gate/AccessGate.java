@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.server.gate;
+
+import com.google.protobuf.Message;
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.tls.CertificateNames;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.DataMethods;
+import dev.almadia.broker.transport.grpc.ForwardedCallers;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Deadline;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Wraps services, so that each call is authenticated and checked against its {@link AccessRule}.
+ * Any thread; nothing blocks.
+ *
+ * <p>A client without valid credentials is refused at its headers, before a body is read. Calls are
+ * wrapped in every mode, because the mode may change while they are open.
+ *
+ * <p>The internal port serves brokers only; that is the whole rule of almadia.internal.v1. A
+ * forwarded public call names its caller. It is checked again, unless the forwarding broker knows
+ * newer rights. So a grant or a change of mode fails no call while it spreads.
+ *
+ * <p>Only gRPC's health service is not wrapped: probes have no credentials.
+ */
+public final class AccessGate {
+  /**
+   * Replaces TLS for a transport inside this process. A call with this attribute counts as
+   * encrypted, and the value as the caller of its client certificate.
+   */
+  public static final Attributes.Key<Caller> CERTIFICATE_CALLER =
+      Attributes.Key.create("almadia-certificate-caller");
+
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+  private static final String INTERNAL_API = "almadia.internal.v1.";
+  private static final long TICK_MS = 200;
+
+  /** The calls that a stream forwards. */
+  private static final Set<String> STREAM_CALLS =
+      Set.of(
+          DataMethods.PRODUCE.getFullMethodName(),
+          DataMethods.FETCH.getFullMethodName(),
+          DataMethods.RESOLVE.getFullMethodName());
+
+  private final BrokerContext broker;
+  private final AccessControl access;
+  private final Queue<GuardedStream<?, ?>> streams = new ConcurrentLinkedQueue<>();
+
+  // The end of the grace period of plain streams on other brokers. The timer writes it.
+  private volatile Deadline graceUntil;
+
+  /** Starts the periodic check of open streams. */
+  public AccessGate(BrokerContext broker) {
+    this.broker = broker;
+    this.access = broker.access();
+    graceUntil = broker.deadlineAfter(0);
+    Later.run(broker, this::tick, TICK_MS);
+  }
+
+  private void tick() {
+    if (!broker.isStopping()) {
+      Later.run(broker, this::tick, TICK_MS);
+    }
+
+    if (!access.isEnforced()) {
+      graceUntil = broker.deadlineAfter(GuardedStream.GRACE_MS);
+    }
+    streams.removeIf(GuardedStream::tick);
+  }
+
+  /**
+   * Wraps a service for the public or the HTTP port.
+   *
+   * @throws IllegalStateException if one of its RPCs lacks a complete rule
+   */
+  public ServerServiceDefinition forClients(ServerServiceDefinition service) {
+    return wrap(service, this::forClients);
+  }
+
+  private <Q, R> ServerMethodDefinition<Q, R> forClients(ServerMethodDefinition<Q, R> method) {
+    AccessRule rule = ruleOf(method);
+    return method.withServerCallHandler(
+        (call, headers) -> authenticate(rule, call, headers, method.getServerCallHandler()));
+  }
+
+  /** Wraps a public or internal service for the internal port. */
+  public ServerServiceDefinition forBrokers(ServerServiceDefinition service) {
+    return wrap(service, this::forBrokers);
+  }
+
+  private <Q, R> ServerMethodDefinition<Q, R> forBrokers(ServerMethodDefinition<Q, R> method) {
+    AccessRule rule =
+        method.getMethodDescriptor().getFullMethodName().startsWith(INTERNAL_API)
+            ? null
+            : ruleOf(method);
+    return method.withServerCallHandler(
+        (call, headers) -> startForBroker(rule, call, headers, method.getServerCallHandler()));
+  }
+
+  private static ServerServiceDefinition wrap(
+      ServerServiceDefinition service, UnaryOperator<ServerMethodDefinition<?, ?>> guard) {
+    ServerServiceDefinition.Builder guarded =
+        ServerServiceDefinition.builder(service.getServiceDescriptor());
+    service.getMethods().forEach(method -> guarded.addMethod(guard.apply(method)));
+    return guarded.build();
+  }
+
+  private static AccessRule ruleOf(ServerMethodDefinition<?, ?> method) {
+    if (method.getMethodDescriptor().getSchemaDescriptor()
+        instanceof ProtoMethodDescriptorSupplier schema) {
+      return AccessRules.of(schema.getMethodDescriptor());
+    }
+    throw new IllegalStateException(
+        method.getMethodDescriptor().getFullMethodName() + " has no proto, and so no access rule");
+  }
+
+  private <Q, R> ServerCall.Listener<Q> authenticate(
+      AccessRule rule, ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    AccessControl.Origin origin = originOf(call);
+    boolean isEncrypted = isEncrypted(call);
+    CallContext context = CallContext.current();
+    Function<Decision<Caller>, ServerCall.Listener<Q>> start =
+        identity ->
+            startForClient(
+                new Permit(broker, rule, origin, identity, isEncrypted),
+                context,
+                call,
+                headers,
+                next);
+    String authorization = headers.get(AUTHORIZATION);
+    // A proxy in front of an unsecured cluster may pass its own tokens on.
+    if (authorization == null || (!isEncrypted && access.isOff() && !rule.isAboutAccess())) {
+      return start.apply(certificateOf(call));
+    }
+    CompletableFuture<Decision<Caller>> identity = access.identify(authorization, null, origin);
+    if (identity.isDone()) {
+      return start.apply(identity.join());
+    }
+    DelayedListener<Q> delayed = new DelayedListener<>(call);
+    var unused =
+        identity.whenComplete((known, thrown) -> delayed.start(() -> start.apply(identity.join())));
+    return delayed;
+  }
+
+  private <Q, R> ServerCall.Listener<Q> startForClient(
+      Permit permit,
+      CallContext context,
+      ServerCall<Q, R> call,
+      Metadata headers,
+      ServerCallHandler<Q, R> next) {
+    if (access.isEnforced()) {
+      permit.check(null).require();
+    }
+    Caller caller = permit.validCaller();
+    Context identified =
+        caller.kind() == Caller.Kind.ANONYMOUS ? context.context() : context.contextWith(caller);
+    if (call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
+      GuardedUnaryCall<Q, R> unary = new GuardedUnaryCall<>(call, permit);
+      return unary.guard(Contexts.interceptCall(identified, unary, headers, next));
+    }
+    GuardedStream<Q, R> stream = new GuardedStream<>(call, permit);
+    ServerCall.Listener<Q> listener =
+        stream.guard(Contexts.interceptCall(identified, stream, headers, next));
+    streams.add(stream);
+    return listener;
+  }
+
+  private <Q, R> ServerCall.Listener<Q> startForBroker(
+      @Nullable AccessRule rule,
+      ServerCall<Q, R> call,
+      Metadata headers,
+      ServerCallHandler<Q, R> next) {
+    checkBroker(call);
+    ForwardedCallers.Mark mark =
+        rule != null && isEncrypted(call) && !verifyBroker(call).isRefused()
+            ? ForwardedCallers.decode(headers)
+            : null;
+    ServerCall.Listener<Q> handler =
+        mark == null
+            ? next.startCall(call, headers)
+            : Contexts.interceptCall(
+                CallContext.current().contextWith(mark.caller()), call, headers, next);
+    return new SimpleForwardingServerCallListener<>(handler) {
+      // The mark is checked with the message, whose checksum covers it.
+      @Override
+      public void onMessage(Q message) {
+        if (access.isEnforced()) {
+          checkBroker(call);
+          if (rule != null && (mark == null || !isVouchedFor(mark, call))) {
+            Caller caller = mark == null ? Caller.ANONYMOUS : mark.caller();
+            new Permit(broker, rule, originOf(call), Decision.accept(caller), true)
+                .check((Message) message)
+                .require();
+          }
+        }
+        super.onMessage(message);
+      }
+    };
+  }
+
+  /** Whether the forwarding broker has allowed the call for a reason that this one cannot check. */
+  private boolean isVouchedFor(ForwardedCallers.Mark mark, ServerCall<?, ?> call) {
+    return (access.isReplayed() && mark.revision() > access.revision())
+        || mark.isListedAdmin()
+        || (mark.caller().kind() == Caller.Kind.ANONYMOUS
+            && !graceUntil.isExpired()
+            && STREAM_CALLS.contains(call.getMethodDescriptor().getFullMethodName()));
+  }
+
+  private void checkBroker(ServerCall<?, ?> call) {
+    if (!access.isOff()) {
+      access.enforce(verifyBroker(call), peerOf(call), originOf(call)).require();
+    }
+  }
+
+  private Decision<Ok> verifyBroker(ServerCall<?, ?> call) {
+    return access.verifyBroker(peerOf(call), isEncrypted(call));
+  }
+
+  private static Caller peerOf(ServerCall<?, ?> call) {
+    Decision<Caller> peer = certificateOf(call);
+    return peer.isRefused() ? Caller.ANONYMOUS : peer.value();
+  }
+
+  private static Decision<Caller> certificateOf(ServerCall<?, ?> call) {
+    Caller inProcess = call.getAttributes().get(CERTIFICATE_CALLER);
+    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    return inProcess == null && session != null
+        ? CertificateNames.callerOf(session)
+        : Decision.accept(Objects.requireNonNullElse(inProcess, Caller.ANONYMOUS));
+  }
+
+  private static boolean isEncrypted(ServerCall<?, ?> call) {
+    return call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null
+        || call.getAttributes().get(CERTIFICATE_CALLER) != null;
+  }
+
+  private static AccessControl.Origin originOf(ServerCall<?, ?> call) {
+    return new AccessControl.Origin(
+        call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+        call.getMethodDescriptor().getFullMethodName());
+  }
+}

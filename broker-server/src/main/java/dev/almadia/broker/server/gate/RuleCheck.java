@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.server.gate;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.topics.NamePattern;
+import dev.almadia.broker.partition.core.producer.ProducerClaim;
+import dev.almadia.broker.partition.core.transaction.Handles;
+import dev.almadia.broker.partition.core.transaction.Receipt;
+import dev.almadia.broker.partition.core.transaction.TransactionErrors;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.AccessRefusals;
+import dev.almadia.internal.v1.TransactionHandle;
+import dev.almadia.v1.Permission;
+import java.util.List;
+import java.util.function.Function;
+
+/** Verifies one request message against its rule. It never asks whether a name exists. */
+final class RuleCheck {
+  /**
+   * Replaces the topic of a receipt if the caller may not see it. Only the pattern * matches it.
+   */
+  private static final String HIDDEN_TOPIC = "(the topic of a receipt)";
+
+  private final BrokerContext broker;
+  private final AccessControl access;
+  private final Caller caller;
+  private boolean isAnythingNamed;
+
+  private RuleCheck(BrokerContext broker, Caller caller) {
+    this.broker = broker;
+    this.access = broker.access();
+    this.caller = caller;
+  }
+
+  static Decision<Ok> verify(
+      BrokerContext broker, Caller caller, AccessRule rule, Message request) {
+    RuleCheck check = new RuleCheck(broker, caller);
+    return firstRefusal(rule.clauses(), clause -> check.verify(clause, request));
+  }
+
+  private Decision<Ok> verify(AccessRule.Clause clause, Message request) {
+    List<Permission> needs = clause.needs();
+    return switch (clause.kind()) {
+      case ANY_PRINCIPAL, BY_SERVICE, FREE -> Decision.ok();
+      case ALWAYS -> verifyAny(needs);
+      case IF_NOTHING_NAMED -> isAnythingNamed ? Decision.ok() : verifyAny(needs);
+      case NAME, OPTIONAL_NAME, NAME_OR_PATTERN ->
+          firstRefusal(
+              clause.field().valuesIn(request),
+              name ->
+                  isExempt(clause, (String) name)
+                      ? Decision.ok()
+                      : verifyName(needs, (String) name));
+      case HANDLE ->
+          firstRefusal(clause.field().valuesIn(request), bytes -> verifyHandle((ByteString) bytes));
+      case RECEIPTS ->
+          firstRefusal(
+              clause.field().valuesIn(request), bytes -> verifyReceipt(needs, (ByteString) bytes));
+    };
+  }
+
+  /** A transient producer has a random name, so the right on its topic is enough. */
+  private static boolean isExempt(AccessRule.Clause clause, String name) {
+    return (clause.kind() == AccessRule.Kind.OPTIONAL_NAME && name.isEmpty())
+        || (clause.kind() == AccessRule.Kind.NAME_OR_PATTERN && NamePattern.isPattern(name))
+        || (name.startsWith(ProducerClaim.TRANSIENT)
+            && clause.needs().contains(Permission.PERMISSION_PRODUCER_USE));
+  }
+
+  private Decision<Ok> verifyAny(List<Permission> needs) {
+    return needs.stream().anyMatch(need -> access.holdsAny(caller, need))
+        ? Decision.ok()
+        : Decision.refuse(AccessRefusals.denied(caller, needs.get(0), ""));
+  }
+
+  private Decision<Ok> verifyName(List<Permission> needs, String name) {
+    isAnythingNamed = true;
+    for (Permission need : needs) {
+      if (access.holds(caller, need, name)) {
+        return Decision.ok();
+      }
+    }
+    return Decision.refuse(AccessRefusals.denied(caller, needs.get(0), name));
+  }
+
+  /** The service refuses bytes that are no handle. */
+  private Decision<Ok> verifyHandle(ByteString bytes) {
+    Decision<TransactionHandle> decoded = bytes.isEmpty() ? null : Handles.decode(bytes);
+    if (decoded == null || decoded.isRefused()) {
+      return Decision.ok();
+    }
+    TransactionHandle handle = decoded.value();
+    return verifyIfSet(Permission.PERMISSION_GROUP_USE, handle.getGroup())
+        .then(ok -> verifyIfSet(Permission.PERMISSION_PRODUCER_USE, handle.getProducerId()))
+        .then(ok -> Handles.checkSecret(handle));
+  }
+
+  private Decision<Ok> verifyIfSet(Permission need, String name) {
+    return name.isEmpty() ? Decision.ok() : verifyName(List.of(need), name);
+  }
+
+  /** The service refuses bytes that are no receipt, and the receipts of deleted topics. */
+  private Decision<Ok> verifyReceipt(List<Permission> needs, ByteString bytes) {
+    Decision<Receipt> receipt = Receipt.decode(bytes);
+    MetadataImage image = broker.image();
+    if (receipt.isRefused() || image.isDeleted(receipt.value().partition())) {
+      return Decision.ok();
+    }
+    MetadataImage.PartitionOfTopic partition = image.partitionOf(receipt.value().partition());
+    if (partition == null) {
+      return Decision.refuse(TransactionErrors.unknownLog());
+    }
+    String topic = partition.topic().name();
+    return verifyName(needs, access.visibleTo(caller).seesTopic(topic) ? topic : HIDDEN_TOPIC);
+  }
+
+  private static <T> Decision<Ok> firstRefusal(List<T> items, Function<T, Decision<Ok>> verify) {
+    for (T item : items) {
+      Decision<Ok> verdict = verify.apply(item);
+      if (verdict.isRefused()) {
+        return verdict;
+      }
+    }
+    return Decision.ok();
+  }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.transport.grpc;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.core.Caller;
+import dev.almadia.internal.v1.ForwardedCaller;
+import io.grpc.Metadata;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+
+/** Writes and reads the header that names the caller of a forwarded call. */
+public final class ForwardedCallers {
+  /** It counts only on the internal port, from a broker's certificate. */
+  public static final Metadata.Key<String> HEADER =
+      Metadata.Key.of("almadia-caller", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** The header's value for the own call of a broker that has no metadata. */
+  public static final String SYSTEM = encode(Caller.SYSTEM, 0, false);
+
+  /**
+   * The header's content.
+   *
+   * @param caller without an expiry time: only the broker that took the call checks that
+   * @param revision of the rights that the forwarding broker knows
+   * @param isListedAdmin whether that broker's {@code admins} setting names the caller
+   */
+  public record Mark(Caller caller, long revision, boolean isListedAdmin) {}
+
+  private ForwardedCallers() {}
+
+  /** The header's value. */
+  public static String encode(Caller caller, long revision, boolean isListedAdmin) {
+    return Base64.getEncoder()
+        .encodeToString(
+            ForwardedCaller.newBuilder()
+                .setKind(caller.kind().name())
+                .setPrincipal(caller.principal())
+                .addAllGroupPrincipals(caller.groups())
+                .setCredentialId(caller.credentialId())
+                .setAccessRevision(revision)
+                .setListedAdmin(isListedAdmin)
+                .build()
+                .toByteArray());
+  }
+
+  /**
+   * Null if the header is missing or corrupted. The message checksum makes the sender repeat a
+   * corrupted call.
+   */
+  public static @Nullable Mark decode(Metadata headers) {
+    String text = headers.get(HEADER);
+    if (text == null) {
+      return null;
+    }
+    try {
+      ForwardedCaller sent = ForwardedCaller.parseFrom(Base64.getDecoder().decode(text));
+      Caller caller =
+          new Caller(
+              Caller.Kind.valueOf(sent.getKind()),
+              sent.getPrincipal(),
+              sent.getGroupPrincipalsList(),
+              sent.getCredentialId(),
+              Caller.NEVER);
+      return new Mark(caller, sent.getAccessRevision(), sent.getListedAdmin());
+    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+      return null;
+    }
+  }
+}
