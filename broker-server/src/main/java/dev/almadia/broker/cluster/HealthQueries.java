@@ -128,6 +128,7 @@ final class HealthQueries {
   private GetClusterHealthResponse judge(HealthFacts facts) {
     return WarningRules.apply(facts).toBuilder()
         .addAllAdvisories(AdvisoryRules.apply(facts.readings(), watches.flapping()))
+        .addAllAdvisories(AdvisoryRules.ofSecurityMode(context.image()))
         .build();
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
@@ -84,13 +85,16 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   @Override
   public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> out) {
     refuseUnknownSettings(request.getTopic());
+    Caller caller = CallContext.current().caller();
     Answers.sendWhenDone(
         out,
         changes.start(
             new MetadataChange<>(
                 TopicServiceGrpc.getCreateTopicMethod(),
                 request,
-                image -> create(image, request),
+                image ->
+                    create(image, request)
+                        .then(command -> TopicCommands.chargeTo(caller, image, command)),
                 request.getValidateOnly(),
                 false,
                 (image, command, index) ->

@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.ProposalFailure;
@@ -49,7 +50,8 @@ public final class LeaderReads {
   /** The error for a proposal to a partition or a coordinator that failed. */
   public static BrokerError errorOf(BrokerContext broker, long groupId, ProposalFailure failure) {
     MetadataImage.PartitionOfTopic known = broker.image().partitionOf(groupId);
-    String topic = known == null ? "(unknown)" : known.topic().name();
+    String unnamed = groupId == MetadataImage.METADATA_GROUP ? Router.METADATA : "(unknown)";
+    String topic = known == null ? unnamed : known.topic().name();
     int partition = known == null ? 0 : known.partition().partition();
     return failure == ProposalFailure.FULL
         ? Errors.disksFull(topic, partition)

@@ -126,6 +126,9 @@ final class PartitionManager implements MetadataListener {
     image = after;
     boolean wasCaughtUp = caughtUp;
     caughtUp = caughtUp || (replayed && isOfThisDisk());
+    if (caughtUp == wasCaughtUp && changesOnlyAccess(before, after)) {
+      return;
+    }
     for (TopicImage topic : before.topics().values()) {
       TopicImage now = after.topics().get(topic.name());
       if (now == null || now.topicId() != topic.topicId()) {
@@ -159,6 +162,13 @@ final class PartitionManager implements MetadataListener {
         forget(groupId);
       }
     }
+  }
+
+  /** A replay may hold thousands of grants, and must not visit every partition for each. */
+  private static boolean changesOnlyAccess(MetadataImage before, MetadataImage after) {
+    return after.access().revision() == after.revision()
+        && before.topics().equals(after.topics())
+        && before.metadataGroup().equals(after.metadataGroup());
   }
 
   private boolean isOfThisDisk() {

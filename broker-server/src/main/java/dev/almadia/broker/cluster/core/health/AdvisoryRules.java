@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.core.health;
 
+import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.internal.v1.LatencyReport;
@@ -9,6 +11,7 @@ import dev.almadia.v1.BrokerCertificate;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.LagSummary;
 import dev.almadia.v1.Severity;
+import dev.almadia.v1.SecurityMode;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -84,6 +87,25 @@ public final class AdvisoryRules {
           resource,
           "the leader changed more than 3 times in 10 minutes",
           "almadia cluster watch --recent 200");
+    }
+    return found.toList();
+  }
+
+  /** Reports a cluster that has certificates but still serves everybody. */
+  public static List<Finding> ofSecurityMode(MetadataImage image) {
+    FindingList found = new FindingList();
+    SecurityMode mode = image.access().mode();
+    if (mode != SecurityMode.SECURITY_MODE_ENFORCED
+        && image.brokers().values().stream().anyMatch(BrokerImage::tls)) {
+      String next =
+          mode == SecurityMode.SECURITY_MODE_OFF
+              ? "almadia security observe"
+              : "almadia security report, then: almadia security enforce";
+      found.add(
+          "SECURITY_NOT_ENFORCED",
+          "cluster",
+          "brokers have certificates, but callers without credentials are still served",
+          image.brokersWithoutTls().isEmpty() ? next : "restart the other brokers with 'certs'");
     }
     return found.toList();
   }

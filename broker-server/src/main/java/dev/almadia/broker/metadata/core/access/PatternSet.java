@@ -1,51 +1,71 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core.access;
 
-import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 
 /**
- * Patterns of a binding, prepared for one hash lookup and one binary search.
+ * Patterns of a binding, prepared for one binary search. They share one string, because cache
+ * misses dominate a check: an object per pattern would cause several more.
  *
- * @param names the patterns without a star
- * @param prefixes the others without their star, sorted. None starts with another, so only the last
- *     one that sorts before a name can match it.
+ * @param lines the sorted patterns, each followed by a line feed. Patterns that an earlier prefix
+ *     covers are left out, because they could lead the search away from that prefix.
  */
-record PatternSet(Set<String> names, List<String> prefixes) {
+record PatternSet(String lines) {
   static final PatternSet ALL = of(List.of("*"));
 
   static PatternSet of(List<String> patterns) {
-    List<String> names = new ArrayList<>();
-    Set<String> sorted = new TreeSet<>();
-    for (String pattern : patterns) {
-      if (pattern.endsWith("*")) {
-        sorted.add(pattern.substring(0, pattern.length() - 1));
-      } else {
-        names.add(pattern);
+    StringBuilder lines = new StringBuilder();
+    String lastPrefix = null;
+    for (String pattern :
+        patterns.stream().sorted(Comparator.comparing(PatternSet::stemOf)).toList()) {
+      if (lastPrefix == null || !pattern.startsWith(lastPrefix)) {
+        lines.append(pattern).append('\n');
+        lastPrefix = pattern.endsWith("*") ? stemOf(pattern) : null;
       }
     }
-    List<String> prefixes = new ArrayList<>();
-    for (String prefix : sorted) {
-      if (prefixes.isEmpty() || !prefix.startsWith(prefixes.get(prefixes.size() - 1))) {
-        prefixes.add(prefix);
-      }
-    }
-    return new PatternSet(Set.copyOf(names), List.copyOf(prefixes));
+    return new PatternSet(lines.toString());
+  }
+
+  private static String stemOf(String pattern) {
+    return pattern.endsWith("*") ? pattern.substring(0, pattern.length() - 1) : pattern;
   }
 
   boolean matches(String name) {
-    if (names.contains(name)) {
-      return true;
+    int from = 0;
+    int to = lines.length();
+    while (from < to) {
+      int middle = (from + to) >>> 1;
+      int start = lines.lastIndexOf('\n', middle - 1) + 1;
+      int order = compare(name, start);
+      if (order == 0) {
+        return true;
+      } else if (order < 0) {
+        to = start;
+      } else {
+        from = lines.indexOf('\n', middle) + 1;
+      }
     }
-    int found = Collections.binarySearch(prefixes, name);
-    int candidate = found >= 0 ? found : -found - 2;
-    return candidate >= 0 && name.startsWith(prefixes.get(candidate));
+    return false;
+  }
+
+  /** Compares a name with the pattern that begins at {@code start}; 0 if it matches. */
+  private int compare(String name, int start) {
+    for (int i = 0; ; i++) {
+      char expected = lines.charAt(start + i);
+      if (expected == '*') {
+        return 0;
+      } else if (expected == '\n') {
+        return name.length() - i;
+      } else if (i == name.length()) {
+        return -1;
+      } else if (name.charAt(i) != expected) {
+        return name.charAt(i) - expected;
+      }
+    }
   }
 
   boolean isEmpty() {
-    return names.isEmpty() && prefixes.isEmpty();
+    return lines.isEmpty();
   }
 }

@@ -2,6 +2,7 @@
 package dev.almadia.broker.metadata.core.topics;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
@@ -9,6 +10,7 @@ import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.TopicQuotas;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.internal.v1.CreateTopic;
 import dev.almadia.internal.v1.DeleteTopic;
@@ -17,6 +19,7 @@ import dev.almadia.internal.v1.UpdateTopic;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.UpdateTopicRequest;
@@ -82,6 +85,20 @@ public final class TopicCommands {
       MetadataImage image, CreateTopicRequest request, CreateLimits limits, long nowMs) {
     return check(image, request.getTopic(), limits.partitionsMax())
         .then(ok -> place(image, request.getTopic(), limits.isReachable(), nowMs));
+  }
+
+  /** Makes a new topic count for the caller's quota. It counts for nobody while security is off. */
+  public static Decision<MetadataCommand> chargeTo(
+      Caller caller, MetadataImage image, MetadataCommand create) {
+    if (image.access().mode() == SecurityMode.SECURITY_MODE_OFF
+        || caller.kind() == Caller.Kind.SYSTEM) {
+      return Decision.accept(create);
+    }
+    MetadataCommand.Builder charged = create.toBuilder();
+    charged.getCreateTopicBuilder().setCreatedBy(caller.principal());
+    return TopicQuotas.check(
+            image, caller.principal(), 1, create.getCreateTopic().getAssignmentsCount())
+        .map(ok -> charged.build());
   }
 
   /**

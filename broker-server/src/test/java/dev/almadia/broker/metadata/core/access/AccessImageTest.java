@@ -65,6 +65,22 @@ class AccessImageTest {
     assertThat(image.bindings()).isEqualTo(all).hasSize(image.bindingCount());
   }
 
+  @Test
+  void patternsAgreeWithAGlobOnAnyName() {
+    for (int i = 0; i < 20_000; i++) {
+      List<String> patterns =
+          Stream.concat(drawPatterns().stream(), drawPatterns().stream())
+              .map(pattern -> "a" + pattern)
+              .toList();
+      String name =
+          "a" + drawName() + List.of("", "", "*", "\n", "\na", "\0").get(random.nextInt(6));
+
+      assertThat(PatternSet.of(patterns).matches(name))
+          .as("'%s' in %s", name, patterns)
+          .isEqualTo(patterns.stream().anyMatch(pattern -> NamePattern.matches(pattern, name)));
+    }
+  }
+
   /** All patterns on which the caller has the permission. */
   private static List<String> scan(List<Binding> all, Caller caller, Permission permission) {
     String name = permission.name().replace("PERMISSION_", "");
