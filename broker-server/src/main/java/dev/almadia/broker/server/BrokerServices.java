@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.CatchUpCheck;
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.ControlServices;
 import dev.almadia.broker.cluster.CoordinatorTopic;
+import dev.almadia.broker.cluster.access.AccessServiceImpl;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Version;
@@ -71,8 +72,11 @@ public final class BrokerServices implements AutoCloseable {
         new GroupServiceImpl(running, running.waits()::until, groups.calls(), data.offsetLookup())
             .bindService());
     open.add(transactions.forClients());
+    AccessServiceImpl access = new AccessServiceImpl(parts, running.audit());
+    open.add(access.bindService());
     List<ServerServiceDefinition> internal = new ArrayList<>(open);
     internal.add(transactions.forBrokers());
+    internal.add(access.forBrokers().bindService());
     internal.addAll(data.forBrokers());
     internal.add(groups.forBrokers().bindService());
     internal.add(PeerIdentity.around(ControlServices.forBrokers(parts)));

@@ -15,6 +15,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import dev.almadia.broker.transport.http.RawHttp;
 import dev.almadia.broker.transport.http.RawHttp.Response;
+import dev.almadia.v1.AccessServiceProto;
 import dev.almadia.v1.ClusterServiceProto;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.ConsumerServiceProto;
@@ -136,6 +137,7 @@ class HttpApiTest {
             TopicServiceProto.getDescriptor(),
             GroupServiceProto.getDescriptor(),
             ClusterServiceProto.getDescriptor(),
+            AccessServiceProto.getDescriptor(),
             TransactionServiceProto.getDescriptor())) {
       for (var method : file.getServices().get(0).getMethods()) {
         served.add(method.getName());
