@@ -21,8 +21,11 @@ import dev.almadia.broker.partition.retention.RetentionLoop;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.server.gate.AccessGate;
+import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.GrpcServers;
+import dev.almadia.broker.transport.grpc.QuotaGate;
 import io.grpc.BindableService;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.util.ArrayList;
@@ -84,7 +87,14 @@ public final class BrokerServices implements AutoCloseable {
       internal.add(PeerIdentity.around(service));
     }
     gate = new AccessGate(running);
-    forClients = open.stream().map(gate::forClients).toList();
+    QuotaGate quotas =
+        new QuotaGate(
+            running.quotas(), () -> CallContext.current().caller(), running.access()::isAdmin);
+    forClients =
+        open.stream()
+            .map(service -> ServerInterceptors.intercept(service, quotas))
+            .map(gate::forClients)
+            .toList();
     forBrokers = internal.stream().map(gate::forBrokers).toList();
   }
 

@@ -9,6 +9,7 @@ import dev.almadia.broker.partition.read.PartitionReader;
 import dev.almadia.broker.partition.read.SendQueue;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.OffsetResult;
@@ -25,6 +26,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Polls the partitions of a member and sends their records within the client's credit. Each
@@ -63,6 +65,7 @@ final class RecordSender {
   private final Session session;
   private final OffsetFinder finder;
   private final Counter delivered;
+  private final BooleanSupplier hasQuota;
   private final Credit credit = new Credit();
 
   /** Partitions with buffered batches. */
@@ -87,6 +90,9 @@ final class RecordSender {
     this.session = session;
     this.finder = new OffsetFinder(context);
     this.delivered = delivered;
+    this.hasQuota =
+        QuotaGate.sendPermit(
+            context.call().context(), () -> context.executor().execute(this::resume));
   }
 
   /** The client's credit for the whole session. */
@@ -111,7 +117,8 @@ final class RecordSender {
   /** Sends and reads as much as possible. Called whenever an obstacle may be gone. */
   void resume() {
     promised.drain(() -> outbox.isOpen() && membership.hasLease(), this::sendPromised);
-    sendQueue.drain(() -> outbox.isOpen() && mayDeliver(), this::sendBuffered);
+    sendQueue.drain(
+        () -> outbox.isOpen() && mayDeliver() && hasQuota.getAsBoolean(), this::sendBuffered);
     if (!waiting.isEmpty() && mayRead()) {
       List<OwnedPartition> those = List.copyOf(waiting);
       waiting.clear();

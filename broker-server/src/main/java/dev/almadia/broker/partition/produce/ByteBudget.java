@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the bytes of writes that a broker holds, and shares them between connections. Any thread.
@@ -21,6 +22,10 @@ import java.util.concurrent.TimeUnit;
  * <pre>
  * 64 MiB: one flooding connection holds 3.8 MiB; sixteen hold 2 MiB each, and 32 MiB are free
  * </pre>
+ *
+ * <p>The connections of one principal share a limit too. While other principals write, it is that
+ * of a single connection, so a hundred connections get one share. A principal that writes alone may
+ * hold half of the budget.
  *
  * <p>Waiting connections are served round-robin, one batch each. If the next batch does not fit,
  * the later ones wait too, so small batches cannot starve a big one.
@@ -53,6 +58,9 @@ public final class ByteBudget {
 
   /** Caps the extra hold, because a batch delays no others while it waits for a leader. */
   private static final long REST_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** A connection of an authenticated client. */
+  record Client(String principal, Object connection) {}
 
   /** A waiting request for bytes. */
   static final class Turn {
@@ -101,6 +109,14 @@ public final class ByteBudget {
   /** Accounts with waiting requests, in serving order. */
   private final Deque<Account> waiting = new ArrayDeque<>();
 
+  private final Map<String, Long> heldByPrincipal = new HashMap<>();
+  private @Nullable String lastPrincipal;
+
+  /**
+   * Other principals count as writing until the last one has written this many more bytes alone.
+   */
+  private long contendedBytes;
+
   private long taken;
   private long smallBatches;
 
@@ -108,10 +124,25 @@ public final class ByteBudget {
     this.bytesMax = bytesMax;
   }
 
+  /**
+   * The account of a call. A forwarded call was already charged to its principal by the first
+   * broker.
+   */
+  static Object accountKey(CallContext call) {
+    String principal = call.caller().principal();
+    return principal.isEmpty() || call.connection() == CallContext.BROKERS
+        ? call.connection()
+        : new Client(principal, call.connection());
+  }
+
   /** Takes bytes for a caller that cannot wait, if there is room for it. */
   synchronized boolean tryTake(Object caller, long bytes) {
     Account account = accountOf(caller);
-    boolean fits = hasShare(account, bytes) && hasRoom(bytes);
+    // The principal's streams keep its share full, and would otherwise shut out its small calls.
+    boolean fits =
+        hasShare(account, bytes)
+            && principalHasShare(account, bytes < SMALL_BYTES)
+            && hasRoom(bytes);
     if (fits) {
       hold(account, bytes);
     }
@@ -168,6 +199,10 @@ public final class ByteBudget {
       account.heldBigBatches -= bytes >= BIG_BYTES ? 1 : 0;
       account.heldBytes -= bytes;
       taken -= bytes;
+      if (caller instanceof Client client) {
+        heldByPrincipal.computeIfPresent(
+            client.principal(), (name, held) -> held == bytes ? null : held - bytes);
+      }
       forgetIfIdle(account);
       next = serve();
     }
@@ -211,7 +246,9 @@ public final class ByteBudget {
     while (passedOver < waiting.size()) {
       Account account = waiting.element();
       Turn turn = account.waiting.element();
-      if (!hasShare(account, turn.bytes) || isInTheWay(account, turn.bytes)) {
+      if (!hasShare(account, turn.bytes)
+          || !principalHasShare(account, false)
+          || isInTheWay(account, turn.bytes)) {
         waiting.add(waiting.remove());
         passedOver++;
         continue;
@@ -234,6 +271,23 @@ public final class ByteBudget {
     return account.heldBatches == 0
         || account.caller == CallContext.BROKERS
         || account.heldBytes + bytes <= (bytesMax - taken - bytes) / SHARE;
+  }
+
+  /**
+   * The last batch may exceed the share, so that a principal's small batches cannot starve its big
+   * one.
+   */
+  private boolean principalHasShare(Account account, boolean mayHoldHalf) {
+    if (!(account.caller instanceof Client client)) {
+      return true;
+    }
+    long held = heldByPrincipal.getOrDefault(client.principal(), 0L);
+    boolean isContended = contendedBytes > 0 || isAnotherPrincipal(client);
+    return held == 0 || held < (bytesMax - taken) / (isContended && !mayHoldHalf ? SHARE : 1);
+  }
+
+  private boolean isAnotherPrincipal(Client client) {
+    return lastPrincipal != null && !lastPrincipal.equals(client.principal());
   }
 
   /** Whether this would be the connection's second big batch while others write small ones. */
@@ -271,6 +325,11 @@ public final class ByteBudget {
       account.smallBeforeBig = smallOfOthers(account);
     }
     taken += bytes;
+    if (account.caller instanceof Client client) {
+      heldByPrincipal.merge(client.principal(), bytes, Long::sum);
+      contendedBytes = isAnotherPrincipal(client) ? bytesMax : contendedBytes - bytes;
+      lastPrincipal = client.principal();
+    }
   }
 
   private Account accountOf(Object caller) {

@@ -83,7 +83,7 @@ public final class ProduceHandler {
 
   private <R> CompletableFuture<R> holding(
       long bytes, CallContext call, Supplier<CompletableFuture<R>> work) {
-    if (!budget.tryTake(call.connection(), bytes)) {
+    if (!budget.tryTake(ByteBudget.accountKey(call), bytes)) {
       BrokerError full = Errors.throttled("produce buffer", budget.bytesMax());
       meters.refused(full);
       return Later.refused(full);
@@ -92,7 +92,7 @@ public final class ProduceHandler {
     return work.get()
         .whenComplete(
             (answer, thrown) -> {
-              budget.giveBack(call.connection(), bytes);
+              budget.giveBack(ByteBudget.accountKey(call), bytes);
               if (thrown == null && call.hop() != Hop.FORWARDED) {
                 broker.measurements().latencies().produce().record(broker.nanoTime() - takenNanos);
               }

@@ -305,7 +305,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     // The batch has already arrived, so it waits for the budget. No more are requested.
     turn =
         budget.take(
-            call.connection(),
+            ByteBudget.accountKey(call),
             batch.bytes,
             () -> sync.execute(() -> taken(present, batch, waiting)));
   }
@@ -343,7 +343,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   private void taken(TopicImage present, Batch batch, List<ProduceLane.Waiting> parts) {
     turn = null;
     if (isOver()) {
-      budget.giveBack(call.connection(), batch.bytes);
+      budget.giveBack(ByteBudget.accountKey(call), batch.bytes);
       return;
     }
     taking = false;
@@ -492,11 +492,11 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       long tookNanos = broker.nanoTime() - batch.takenNanos;
       long restMs =
           TimeUnit.NANOSECONDS.toMillis(
-              budget.restNanos(call.connection(), batch.bytes, tookNanos));
+              budget.restNanos(ByteBudget.accountKey(call), batch.bytes, tookNanos));
       if (restMs == 0) {
-        budget.giveBack(call.connection(), batch.bytes);
+        budget.giveBack(ByteBudget.accountKey(call), batch.bytes);
       } else {
-        Later.run(broker, () -> budget.giveBack(call.connection(), batch.bytes), restMs);
+        Later.run(broker, () -> budget.giveBack(ByteBudget.accountKey(call), batch.bytes), restMs);
       }
     }
   }

@@ -9,6 +9,7 @@ import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
@@ -23,6 +24,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -53,6 +55,7 @@ final class SubscribeSession {
   private final SendQueue<Partition> sendQueue = new SendQueue<>();
   private final StreamExecutor executor;
   private final GoAwayNotifier goAway;
+  private final BooleanSupplier hasQuota;
 
   /** This stream's current share of the broker's buffer for all subscriptions. */
   private final LongSupplier bufferBytes;
@@ -73,6 +76,7 @@ final class SubscribeSession {
     this.call = plan.call();
     this.bufferBytes = bufferBytes;
     this.out = out;
+    this.hasQuota = QuotaGate.sendPermit(call.context(), this::ready);
     this.executor = new StreamExecutor(broker, this::fail);
     this.goAway = new GoAwayNotifier(broker);
     FetchRequest.Builder spec = specOf(request).toBuilder();
@@ -142,7 +146,8 @@ final class SubscribeSession {
   }
 
   private void drain() {
-    sendQueue.drain(() -> !ended && out.isReady(), Partition::sendBuffered);
+    sendQueue.drain(
+        () -> !ended && out.isReady() && hasQuota.getAsBoolean(), Partition::sendBuffered);
     endIfDone();
   }
 

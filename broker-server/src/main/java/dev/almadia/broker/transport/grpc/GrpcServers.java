@@ -122,6 +122,7 @@ public final class GrpcServers {
             .keepAliveTime(SERVER_PING_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(SERVER_PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .maxRstFramesPerWindow(RESETS_MAX, RESETS_WINDOW_SECONDS)
+            .addTransportFilter(new QuotaGate.Connections())
             .addService(health.definition())
             .fallbackHandlerRegistry(new UnknownMethods());
 

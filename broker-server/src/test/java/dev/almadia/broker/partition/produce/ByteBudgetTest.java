@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Who gets how much of the memory for writes, and when. */
@@ -209,5 +210,38 @@ class ByteBudgetTest {
 
   private ByteBudget.Turn take(String caller, long bytes) {
     return budget.take(caller, bytes, () -> taken.add(caller));
+  }
+
+  @Test
+  void aHundredConnectionsOfOnePrincipalGetOneShareWhileAnotherWrites() {
+    ByteBudget shared = new ByteBudget(68 << 20);
+    Object light = new ByteBudget.Client("light", 0);
+    assertThat(shared.tryTake(light, 100)).isTrue();
+    shared.giveBack(light, 100);
+
+    floodFromAHundredConnections(shared);
+    assertThat(shared.taken()).isEqualTo(4 << 20);
+    shared.giveBack(new ByteBudget.Client("flood", 0), 1 << 20);
+    shared.take(light, 1 << 20, () -> taken.add("light"));
+    assertThat(taken).containsExactly("0", "1", "2", "3", "4", "light");
+    assertThat(shared.tryTake(new ByteBudget.Client("flood", "unary"), 100)).isTrue();
+  }
+
+  @Test
+  void aPrincipalThatWritesAloneLeavesHalfFree() {
+    ByteBudget shared = new ByteBudget(64 << 20);
+    floodFromAHundredConnections(shared);
+    assertThat(shared.taken()).isEqualTo(32 << 20);
+    assertThat(shared.tryTake(new ByteBudget.Client("light", 0), 4 << 20)).isTrue();
+  }
+
+  private void floodFromAHundredConnections(ByteBudget shared) {
+    IntStream.range(0, 100)
+        .forEach(
+            i ->
+                shared.take(
+                    new ByteBudget.Client("flood", i),
+                    1 << 20,
+                    () -> taken.add(String.valueOf(i))));
   }
 }

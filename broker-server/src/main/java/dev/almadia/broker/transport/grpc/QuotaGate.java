@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.transport.grpc;
+
+import com.google.protobuf.MessageLite;
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.security.quota.Pace;
+import dev.almadia.broker.security.quota.Quotas;
+import dev.almadia.v1.AccessServiceGrpc;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Deadline;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies quotas to the calls of authenticated clients, at the broker that they are connected to.
+ *
+ * <p>No response is held back. Instead the next request is not read until the earlier ones are paid
+ * for, and flow control slows the client. Streams of records ask {@link #sendPermit}, so that their
+ * heartbeats and commit responses still flow.
+ */
+public final class QuotaGate implements ServerInterceptor {
+  /**
+   * The transport's connection. Calls without one come from inside the broker and are not charged.
+   */
+  public static final Attributes.Key<Quotas.Connection> CONNECTION =
+      Attributes.Key.create("almadia-quota-connection");
+
+  /** Bounds the unread requests of a client that starts calls faster than its rate. */
+  static final long WAIT_MS_MAX = 10_000;
+
+  private static final Context.Key<Pace> SEND_PACE = Context.key("almadia-send-pace");
+  private static final Set<String> WRITES =
+      names(DataMethods.PRODUCE, DataMethods.PRODUCE_STREAM, DataMethods.PRODUCE_ATOMIC);
+  private static final Set<String> READS =
+      names(DataMethods.FETCH, DataMethods.SUBSCRIBE, DataMethods.CONSUME);
+
+  private final Quotas quotas;
+  private final Supplier<Caller> callers;
+  private final Predicate<Caller> isAdmin;
+
+  /** {@code callers} returns the caller of the call that is starting. */
+  public QuotaGate(Quotas quotas, Supplier<Caller> callers, Predicate<Caller> isAdmin) {
+    this.quotas = quotas;
+    this.callers = callers;
+    this.isAdmin = isAdmin;
+  }
+
+  private static Set<String> names(MethodDescriptor<?, ?>... methods) {
+    return Stream.of(methods)
+        .map(MethodDescriptor::getFullMethodName)
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /**
+   * Tells whether a stream may send records now. After a no, {@code retry} runs later on the timer
+   * thread.
+   */
+  public static BooleanSupplier sendPermit(Context call, Runnable retry) {
+    Pace pace = SEND_PACE.get(call);
+    return () -> pace == null || pace.mayProceed(retry);
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    Caller caller = callers.get();
+    Quotas.Connection connection =
+        isCharged(caller, call) ? call.getAttributes().get(CONNECTION) : null;
+    if (connection == null) {
+      return next.startCall(call, headers);
+    }
+    Quotas.Usage usage = quotas.begin(caller.principal(), connection).value();
+    Context context = Context.current();
+    // The context ends with the call, however it ends.
+    context.addListener(ended -> usage.close(), Runnable::run);
+    PacedCall<Q, R> paced = new PacedCall<>(call, usage);
+    paced.admit(context.getDeadline());
+    return new SimpleForwardingServerCallListener<>(
+        Contexts.interceptCall(context.withValue(SEND_PACE, usage.out), paced, headers, next)) {
+      @Override
+      public void onMessage(Q message) {
+        paced.received(message);
+        super.onMessage(message);
+      }
+    };
+  }
+
+  /** An administrator can always correct a quota. */
+  private boolean isCharged(Caller caller, ServerCall<?, ?> call) {
+    return Quotas.appliesTo(caller)
+        && !(AccessServiceGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())
+            && isAdmin.test(caller));
+  }
+
+  private static final class PacedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private final Quotas.Usage usage;
+    private final boolean isWrite;
+    private final boolean isRead;
+
+    /** The rates that the next request waits for. */
+    private final List<Pace> paces;
+
+    /** Messages that the handler has requested, and the transport not yet. */
+    private final AtomicInteger wanted = new AtomicInteger();
+
+    PacedCall(ServerCall<Q, R> call, Quotas.Usage usage) {
+      super(call);
+      this.usage = usage;
+      MethodDescriptor<Q, R> method = call.getMethodDescriptor();
+      isWrite = WRITES.contains(method.getFullMethodName());
+      isRead = READS.contains(method.getFullMethodName());
+      boolean isFetch = isRead && method.getType().serverSendsOneMessage();
+      paces =
+          isWrite || isFetch
+              ? List.of(usage.requests, isWrite ? usage.in : usage.out)
+              : List.of(usage.requests);
+    }
+
+    void admit(@Nullable Deadline deadline) {
+      long waitMsMax =
+          deadline == null
+              ? WAIT_MS_MAX
+              : Math.min(WAIT_MS_MAX, deadline.timeRemaining(TimeUnit.MILLISECONDS));
+      paces.forEach(pace -> usage.checkWait(pace, waitMsMax).require());
+      usage.requests.reserve();
+      if (isWrite && getMethodDescriptor().getType().clientSendsOneMessage()) {
+        usage.in.reserve();
+      }
+    }
+
+    @Override
+    public void request(int messages) {
+      wanted.addAndGet(messages);
+      requestIfDue();
+    }
+
+    private void requestIfDue() {
+      for (Pace pace : paces) {
+        if (!pace.mayProceed(this::requestIfDue)) {
+          return;
+        }
+      }
+      int messages = wanted.getAndSet(0);
+      if (messages > 0) {
+        super.request(messages);
+      }
+    }
+
+    void received(Q message) {
+      usage.requests.charge(1);
+      if (isWrite) {
+        usage.in.charge(((MessageLite) message).getSerializedSize());
+      }
+    }
+
+    @Override
+    public void sendMessage(R message) {
+      if (isRead) {
+        usage.out.charge(((MessageLite) message).getSerializedSize());
+      }
+      super.sendMessage(message);
+    }
+
+    /** The call's place is free before the client hears of its end. */
+    @Override
+    public void close(Status status, Metadata trailers) {
+      usage.close();
+      super.close(status, trailers);
+    }
+  }
+
+  /** Gives each connection of a gRPC port its {@link #CONNECTION}. */
+  static final class Connections extends ServerTransportFilter {
+    @Override
+    public Attributes transportReady(Attributes attributes) {
+      return attributes.toBuilder().set(CONNECTION, new Quotas.Connection()).build();
+    }
+
+    @Override
+    public void transportTerminated(@Nullable Attributes attributes) {
+      Quotas.Connection connection = attributes == null ? null : attributes.get(CONNECTION);
+      if (connection != null) {
+        connection.close();
+      }
+    }
+  }
+}
