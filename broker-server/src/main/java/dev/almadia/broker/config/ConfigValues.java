@@ -149,7 +149,8 @@ final class ConfigValues {
       origins.add(
           origin.replaceFirst("/$", "").replaceFirst("^(http:.*):80$|^(https:.*):443$", "$1$2"));
     }
-    return new HttpAccess(mode, origins, hosts);
+    boolean isAuto = required(Setting.HTTP_API).equalsIgnoreCase("auto");
+    return new HttpAccess(mode, isAuto ? HttpAccess.Mode.ON : mode, origins, hosts);
   }
 
   /** The items of a comma-separated list, in lower case. */

@@ -5,20 +5,26 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Who may use the API and the console on the HTTP port. Health and metrics are open to all.
+ * Who may use the API and the console on the HTTP port. Health and metrics are exempt.
  *
  * @param mode the allowed calls
+ * @param enforcedMode the allowed calls while security is enforced
  * @param origins origins of other sites whose pages may call, in lower case
  * @param hosts allowed names in the Host header, in lower case; "*.example.org" allows subdomains
  */
-public record HttpAccess(Mode mode, Set<String> origins, Set<String> hosts) {
+public record HttpAccess(Mode mode, Mode enforcedMode, Set<String> origins, Set<String> hosts) {
   /** Health and metrics only. */
-  public static final HttpAccess NONE = new HttpAccess(Mode.OFF, Set.of(), Set.of());
+  public static final HttpAccess NONE = new HttpAccess(Mode.OFF, Mode.OFF, Set.of(), Set.of());
 
   /** Copies the sets. */
   public HttpAccess {
     origins = Set.copyOf(origins);
     hosts = Set.copyOf(hosts);
+  }
+
+  /** The allowed calls in a cluster that does or does not enforce security. */
+  public Mode mode(boolean isEnforced) {
+    return isEnforced ? enforcedMode : mode;
   }
 
   /** The allowed calls. */

@@ -16,7 +16,7 @@ public enum Setting {
   HTTP_API(
       "http-api",
       "auto",
-      "API and console on the HTTP port: on, read or off; auto: on if http-listen is loopback, else off"),
+      "API and console on the HTTP port: on, read or off; auto: on if http-listen is loopback or security is enforced"),
   HTTP_ORIGINS(
       "http-origins",
       "",

@@ -19,6 +19,7 @@ import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.HealthService;
 import dev.almadia.broker.transport.http.HttpFront;
 import dev.almadia.broker.transport.http.HttpLimits;
+import dev.almadia.broker.transport.http.HttpSecurity;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.DataDirectory;
@@ -304,7 +305,12 @@ public final class Broker {
     return new HttpFront.Content(
         legacy -> new MetricsPage(meters, running.measurements()).scrape(legacy),
         Map.of("live", Map.of(), "ready", ready, "caught-up", caughtUp),
-        () -> services.forClients().stream().map(servers::forHttp).toList());
+        () -> services.forClients().stream().map(servers::forHttp).toList(),
+        new HttpSecurity(
+            running.tls(),
+            running.access(),
+            running.authenticator().login(),
+            config.security().metricsOpen()));
   }
 
   private BrokerRegistration registration() {
@@ -356,9 +362,10 @@ public final class Broker {
 
   /** The address of the web console; empty if the HTTP port or its API is off. */
   public Optional<String> consoleUrl() {
-    return config.network().httpAccess().mode() == HttpAccess.Mode.OFF
+    boolean isEnforced = running.access().isEnforced();
+    return config.network().httpAccess().mode(isEnforced) == HttpAccess.Mode.OFF
         ? Optional.empty()
-        : Optional.of("http://" + registration().getHttpEndpoint());
+        : Optional.of((isEnforced ? "https://" : "http://") + registration().getHttpEndpoint());
   }
 
   private static int portOf(@Nullable Server server, Endpoint configured) {

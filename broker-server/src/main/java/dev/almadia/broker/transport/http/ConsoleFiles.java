@@ -71,6 +71,7 @@ final class ConsoleFiles {
         .set("etag", "W/" + file.etag())
         .add("vary", "accept-encoding")
         .set("cache-control", "no-cache")
+        .set("referrer-policy", "same-origin")
         .set("content-security-policy", POLICY);
     if (exchange.request().header("if-none-match").contains(file.etag())) {
       exchange.respond(HttpResponseStatus.NOT_MODIFIED);
@@ -85,9 +86,8 @@ final class ConsoleFiles {
   }
 
   private File load(String name) {
-    if (name.equals("api.json") || name.equals("access.json")) {
-      JsonObject json =
-          name.equals("api.json") ? ApiDescription.of(rpcs.get().all()) : new JsonObject();
+    if (name.equals("api.json")) {
+      JsonObject json = ApiDescription.of(rpcs.get().all());
       json.addProperty("access", mode.text());
       return File.of(json.toString().getBytes(StandardCharsets.UTF_8));
     }

@@ -8,39 +8,43 @@ import dev.almadia.broker.core.SafeText;
 import dev.almadia.v1.ErrorReason;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.util.NetUtil;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Decides which requests may use the API and the console. Immutable.
+ * Decides which requests may use the API and the console. Any thread.
  *
  * <p>Any web page can make a browser send requests to localhost or into a private network. The
  * Origin check refuses those. A site can also point its own name at the broker (DNS rebinding), so
- * that Origin and Host agree. The Host check refuses that.
+ * that Origin and Host agree. The Host check refuses that. Over TLS the browser's check of the
+ * certificate does.
  */
 final class Doors {
   private static final Pattern HOST = Pattern.compile("([\\w.-]*|\\[[0-9a-f:.]+])(:\\d*)?");
   private static final int PREFLIGHT_SECONDS = 600;
 
   private final HttpAccess access;
+  private final BooleanSupplier isEnforced;
 
-  Doors(HttpAccess access) {
+  Doors(HttpAccess access, BooleanSupplier isEnforced) {
+    this.isEnforced = isEnforced;
     this.access = access;
   }
 
   HttpAccess.Mode mode() {
-    return access.mode();
+    return access.mode(isEnforced.getAsBoolean());
   }
 
   /** Throws unless the request may pass. Adds the CORS headers for a listed origin. */
-  void admit(Request request, HttpHeaders response) {
+  void admit(Request request, HttpHeaders response, boolean isTls) {
     if (mode() == HttpAccess.Mode.OFF) {
       throw denied(
           Setting.HTTP_API,
           "The console and the HTTP API are off; to open them to all who reach this port, set http-api to read or on");
     }
     String host = request.token("host");
-    if (!isKnown(host)) {
+    if (!(isTls && isEnforced.getAsBoolean()) && !isKnown(host)) {
       throw denied(
           Setting.HTTP_HOSTS,
           "The broker does not know the host '"
@@ -51,9 +55,7 @@ final class Doors {
     response.set("vary", "origin");
     if (access.origins().contains(origin)) {
       allowCors(request, response);
-    } else if (origin.isEmpty()
-        ? isEmbeddedElsewhere(request)
-        : !origin.equals("http://" + host) && !origin.equals("https://" + host)) {
+    } else if (origin.isEmpty() ? isEmbeddedElsewhere(request) : !isOwn(origin, host, isTls)) {
       throw denied(
           Setting.HTTP_ORIGINS,
           "Pages of "
@@ -69,6 +71,13 @@ final class Doors {
           Setting.HTTP_API,
           "The HTTP API is read-only; to allow " + rpc.schema().getName() + ", set http-api to on");
     }
+  }
+
+  /**
+   * A plain page can be forged on the network, so it must not use the browser's client certificate.
+   */
+  private static boolean isOwn(String origin, String host, boolean isTls) {
+    return origin.equals("https://" + host) || (!isTls && origin.equals("http://" + host));
   }
 
   private boolean isKnown(String host) {

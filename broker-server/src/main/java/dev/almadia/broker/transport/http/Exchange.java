@@ -45,6 +45,7 @@ final class Exchange implements Executor {
   private CompletableFuture<?> lastStep = CompletableFuture.completedFuture(true);
 
   private Consumer<HttpFailure> onFailure = this::respondWithFailure;
+  private int bodyBytesMax;
   private boolean keepAlive;
   private boolean isAnswered;
 
@@ -53,6 +54,7 @@ final class Exchange implements Executor {
     this.capacity = capacity;
     this.request = request;
     keepAlive = request.isKeepAlive();
+    bodyBytesMax = capacity.limits.bytes().bodyMax();
     headers.set("cache-control", "no-store").set("x-content-type-options", "nosniff");
   }
 
@@ -100,10 +102,24 @@ final class Exchange implements Executor {
     return held.containsKey(quota);
   }
 
+  /** The authorization header, or else the console's login; null without both. */
+  @Nullable String authorization() {
+    String header = request.header("authorization");
+    if (!header.isEmpty()) {
+      return header;
+    }
+    String token = connection.session() == null ? "" : LoginCookies.token(request);
+    return token.isEmpty() ? null : "Bearer " + token;
+  }
+
+  /** Lowers the limit for a route that strangers may call. */
+  void limitBody(int bytesMax) {
+    bodyBytesMax = Math.min(bodyBytesMax, bytesMax);
+  }
+
   void checkBodySize(long bytes) {
-    int bytesMax = capacity.limits.bytes().bodyMax();
-    if (bytes > bytesMax) {
-      throw HttpFailure.of(Errors.messageTooLarge(bytes, bytesMax))
+    if (bytes > bodyBytesMax) {
+      throw HttpFailure.of(Errors.messageTooLarge(bytes, bodyBytesMax))
           .withStatus(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
     }
   }
@@ -131,7 +147,7 @@ final class Exchange implements Executor {
           "The encoding '" + SafeText.of(encoding) + "' is not supported; use gzip or identity");
     }
     try (InputStream in = new GZIPInputStream(bytes.newInput())) {
-      byte[] plain = in.readNBytes(capacity.limits.bytes().bodyMax() + 1);
+      byte[] plain = in.readNBytes(bodyBytesMax + 1);
       checkBodySize(plain.length);
       hold(capacity.bodies, plain.length);
       return UnsafeByteOperations.unsafeWrap(plain);
@@ -181,6 +197,9 @@ final class Exchange implements Executor {
       return;
     }
     failure.retryAfterSeconds().ifPresent(seconds -> headers.set("retry-after", seconds));
+    if (failure.status().equals(HttpResponseStatus.UNAUTHORIZED)) {
+      headers.set("www-authenticate", "Bearer");
+    }
     respondJson(failure.status(), failure.toJson().toString());
   }
 

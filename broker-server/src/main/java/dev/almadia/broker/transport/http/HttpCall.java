@@ -136,7 +136,7 @@ final class HttpCall<Q, R> extends ServerCall<Q, R> {
 
   private void begin(ByteString request) {
     undelivered = request;
-    Metadata headers = exchange.request().metadata();
+    Metadata headers = exchange.request().metadata(exchange.authorization());
     if (!getMethodDescriptor().getType().serverSendsOneMessage()) {
       headers.put(CallContext.MESSAGE_BYTES_MAX, String.valueOf(STREAM_READ_BYTES));
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.http;
 
+import dev.almadia.broker.security.quota.Quotas;
+import dev.almadia.broker.transport.grpc.QuotaGate;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.netty.buffer.ByteBuf;
@@ -25,7 +27,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
+import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.Queue;
@@ -33,6 +37,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +57,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private enum State {
     IDLE,
     HEADERS,
+    ADMISSION,
     BODY,
     RESPONSE,
     CLOSING
@@ -62,6 +68,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private final Capacity capacity;
   private final HttpLimits.Times times;
   private final Queue<HttpObject> received = new ArrayDeque<>();
+  private final Quotas.Connection quota = new Quotas.Connection();
+  private final InetSocketAddress address;
   private State state = State.IDLE;
   private @Nullable Future<?> timer;
   private Runnable handler = () -> {};
@@ -70,9 +78,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   // Other event loops read it when they look for a connection to evict.
   private volatile @Nullable Exchange exchange;
 
+  // Set before each request; the workers read it.
+  private volatile @Nullable SSLSession session;
+
   private HttpConnection(SocketChannel channel, Routes routes, Capacity capacity) {
     this.channel = channel;
     this.routes = routes;
+    this.address = channel.remoteAddress();
     this.capacity = capacity;
     this.times = capacity.limits.times();
   }
@@ -102,7 +114,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         switch (next) {
           case IDLE -> times.idleMs();
           case HEADERS, CLOSING -> times.headersMs();
-          case BODY -> times.bodyMs();
+          case ADMISSION, BODY -> times.bodyMs();
           case RESPONSE -> 0;
         });
   }
@@ -125,7 +137,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void process() {
-    while (state != State.RESPONSE && !received.isEmpty()) {
+    while (!isBusy() && !received.isEmpty()) {
       HttpObject part = received.remove();
       try {
         if (state != State.CLOSING) {
@@ -136,14 +148,21 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       }
     }
     channel.config().setAutoRead(received.isEmpty());
-    if (isInputEnded && state != State.RESPONSE) {
+    if (isInputEnded && !isBusy()) {
       close();
     }
+  }
+
+  /** Whether the connection waits for the broker rather than for the client. */
+  private boolean isBusy() {
+    return state == State.ADMISSION || state == State.RESPONSE;
   }
 
   private void accept(HttpObject part) {
     if (part instanceof HttpRequest head) {
       capacity.touch(this);
+      SslHandler tls = channel.pipeline().get(SslHandler.class);
+      session = tls == null ? null : tls.engine().getSession();
       exchange = new Exchange(this, capacity, new Request(head));
     }
     Exchange current = Objects.requireNonNull(exchange);
@@ -152,14 +171,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         throw malformed(part.decoderResult().cause());
       }
       if (part instanceof HttpRequest head) {
-        handler = routes.find(current);
-        current.checkBodySize(HttpUtil.getContentLength(head, 0L));
-        enter(State.BODY);
-        if (HttpUtil.is100ContinueExpected(head)) {
-          var unused =
-              channel.writeAndFlush(
-                  new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
-        }
+        admit(current, head);
       }
       if (part instanceof HttpContent content) {
         current.addToBody(ByteBufUtil.getBytes(content.content()));
@@ -169,11 +181,50 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         handler.run();
       }
     } catch (RuntimeException e) {
-      // The rest of the request is not read, so the connection cannot serve another.
-      enter(State.RESPONSE);
-      current.closeAfterResponse();
-      current.fail(e);
+      refuse(current, e);
     }
+  }
+
+  /** Reading pauses while a new JWT is verified or a refusal is delayed. */
+  private void admit(Exchange current, HttpRequest head) {
+    Routes.Route route = routes.find(current);
+    if (route.admission().isDone()) {
+      beginBody(current, head, route);
+      return;
+    }
+    enter(State.ADMISSION);
+    Runnable resume =
+        () -> {
+          if (state == State.ADMISSION) {
+            beginBody(current, head, route);
+            process();
+          }
+        };
+    var unused = route.admission().whenComplete((result, thrown) -> onLoop(resume));
+  }
+
+  private void beginBody(Exchange current, HttpRequest head, Routes.Route route) {
+    try {
+      route.admission().join();
+      current.checkBodySize(HttpUtil.getContentLength(head, 0L));
+    } catch (RuntimeException e) {
+      refuse(current, e);
+      return;
+    }
+    handler = route.handler();
+    enter(State.BODY);
+    if (HttpUtil.is100ContinueExpected(head)) {
+      var unused =
+          channel.writeAndFlush(
+              new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+    }
+  }
+
+  /** The rest of the request is not read, so the connection cannot serve another. */
+  private void refuse(Exchange current, RuntimeException cause) {
+    enter(State.RESPONSE);
+    current.closeAfterResponse();
+    current.fail(cause);
   }
 
   private static HttpFailure malformed(Throwable cause) {
@@ -183,7 +234,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 "too long",
                 "the request line and the headers may have " + HEADER_BYTES_MAX + " bytes each")
             .withStatus(HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
-        : HttpFailure.invalid("request", "malformed", "this port serves HTTP/1.1 without TLS");
+        : HttpFailure.invalid(
+            "request",
+            "malformed",
+            "this port serves HTTP/1.1, and TLS only with the setting certs");
   }
 
   /**
@@ -227,7 +281,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     enter(keepAlive ? State.IDLE : State.CLOSING);
     if (!keepAlive) {
       // A close with unread input resets the connection, and the client may lose the response.
-      var unused = channel.shutdownOutput();
+      SslHandler tls = channel.pipeline().get(SslHandler.class);
+      var unused = tls == null ? channel.shutdownOutput() : tls.closeOutbound();
     }
     process();
   }
@@ -264,6 +319,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     process();
     endExchange();
     capacity.remove(this);
+    quota.close();
   }
 
   @Override
@@ -296,10 +352,22 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     return channel.eventLoop();
   }
 
+  /** The client's address. Any thread. */
+  InetSocketAddress address() {
+    return address;
+  }
+
+  /** Null on a plain connection. Any thread. */
+  @Nullable SSLSession session() {
+    return session;
+  }
+
   /** The transport's attributes, as gRPC interceptors expect them. Any thread. */
   Attributes attributes() {
     return Attributes.newBuilder()
-        .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress())
+        .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, address)
+        .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session)
+        .set(QuotaGate.CONNECTION, quota)
         .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
         .build();
   }

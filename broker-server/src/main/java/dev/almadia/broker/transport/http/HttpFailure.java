@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.protobuf.Any;
 import com.google.rpc.ErrorInfo;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.transport.grpc.IncidentLog;
@@ -52,6 +53,9 @@ final class HttpFailure extends RuntimeException {
   /** An unexpected exception is logged, and the client gets only its incident id. */
   static HttpFailure of(Throwable thrown) {
     Throwable cause = Statuses.unwrap(thrown);
+    if (cause instanceof BrokerException refused) {
+      return of(refused.error());
+    }
     return cause instanceof HttpFailure known ? known : of(INCIDENTS.report("HTTP", cause));
   }
 

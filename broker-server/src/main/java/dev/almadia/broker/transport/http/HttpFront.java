@@ -6,6 +6,7 @@ import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import io.grpc.ServerServiceDefinition;
 import io.netty.bootstrap.ServerBootstrap;
@@ -65,11 +66,13 @@ public final class HttpFront implements AutoCloseable {
    * @param metrics the page in Prometheus' text format; the argument asks for legacy names too
    * @param health the checks of each page below /health/, by name; they must not block
    * @param services the public services behind their interceptors; called at the first RPC
+   * @param security TLS and callers
    */
   public record Content(
       Function<Boolean, String> metrics,
       Map<String, Map<String, BooleanSupplier>> health,
-      Supplier<List<ServerServiceDefinition>> services) {}
+      Supplier<List<ServerServiceDefinition>> services,
+      HttpSecurity security) {}
 
   private HttpFront(String threadPrefix, HttpAccess access, Content content, HttpLimits limits) {
     loops =
@@ -86,9 +89,9 @@ public final class HttpFront implements AutoCloseable {
     capacity = new Capacity(limits, workers);
     routes =
         new Routes(
-            new Doors(access),
+            new Doors(access, content.security().access()::isEnforced),
             new MonitoringRoutes(content, scraper, new Quota("queue of scrapes", SCRAPES_MAX)),
-            content.services());
+            content);
   }
 
   /**
@@ -100,11 +103,11 @@ public final class HttpFront implements AutoCloseable {
       Endpoint endpoint, String threadPrefix, HttpAccess access, Content content, HttpLimits limits)
       throws StartupException {
     HttpFront front = new HttpFront(threadPrefix, access, content, limits);
-    front.bind(endpoint);
+    front.bind(endpoint, content.security().tls());
     return front;
   }
 
-  private void bind(Endpoint endpoint) throws StartupException {
+  private void bind(Endpoint endpoint, BrokerTls tls) throws StartupException {
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops)
@@ -116,6 +119,9 @@ public final class HttpFront implements AutoCloseable {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel channel) {
+                    if (tls.isEnabled()) {
+                      channel.pipeline().addLast(tls.newDetector());
+                    }
                     HttpConnection.serve(channel, routes, capacity);
                   }
                 })

@@ -24,15 +24,17 @@ final class MonitoringRoutes {
     this.scrapes = scrapes;
   }
 
-  /** The handler, or null for another path. Paths match by prefix, as in version 0.1.0. */
-  @Nullable Runnable find(Exchange exchange) {
+  /** The route, or null for another path. Paths match by prefix, as in version 0.1.0. */
+  Routes.@Nullable Route find(Exchange exchange) {
     String path = exchange.request().path();
     for (var page : content.health().entrySet()) {
       if (path.startsWith("/health/" + page.getKey())) {
-        return () -> health(exchange, page.getValue());
+        return new Routes.Route(HttpSecurity.ADMITTED, () -> health(exchange, page.getValue()));
       }
     }
-    return path.startsWith("/metrics") ? () -> metrics(exchange) : null;
+    return path.startsWith("/metrics")
+        ? new Routes.Route(content.security().admitScrape(exchange), () -> metrics(exchange))
+        : null;
   }
 
   private static void health(Exchange exchange, Map<String, BooleanSupplier> checks) {

@@ -14,11 +14,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** The method, target and headers of a request. Invalid parts throw {@link HttpFailure}. */
 final class Request {
   private static final Pattern AUTHORITY = Pattern.compile("^https?://[^/?]*");
   private static final Pattern METADATA_NAME = Pattern.compile("[a-z0-9_.-]+(?<!-bin)");
+
+  private static final Set<String> NOT_METADATA = Set.of("connection", "cookie", "authorization");
 
   private final HttpRequest head;
   private final QueryStringDecoder target;
@@ -128,11 +131,15 @@ final class Request {
   }
 
   /** The text headers, for gRPC interceptors. */
-  Metadata metadata() {
+  Metadata metadata(@Nullable String authorization) {
     Metadata metadata = new Metadata();
+    if (authorization != null) {
+      metadata.put(
+          Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), authorization);
+    }
     for (Map.Entry<String, String> header : head.headers()) {
       String name = header.getKey().toLowerCase(Locale.ROOT);
-      if (METADATA_NAME.matcher(name).matches() && !name.equals("connection")) {
+      if (METADATA_NAME.matcher(name).matches() && !NOT_METADATA.contains(name)) {
         metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), header.getValue());
       }
     }

@@ -5,12 +5,28 @@ import dev.almadia.broker.core.BrokerError;
 import io.grpc.ServerServiceDefinition;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the handler of a request. All paths but health and metrics pass the doors. Any thread. */
 final class Routes {
+  /**
+   * Routes without credentials take small bodies only, so strangers cannot fill the buffer for
+   * requests.
+   */
+  private static final int OPEN_BODY_BYTES_MAX = 16 << 10;
+
+  /**
+   * How to serve a request.
+   *
+   * @param admission the body is read only after it has succeeded
+   * @param handler runs on the event loop once the body is complete
+   */
+  record Route(CompletableFuture<?> admission, Runnable handler) {}
+
   private final Doors doors;
+  private final HttpSecurity security;
   private final MonitoringRoutes monitoring;
   private final Supplier<List<ServerServiceDefinition>> services;
 
@@ -21,42 +37,55 @@ final class Routes {
   // Set by the thread that stops the broker.
   private volatile @Nullable BrokerError refusal;
 
-  Routes(
-      Doors doors, MonitoringRoutes monitoring, Supplier<List<ServerServiceDefinition>> services) {
+  Routes(Doors doors, MonitoringRoutes monitoring, HttpFront.Content content) {
+    this.security = content.security();
     this.doors = doors;
     this.monitoring = monitoring;
-    this.services = services;
+    this.services = content.services();
   }
 
-  /**
-   * Decides by the headers alone, so that the body of a refused request is never stored.
-   *
-   * @return the handler, to run on the event loop once the body is complete
-   */
-  Runnable find(Exchange exchange) {
-    Runnable page = monitoring.find(exchange);
+  /** Decides by the headers alone, so that the body of a refused request is never stored. */
+  Route find(Exchange exchange) {
+    String path = exchange.request().path();
+    boolean isCall = path.startsWith(ConnectRoute.PREFIX) || path.startsWith("/v1/");
+    boolean isPreflight = exchange.request().is("OPTIONS");
+    if (!isCall || isPreflight) {
+      exchange.limitBody(OPEN_BODY_BYTES_MAX);
+    }
+    Route page = monitoring.find(exchange);
     if (page != null) {
       exchange.requireMethod("GET", "HEAD");
       return page;
     }
     Runnable handler = apiHandler(exchange);
-    doors.admit(exchange.request(), exchange.headers());
-    if (exchange.request().is("OPTIONS")) {
-      return () -> exchange.respond(HttpResponseStatus.NO_CONTENT);
+    doors.admit(exchange.request(), exchange.headers(), exchange.connection().session() != null);
+    if (isPreflight) {
+      return new Route(
+          HttpSecurity.ADMITTED, () -> exchange.respond(HttpResponseStatus.NO_CONTENT));
     }
-    return () -> {
-      // In this order: a stop either sees the call and waits for it, or the call sees the stop.
-      exchange.hold(exchange.capacity().calls, 1);
-      BrokerError error = refusal;
-      if (error != null) {
-        throw HttpFailure.of(error);
-      }
-      exchange.execute(handler);
-    };
+    return new Route(
+        isCall ? security.admitCall(exchange) : HttpSecurity.ADMITTED,
+        () -> start(exchange, handler));
+  }
+
+  private void start(Exchange exchange, Runnable handler) {
+    // In this order: a stop either sees the call and waits for it, or the call sees the stop.
+    exchange.hold(exchange.capacity().calls, 1);
+    BrokerError error = refusal;
+    if (error != null) {
+      throw HttpFailure.of(error);
+    }
+    exchange.execute(handler);
   }
 
   private Runnable apiHandler(Exchange exchange) {
     String path = exchange.request().path();
+    if (path.equals("/console/access.json")) {
+      return () -> new LoginRoutes(exchange, security).describe(doors.mode());
+    }
+    if (path.startsWith(LoginRoutes.PREFIX)) {
+      return () -> new LoginRoutes(exchange, security).serve();
+    }
     if (path.equals("/") || path.startsWith("/console/")) {
       return () -> console().serve(exchange);
     }

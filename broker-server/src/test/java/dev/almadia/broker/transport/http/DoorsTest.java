@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.transport.http.RawHttp.Response;
+import dev.almadia.v1.SecurityMode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -179,6 +180,27 @@ class DoorsTest {
   void staysOnLoopbackUnlessTold(String listen, String api, HttpAccess.Mode mode) throws Exception {
     assertThat(TestFront.access(Map.of("http-listen", listen, "http-api", api)).mode())
         .isEqualTo(mode);
+  }
+
+  @Test
+  void autoOpensTheConsoleOnlyWhileSecurityIsEnforced() throws Exception {
+    try (TestFront port = open(Map.of("http-listen", "0.0.0.0:9402"))) {
+      port.mode.set(SecurityMode.SECURITY_MODE_ENFORCED);
+      assertThat(port.call("GET /", "").status()).isEqualTo(200);
+      port.mode.set(SecurityMode.SECURITY_MODE_OBSERVE);
+      assertThat(port.call("GET /", "").status()).isEqualTo(403);
+      port.assertMonitored();
+      assertThat(port.audited).singleElement().asString().contains("would_refuse", "/metrics");
+    }
+  }
+
+  @Test
+  void explicitSettingsHoldWhileSecurityIsEnforced() throws Exception {
+    try (TestFront port = open(Map.of("http-api", "off", "metrics-open", "true"))) {
+      port.mode.set(SecurityMode.SECURITY_MODE_ENFORCED);
+      assertThat(port.call("GET /", "").status()).isEqualTo(403);
+      port.assertMonitored();
+    }
   }
 
   @Test

@@ -20,11 +20,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** An HTTP client on a plain socket, which can also send what real clients refuse to. */
+/** An HTTP client on a socket, which can also send what real clients refuse to. */
 public final class RawHttp implements Closeable {
   public static final String JSON = "content-type: application/json";
 
-  private final Socket socket = new Socket();
+  private final Socket socket;
   private final InputStream in;
 
   /** A response; header names are in lower case. */
@@ -44,6 +44,11 @@ public final class RawHttp implements Closeable {
   }
 
   public RawHttp(int port) throws IOException {
+    this(new Socket(), port);
+  }
+
+  public RawHttp(Socket socket, int port) throws IOException {
+    this.socket = socket;
     socket.setReceiveBufferSize(64 << 10);
     socket.setSoTimeout(30_000);
     socket.setTcpNoDelay(true);

@@ -9,8 +9,17 @@ import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.config.HttpAccess;
+import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.access.AccessImage;
+import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.ManualTime;
+import dev.almadia.broker.security.SecurityRuntime;
+import dev.almadia.broker.security.audit.AuditLog;
+import dev.almadia.broker.security.auth.Authenticator;
+import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -21,6 +30,7 @@ import dev.almadia.v1.FetchResponse;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.StoredBatch;
 import dev.almadia.v1.SubscribeRequest;
 import dev.almadia.v1.SubscribeResponse;
@@ -35,8 +45,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** An HTTP port on loopback, with services that a test controls. */
 final class TestFront implements Closeable {
@@ -49,6 +61,8 @@ final class TestFront implements Closeable {
   final AtomicInteger cancelled = new AtomicInteger();
   final AtomicInteger produced = new AtomicInteger();
   final AtomicLong streamedBytes = new AtomicLong();
+  final AtomicReference<SecurityMode> mode = new AtomicReference<>(SecurityMode.SECURITY_MODE_OFF);
+  final List<String> audited = new CopyOnWriteArrayList<>();
   final HttpFront front;
   private final List<RawHttp> clients = new ArrayList<>();
 
@@ -67,8 +81,24 @@ final class TestFront implements Closeable {
                   return List.of(
                       servers.forHttp(new Reads().bindService()),
                       servers.forHttp(new Writes().bindService()));
-                }),
+                },
+                security(settings.containsKey("metrics-open"))),
             limits);
+  }
+
+  private HttpSecurity security(boolean metricsOpen) {
+    SecurityRuntime runtime = new ManualTime().runtime;
+    var state = new AccessControl.State(() -> MetadataImage.EMPTY, mode::get, () -> true, () -> "");
+    return new HttpSecurity(
+        BrokerTls.NONE,
+        new AccessControl(
+            1,
+            SecurityConfig.NONE,
+            state,
+            new Authenticator(null, () -> AccessImage.EMPTY, runtime),
+            new AuditLog(runtime, audited::add)),
+        null,
+        metricsOpen);
   }
 
   static HttpAccess access(Map<String, String> settings) throws ConfigException {

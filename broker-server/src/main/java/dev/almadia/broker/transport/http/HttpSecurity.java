@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.transport.http;
+
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.auth.OidcLogin;
+import dev.almadia.broker.security.tls.BrokerTls;
+import dev.almadia.v1.Permission;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * TLS and callers on the HTTP port. Any thread. The rights for RPCs are checked later, by the same
+ * gate as on the gRPC port.
+ *
+ * @param tls the broker's certificates
+ * @param access the security mode and the rights
+ * @param login null if the console has no client at the JWT issuer
+ * @param metricsOpen whether /metrics needs no credentials
+ */
+public record HttpSecurity(
+    BrokerTls tls, AccessControl access, @Nullable OidcLogin login, boolean metricsOpen) {
+  /** The result for a request that needs no check. */
+  static final CompletableFuture<?> ADMITTED = CompletableFuture.completedFuture(true);
+
+  /** Refuses a stranger by its headers, so that its body is neither stored nor parsed. */
+  CompletableFuture<?> admitCall(Exchange exchange) {
+    return access.isEnforced()
+        ? access.admit(
+            exchange.authorization(), exchange.connection().session(), originOf(exchange))
+        : ADMITTED;
+  }
+
+  /** A scraper on the same machine may send its token without TLS. */
+  CompletableFuture<?> admitScrape(Exchange exchange) {
+    if (metricsOpen || access.isOff()) {
+      return ADMITTED;
+    }
+    AccessControl.Origin origin = originOf(exchange);
+    SSLSession session = exchange.connection().session();
+    boolean isPrivate =
+        session != null || exchange.connection().address().getAddress().isLoopbackAddress();
+    return access
+        .identify(exchange.authorization(), session, origin)
+        .thenAccept(
+            identity -> {
+              Caller caller = identity.isRefused() ? Caller.ANONYMOUS : identity.value();
+              var verdict =
+                  access
+                      .verifyCaller(identity, isPrivate)
+                      .then(
+                          ok -> access.verify(caller, Permission.PERMISSION_CLUSTER_DESCRIBE, ""));
+              access.enforce(verdict, caller, origin).require();
+            });
+  }
+
+  /** An RPC has the same name in the audit log on both ports. */
+  static AccessControl.Origin originOf(Exchange exchange) {
+    String path = exchange.request().path();
+    return new AccessControl.Origin(
+        exchange.connection().address(),
+        path.startsWith(ConnectRoute.PREFIX) ? path.substring(1) : path);
+  }
+}
