@@ -2,10 +2,12 @@
 // The frame of the console: navigation, connection state, and the screen that the address names.
 
 import { asError } from './lib/api.js';
-import { a, div, footer, header, img, kbd, main, nav, small, span, strong } from './lib/dom.js';
+import { a, div, footer, header, img, kbd, main, nav, p, small, span, strong } from './lib/dom.js';
+import { finishIssuerLogin, loginError, may, needsLogin, security } from './lib/login.js';
 import { address, hrefOf, param } from './lib/router.js';
 import { apiAccess, disconnected, knownBrokers, serverInfo, useSession } from './lib/session.js';
 import { colorScheme, onSharedChange, timeZone } from './lib/state.js';
+import { AccountScreen, accountLinks, loginScreen, missingRole } from './screens/account.js';
 import { ApiScreen } from './screens/api-explorer.js';
 import { BrokerScreen, BrokersScreen } from './screens/brokers.js';
 import { EventsScreen } from './screens/events.js';
@@ -39,6 +41,20 @@ const SECTIONS = [
 ];
 const DESTINATIONS = SECTIONS.map((each) => ({ ...each, href: hrefOf([each.id]) }));
 
+/** @type {Record<string, string | undefined>} */
+const PERMISSIONS = { topics: 'TOPIC_DESCRIBE', groups: 'GROUP_DESCRIBE' };
+
+/** @param {string} id of a section */
+const permissionOf = (id) => PERMISSIONS[id] ?? 'CLUSTER_DESCRIBE';
+
+/**
+ * @param {string} id of a section
+ * @param {string} [name]
+ */
+const mayOpen = (id, name) => id === 'api' || may(permissionOf(id), name || undefined);
+
+const homeId = () => ['overview', 'topics', 'groups'].find((id) => mayOpen(id)) ?? 'account';
+
 const focusScreen = () => document.querySelector('main')?.focus({ preventScroll: true });
 
 /** @param {string} current */
@@ -47,10 +63,16 @@ const sidebar = (current) =>
     { class: 'sidebar' },
     actionButton('Skip to content', focusScreen, 'skip'),
     a({ class: 'brand', href: '#/' }, img({ src: 'console/icon.svg', alt: '', width: 26, height: 26 }), 'Almadia'),
-    div({ class: 'cluster-state row' }, a({ href: '#/' }, healthBadge()), apiAccess.get() === 'read' && badge('Read-only')),
+    div(
+      { class: 'cluster-state row' },
+      mayOpen('overview') && a({ href: '#/' }, healthBadge()),
+      apiAccess.get() === 'read' && badge('Read-only'),
+    ),
     nav(
       { 'aria-label': 'Screens' },
-      DESTINATIONS.map(({ id, title, href }) => a({ href, 'aria-current': id === current && 'page' }, icon(id), title)),
+      DESTINATIONS.filter(({ id }) => mayOpen(id)).map(({ id, title, href }) =>
+        a({ href, 'aria-current': id === current && 'page' }, icon(id), title),
+      ),
     ),
   );
 
@@ -58,6 +80,7 @@ function preferences() {
   const { brokerId, version } = serverInfo.get();
   return footer(
     { class: 'preferences' },
+    accountLinks(),
     segmented('Time zone', { local: 'Local time', utc: 'UTC' }, timeZone.get(), timeZone.set),
     segmented('Theme', { auto: 'Auto', light: 'Light', dark: 'Dark' }, colorScheme.get(), colorScheme.set),
     actionButton(['Shortcuts', kbd('?')], () => showShortcuts(DESTINATIONS), 'quiet small'),
@@ -75,7 +98,10 @@ function disconnectedBanner() {
       others
         .slice(0, 4)
         .map((broker) =>
-          a({ class: 'button small', href: `http://${broker.httpEndpoint}/${location.hash}` }, `Open on broker ${broker.brokerId}`),
+          a(
+            { class: 'button small', href: `${security.get()?.tls ? 'https' : 'http'}://${broker.httpEndpoint}/${location.hash}` },
+            `Open on broker ${broker.brokerId}`,
+          ),
         ),
     ),
   );
@@ -90,12 +116,28 @@ function Boundary({ content }) {
   return stack(thrown ? errorNotice(asError(thrown)) : content);
 }
 
+/**
+ * @param {string} id
+ * @param {string} [name]
+ * @param {string} [tab]
+ */
+function screenAt(id, name, tab) {
+  const section = SECTIONS.find((each) => each.id === id);
+  if (id === 'account') return h(AccountScreen, {});
+  if (!section) return pageHead({ title: 'Page not found', about: 'The console has no screen at this address.' });
+  if (mayOpen(id, name)) return section.screen(name, tab);
+  return [
+    pageHead({ title: section.title }),
+    missingRole('Your roles do not cover this screen', permissionOf(id), PERMISSIONS[id] && name),
+  ];
+}
+
 function App() {
   const [, redraw] = useState({});
   onSharedChange(() => redraw({}));
   useSession();
   const [first, name, tab] = address.get().segments;
-  const id = first || 'overview';
+  const id = first || homeId();
   const current = SECTIONS.find((each) => each.id === id);
   const key = id === 'api' ? id : `${id}/${name}`;
   useLayoutEffect(() => {
@@ -107,14 +149,13 @@ function App() {
     scrollTo(0, 0);
   }, [id, name, tab, param('page')]);
   useLayoutEffect(focusScreen, [key]);
-  const content = current?.screen(name, tab) ?? pageHead({ title: 'Page not found', about: 'The console has no screen at this address.' });
-  return [
-    sidebar(id),
-    main({ class: 'stack', tabIndex: -1 }, disconnected.get() && disconnectedBanner(), h(Boundary, { key, content })),
-    preferences(),
-    overlays(),
-  ];
+  const banner = disconnected.get() && disconnectedBanner();
+  if (needsLogin()) return main({ class: 'stack login', tabIndex: -1 }, banner, loginScreen());
+  // No screen calls the broker before the caller is known.
+  const content = apiAccess.get() ? screenAt(id, name, tab) : p({ class: 'loading' }, 'Loading…');
+  return [sidebar(id), main({ class: 'stack', tabIndex: -1 }, banner, h(Boundary, { key, content })), preferences(), overlays()];
 }
 
+await finishIssuerLogin().catch(loginError.set);
 listenForShortcuts(DESTINATIONS);
 render(h(App, {}), document.body);

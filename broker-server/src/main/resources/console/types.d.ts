@@ -38,7 +38,7 @@ interface Field {
   placeholder?: string;
   initial?: string;
   required?: boolean;
-  type?: 'search' | 'time';
+  type?: 'search' | 'time' | 'password';
   /** Makes it a drop-down list: pairs of value and text. */
   choices?: string[][];
   /** Makes it a text area. */
@@ -53,6 +53,8 @@ interface Order {
   title: string;
   /** The text of the button that runs it. */
   verb: string;
+  /** The permission that it takes, and the topic or group. */
+  needs?: [permission: string, name?: string];
   fields?: Field[];
   dangerous?: boolean;
   /** A text that must be typed before it runs. */
@@ -71,8 +73,20 @@ interface Plan {
 
 /** The JSON files that the broker generates below /console. */
 interface Documents {
-  access: { access: 'on' | 'read' };
+  access: { access: 'on' | 'read'; security?: Security };
   api: Schema;
+}
+
+interface Security {
+  enforced: boolean;
+  /** Whether the request reached the broker over TLS. */
+  tls: boolean;
+  /** Whether people can log in at the JWT issuer. */
+  issuer: boolean;
+  /** The kind that the browser sent; they may be invalid. */
+  credentials: '' | 'token' | 'certificate';
+  /** The roles that have each permission, weakest first. */
+  roles: Record<string, string[]>;
 }
 
 interface Schema {

@@ -17,6 +17,7 @@ export class ApiError extends Error {
     const info = details.find((detail) => detail.debug?.reason)?.debug;
     this.reason = info?.reason ?? '';
     this.outcomeUnknown = !code || code === 'deadline_exceeded' || info?.metadata?.outcome === 'UNKNOWN';
+    this.unauthenticated = code === 'unauthenticated';
     this.permanent = ['invalid_argument', 'not_found', 'out_of_range', 'permission_denied', 'unimplemented'].includes(code);
   }
 }
@@ -43,7 +44,8 @@ function noAnswer() {
  * @param {RequestInit} options
  */
 async function send(url, options) {
-  const response = await fetch(url, options).catch(noAnswer);
+  // The broker ignores the login cookie without this header, which a page of another site cannot send.
+  const response = await fetch(url, { ...options, headers: { ...options.headers, 'almadia-console': '1' } }).catch(noAnswer);
   if (response.ok) return response;
   throw new ApiError(await response.json().catch(() => ({ message: `The request failed with HTTP status ${response.status}.` })));
 }
@@ -64,6 +66,14 @@ const post = (method, body, accept, signal) =>
  * @returns {Promise<Documents[Name]>}
  */
 export const getDocument = async (name, signal) => (await send(`${BASE_URL}console/${name}.json`, { signal, cache: 'no-cache' })).json();
+
+/**
+ * @param {'login' | 'logout' | 'issuer' | 'code' | 'refresh'} step
+ * @param {Values} fields
+ * @returns {Promise<Values>}
+ */
+export const sessionStep = async (step, fields = {}) =>
+  (await send(`${BASE_URL}console/session/${step}`, { method: 'POST', body: new URLSearchParams(fields) })).json();
 
 /**
  * @param {string} method

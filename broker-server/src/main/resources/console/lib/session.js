@@ -3,6 +3,7 @@
 
 import { asError, call, getDocument } from './api.js';
 import { addSample, trafficSample } from './history.js';
+import { may, needsLogin, updateCaller } from './login.js';
 import { refreshAll, useQuery } from './query.js';
 import { shared } from './state.js';
 
@@ -28,7 +29,10 @@ export function clusterTraffic() {
 /** @param {AbortSignal} signal */
 async function checkConnection(signal) {
   try {
-    apiAccess.set((await getDocument('access', AbortSignal.any([signal, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]))).access);
+    const limited = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]);
+    const { access, security } = await getDocument('access', limited);
+    await updateCaller(security, limited);
+    apiAccess.set(access);
     if (disconnected.get()) refreshAll();
     disconnected.set(false);
   } catch {
@@ -40,6 +44,7 @@ async function checkConnection(signal) {
 async function loadCluster(signal) {
   try {
     serverInfo.set(await call('ClusterService/GetServerInfo', {}, signal));
+    if (!may('CLUSTER_DESCRIBE')) return;
     clusterInfo.set(await call('ClusterService/GetCluster', {}, signal));
     addSample({}, clusterTraffic());
     clusterHealth.set({ data: await call('ClusterService/GetClusterHealth', { allChecks: true }, signal) });
@@ -50,5 +55,6 @@ async function loadCluster(signal) {
 
 export function useSession() {
   useQuery(checkConnection, []);
-  useQuery(loadCluster, []);
+  const mayCall = Boolean(apiAccess.get()) && !needsLogin();
+  useQuery(async (signal) => mayCall && loadCluster(signal), [mayCall]);
 }

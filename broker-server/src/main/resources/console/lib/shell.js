@@ -2,16 +2,23 @@
 // Command lines for a POSIX shell that do the same as the console.
 
 import { methodUrl } from './api.js';
+import { security } from './login.js';
 import { knownBrokers, serverInfo } from './session.js';
 
-const DEFAULT_SERVER = '127.0.0.1:9400';
+const DEFAULT_PORT = 9400;
 
 /** @param {string} word */
 export const shellQuote = (word) => (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
-/** The gRPC address of the broker that served the page. */
+/** The gRPC address of the broker that served the page; a guess if the caller may not see brokers. */
 export const serverEndpoint = () =>
-  knownBrokers().find((broker) => broker.brokerId === serverInfo.get().brokerId)?.endpoint ?? DEFAULT_SERVER;
+  knownBrokers().find((broker) => broker.brokerId === serverInfo.get().brokerId)?.endpoint ?? `${location.hostname}:${DEFAULT_PORT}`;
+
+/**
+ * The start of a curl line. With security on, it takes the token from the variable TOKEN.
+ * @param {string} url
+ */
+export const curlTo = (url) => `curl ${shellQuote(url)}${security.get()?.tls ? ' -H "authorization: Bearer $TOKEN"' : ''}`;
 
 /**
  * @param {string} command such as "topics create"
@@ -48,7 +55,7 @@ export const pipeInto = (text, command) => `printf '%s\\n' ${shellQuote(text)} |
  * @param {string} body
  */
 export function curlLine(method, body, streaming = false) {
-  const line = `curl ${shellQuote(methodUrl(method))} -H 'content-type: application/json'${streaming ? " -N -H 'accept: application/x-ndjson'" : ''}`;
+  const line = `${curlTo(methodUrl(method))} -H 'content-type: application/json'${streaming ? " -N -H 'accept: application/x-ndjson'" : ''}`;
   // Linux limits one argument of a program to 128 KiB; printf is built into the shell.
   return body.length > 32_000 ? pipeInto(body, `${line} --data-binary @-`) : `${line} -d ${shellQuote(body)}`;
 }

@@ -63,6 +63,7 @@ async function planMoves(send, { throttle, command, afterwards = '' }) {
 export const drainBroker = ({ brokerId = 0, leaders }) => ({
   title: `Drain broker ${brokerId}`,
   verb: 'Drain',
+  needs: ['CLUSTER_OPERATE'],
   plan: async () => ({
     effect: `Moves ${plural(leaders, 'leader')} off the broker and keeps leaders off, so that it can be stopped. It keeps its replicas.`,
     detail: blockerNotices(await call('ClusterService/DrainBroker', { brokerId, validateOnly: true })),
@@ -78,6 +79,7 @@ export const drainBroker = ({ brokerId = 0, leaders }) => ({
 export const undrainBroker = ({ brokerId = 0 }) => ({
   title: `Undrain broker ${brokerId}`,
   verb: 'Undrain',
+  needs: ['CLUSTER_OPERATE'],
   plan: () => ({
     effect: 'Lets the broker lead partitions again.',
     command: almadiaLine('brokers undrain', [brokerId]),
@@ -92,6 +94,7 @@ export const undrainBroker = ({ brokerId = 0 }) => ({
 export const decommissionBroker = ({ brokerId = 0 }) => ({
   title: `Decommission broker ${brokerId}`,
   verb: 'Decommission',
+  needs: ['CLUSTER_OPERATE'],
   dangerous: true,
   fields: [THROTTLE],
   confirmation: String(brokerId),
@@ -110,6 +113,7 @@ export const decommissionBroker = ({ brokerId = 0 }) => ({
 export const recommissionBroker = ({ brokerId = 0 }) => ({
   title: `Recommission broker ${brokerId}`,
   verb: 'Recommission',
+  needs: ['CLUSTER_OPERATE'],
   plan: () => ({
     effect: 'Cancels the decommission. Replicas that have already moved do not move back.',
     command: almadiaLine('brokers recommission', [brokerId]),
@@ -121,6 +125,7 @@ export const recommissionBroker = ({ brokerId = 0 }) => ({
 export const rebalance = () => ({
   title: 'Rebalance replicas',
   verb: 'Rebalance',
+  needs: ['CLUSTER_OPERATE'],
   fields: [THROTTLE],
   plan: ({ throttle }) =>
     planMoves((options) => call('ClusterService/Rebalance', options), {
@@ -136,6 +141,7 @@ export const rebalance = () => ({
 export const moveReplicas = (source) => ({
   title: `Move ${partitionName(source)}`,
   verb: 'Move replicas',
+  needs: ['CLUSTER_OPERATE'],
   fields: [
     { name: 'to', label: 'Brokers', initial: source.targetBrokerIds?.join(), required: true, help: 'The first is the preferred leader.' },
     THROTTLE,
@@ -154,6 +160,7 @@ export const moveReplicas = (source) => ({
 export const changeReplication = ({ topic = '', replicationFactor }) => ({
   title: `Change the replicas of ${topic}`,
   verb: 'Apply',
+  needs: ['CLUSTER_OPERATE'],
   fields: [{ name: 'factor', label: 'Replication factor', initial: String(replicationFactor), required: true }, THROTTLE],
   plan({ factor, throttle }) {
     const request = { topic, replicationFactor: parseWhole(factor) };
@@ -174,6 +181,7 @@ export function transferLeader(source) {
   return {
     title: `Change the leader of ${partitionName(source)}`,
     verb: 'Change leader',
+    needs: ['CLUSTER_OPERATE'],
     fields: [{ name: 'to', label: 'New leader', choices: [['', 'The best follower'], ...followers] }],
     plan({ to }) {
       if (!leaderBrokerId || followers.length === 0) return { effect: 'This needs a leader and at least one reachable follower.' };
@@ -196,6 +204,7 @@ export function transferLeader(source) {
 export const cancelOperation = ({ name = '', kind }) => ({
   title: `Cancel ${name}`,
   verb: 'Stop the operation',
+  needs: ['CLUSTER_OPERATE'],
   dangerous: true,
   plan: () => ({
     effect: `Stops the ${kind}. Replicas that have not moved yet stay where they are.`,

@@ -30,6 +30,7 @@ export function resetOffsets(group, topics) {
   return {
     title: `Reset the offsets of ${group}`,
     verb: 'Reset offsets',
+    needs: ['GROUP_MANAGE', group],
     dangerous: true,
     fields: [
       {
@@ -102,6 +103,7 @@ const changeTable = (changes) =>
 export const pauseGroup = (group) => ({
   title: `Pause ${group}`,
   verb: 'Pause',
+  needs: ['GROUP_MANAGE', group],
   fields: [{ name: 'time', label: 'Duration', placeholder: 'until resumed', help: 'Such as 30s, 10m or 2h.' }],
   plan({ time }) {
     const durationMs = time ? parseQuantity(time, TIME_UNITS) : '0';
@@ -121,6 +123,7 @@ export const pauseGroup = (group) => ({
 export const resumeGroup = (group) => ({
   title: `Resume ${group}`,
   verb: 'Resume',
+  needs: ['GROUP_MANAGE', group],
   plan: () => ({
     effect: 'Deliveries continue where they stopped.',
     command: almadiaLine('groups resume', [group]),
@@ -136,6 +139,7 @@ export const resumeGroup = (group) => ({
 export const removeMember = (group, { memberId = '', memberName, partitions }) => ({
   title: `Remove ${memberName ?? memberId}`,
   verb: 'Remove member',
+  needs: ['GROUP_MANAGE', group],
   dangerous: true,
   plan: () => ({
     effect: `Stops this consumer and reassigns its ${plural(partitions, 'partition')}. Uncommitted records are delivered again.`,
@@ -151,6 +155,7 @@ export const removeMember = (group, { memberId = '', memberName, partitions }) =
 export const deleteGroup = ({ group = '', members = [] }) => ({
   title: `Delete ${group}`,
   verb: 'Delete group',
+  needs: ['GROUP_MANAGE', group],
   dangerous: true,
   plan() {
     if (members.length > 0)

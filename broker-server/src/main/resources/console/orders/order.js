@@ -4,6 +4,7 @@
 import { ApiError, asError, delay } from '../lib/api.js';
 import { button, div, form, h3, p } from '../lib/dom.js';
 import { formatCount } from '../lib/format.js';
+import { may, roleFor, security } from '../lib/login.js';
 import { refreshAll, useQuery } from '../lib/query.js';
 import { apiAccess, disconnected } from '../lib/session.js';
 import { actionButton, commandBox, FormField } from '../ui/controls.js';
@@ -26,8 +27,13 @@ export function orderButton(text, order, style = '') {
     const opened = order();
     openDialog(opened.title, h(OrderForm, { order: opened }));
   };
-  const title = apiAccess.get() === 'read' ? 'This console is read-only (http-api: read)' : undefined;
-  return button({ type: 'button', class: style, title, disabled: apiAccess.get() !== 'on' || disconnected.get(), onClick }, text);
+  const needs = security.get() && order().needs;
+  const denial = needs && !may(...needs) ? `This needs the ${roleFor(needs[0])} role` : undefined;
+  const title = apiAccess.get() === 'read' ? 'This console is read-only (http-api: read)' : denial;
+  return button(
+    { type: 'button', class: style, title, disabled: apiAccess.get() !== 'on' || disconnected.get() || Boolean(denial), onClick },
+    text,
+  );
 }
 
 /**

@@ -87,6 +87,7 @@ function encodeValue(text, format) {
 export const produceRecord = ({ topic, partitions = 1 }) => ({
   title: `Produce to ${topic}`,
   verb: 'Send',
+  needs: ['TOPIC_WRITE', topic],
   fields: [
     { name: 'key', label: 'Key', placeholder: 'none', size: 'half' },
     { name: 'partition', label: 'Partition', placeholder: 'by key', size: 'narrow' },
@@ -122,5 +123,6 @@ export const produceRecord = ({ topic, partitions = 1 }) => ({
 export const sendAgain = (target, record) => ({
   title: 'Send the record again',
   verb: 'Send',
+  needs: ['TOPIC_WRITE', target.topic],
   plan: () => ({ ...planProduce(target, record), detail: muted('Key, value and headers are copied. Timestamp and record id are not.') }),
 });

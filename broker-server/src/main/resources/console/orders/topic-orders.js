@@ -13,6 +13,7 @@ import { RETENTION_TIME, settingField, settingText, settingValue, TOPIC_SETTINGS
 export const createTopic = () => ({
   title: 'Create a topic',
   verb: 'Create topic',
+  needs: ['TOPIC_MANAGE'],
   fields: [
     { name: 'name', label: 'Name', placeholder: 'payments', required: true },
     { name: 'partitions', label: 'Partitions', initial: '6', required: true, size: 'half', help: 'The number cannot be changed later.' },
@@ -80,6 +81,7 @@ export function changeSetting({ topic, config, etag }, setting) {
   return {
     title: `Change a setting of ${topic}`,
     verb: 'Apply',
+    needs: ['TOPIC_MANAGE', topic],
     fields: settings.map((each) => settingField(each, config)),
     plan(values) {
       const changed = settings.filter((each) => values[each.key] !== settingText(each, config));
@@ -103,6 +105,7 @@ export const labelLines = (labels = {}) => Object.entries(labels).map((pair) => 
 export const changeLabels = ({ topic, labels = {}, etag }) => ({
   title: `Change the labels of ${topic}`,
   verb: 'Apply',
+  needs: ['TOPIC_MANAGE', topic],
   fields: [{ name: 'text', label: 'Labels', rows: 4, initial: labelLines(labels).join('\n'), help: 'One name=value per line.' }],
   plan({ text }) {
     const wanted = Object.fromEntries(parsePairs(text));
@@ -120,6 +123,7 @@ export const changeLabels = ({ topic, labels = {}, etag }) => ({
 export const deleteTopic = ({ topic = '', partitions, etag }) => ({
   title: `Delete ${topic}`,
   verb: 'Delete topic',
+  needs: ['TOPIC_MANAGE', topic],
   dangerous: true,
   confirmation: topic,
   async plan() {
@@ -143,6 +147,7 @@ export const deleteTopic = ({ topic = '', partitions, etag }) => ({
 export const trimPartition = (source) => ({
   title: `Trim ${partitionName(source)}`,
   verb: 'Remove records',
+  needs: ['TOPIC_MANAGE', source.topic],
   dangerous: true,
   fields: [
     {

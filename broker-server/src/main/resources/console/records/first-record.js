@@ -3,7 +3,7 @@
 
 import { BASE_URL } from '../lib/api.js';
 import { param, setParams } from '../lib/router.js';
-import { almadiaLine, serverEndpoint, shellQuote } from '../lib/shell.js';
+import { almadiaLine, curlTo, serverEndpoint } from '../lib/shell.js';
 import { orderButton } from '../orders/order.js';
 import { produceRecord } from '../orders/record-orders.js';
 import { commandBox, segmented } from '../ui/controls.js';
@@ -20,7 +20,7 @@ function examples(topic) {
   const url = `${BASE_URL}v1/topics/${topic}/records`;
   return {
     shell: [`echo hello | ${almadiaLine('produce', [topic])}`, almadiaLine('consume', [topic], { offset: 'start', 'until-end': true })],
-    curl: [`curl ${shellQuote(url)} -d hello`, `curl ${shellQuote(`${url}?from=-5`)}`],
+    curl: [`${curlTo(url)} -d hello`, curlTo(`${url}?from=-5`)],
     java: [
       `try (var client = AlmadiaClient.connect("${serverEndpoint()}");`,
       `    var subscription = client.subscribe("${topic}", List.of(new Stretch(0, 0, Stretch.NO_END)))) {`,

@@ -4,6 +4,7 @@
 import { a, div } from '../lib/dom.js';
 import { formatBytes, formatCount, formatDuration, formatRate, num } from '../lib/format.js';
 import { useHistory } from '../lib/history.js';
+import { may } from '../lib/login.js';
 import { POLL_MS, SLOW_POLL_MS, useCall } from '../lib/query.js';
 import { hrefOf } from '../lib/router.js';
 import { clusterInfo, clusterTraffic } from '../lib/session.js';
@@ -81,7 +82,13 @@ export function OverviewScreen() {
     pageHead({ title: 'Overview' }, muted(cluster && `Cluster ${cluster.clusterId}`)),
     healthCard(),
     cluster && clusterFigures(cluster),
-    div({ class: 'columns' }, h(BusiestTopics, {}), h(SlowestGroups, {}), trafficChart(series, 'Records'), latencyChart(series)),
+    div(
+      { class: 'columns' },
+      may('TOPIC_DESCRIBE') && h(BusiestTopics, {}),
+      may('GROUP_DESCRIBE') && h(SlowestGroups, {}),
+      trafficChart(series, 'Records'),
+      latencyChart(series),
+    ),
     h(RecentEvents, {}),
   ];
 }

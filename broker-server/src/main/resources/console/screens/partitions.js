@@ -4,6 +4,7 @@
 import { asError, call } from '../lib/api.js';
 import { a, code } from '../lib/dom.js';
 import { enumWords, formatBytes, formatCount, num, partitionName, plural } from '../lib/format.js';
+import { may } from '../lib/login.js';
 import { useCall, useQuery } from '../lib/query.js';
 import { hrefOf, param } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
@@ -64,7 +65,8 @@ const partitionActions = (row) =>
   inRow(
     orderButton('Leader', () => transferLeader(row), 'small'),
     orderButton('Move', () => moveReplicas(row), 'small'),
-    actionButton('Verify', () => openDialog(`Verify ${partitionName(row)}`, h(Verification, row)), 'small'),
+    (may('TOPIC_MANAGE', row.topic) || may('CLUSTER_OPERATE')) &&
+      actionButton('Verify', () => openDialog(`Verify ${partitionName(row)}`, h(Verification, row)), 'small'),
     orderButton('Trim', () => trimPartition(row), 'small'),
   );
 

@@ -5,6 +5,7 @@ import { call } from '../lib/api.js';
 import { a, code, div, h2, nav, small } from '../lib/dom.js';
 import { formatRate, plural } from '../lib/format.js';
 import { addSample, trafficSample, useHistory } from '../lib/history.js';
+import { may } from '../lib/login.js';
 import { useCall, useQuery } from '../lib/query.js';
 import { hrefOf } from '../lib/router.js';
 import { changeReplication } from '../orders/cluster-orders.js';
@@ -18,15 +19,28 @@ import { badge, muted, pageHead, panel } from '../ui/layout.js';
 import { whenLoaded } from '../ui/problems.js';
 import { dataTable, PAGE_SIZE } from '../ui/table.js';
 import { h } from '../vendor/preact.js';
+import { missingRole } from './account.js';
 import { GroupList } from './groups.js';
 import { PartitionsTab } from './partitions.js';
 import { topicBadge, topicRows, topicSize } from './topics.js';
 
 /** @type {{id: string, title: string, draw: (topic: Api.Topic) => Child}[]} */
 const TABS = [
-  { id: '', title: 'Records', draw: (topic) => h(RecordsTab, { key: topic.topicId, topic }) },
+  {
+    id: '',
+    title: 'Records',
+    draw: (topic) =>
+      may('TOPIC_READ', topic.topic)
+        ? h(RecordsTab, { key: topic.topicId, topic })
+        : missingRole('You may not read these records', 'TOPIC_READ', topic.topic),
+  },
   { id: 'partitions', title: 'Partitions', draw: (topic) => h(PartitionsTab, { topic }) },
-  { id: 'groups', title: 'Groups', draw: ({ topic }) => h(GroupList, { topic }) },
+  {
+    id: 'groups',
+    title: 'Groups',
+    draw: ({ topic }) =>
+      may('GROUP_DESCRIBE') ? h(GroupList, { topic }) : missingRole('You may not see consumer groups', 'GROUP_DESCRIBE'),
+  },
   { id: 'traffic', title: 'Traffic', draw: ({ topic }) => h(TrafficTab, { topic }) },
   { id: 'settings', title: 'Settings', draw: (topic) => settingsTab(topic) },
 ];

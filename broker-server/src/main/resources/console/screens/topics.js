@@ -2,6 +2,7 @@
 // The list of topics.
 
 import { formatBytes, formatCount, formatRate } from '../lib/format.js';
+import { may } from '../lib/login.js';
 import { useCall } from '../lib/query.js';
 import { param } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
@@ -20,7 +21,7 @@ export const topicRows = ({ topics = [], stats = {} }) => topics.map((topic) => 
 
 export const noTopics = () =>
   emptyState(
-    'No topics yet',
+    may('TOPIC_DESCRIBE', '') ? 'No topics yet' : 'No topics that you may see',
     'A topic is a named log of records. Create one, then send the first record.',
     orderButton('Create the first topic', createTopic),
     commandBox(almadiaLine('topics create', ['payments'], { partitions: 6 })),

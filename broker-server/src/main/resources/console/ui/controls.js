@@ -57,6 +57,7 @@ export function FormField({ field, value, onChange }) {
       );
     if (field.rows) return textarea({ ...typed, rows: field.rows });
     if (field.type === 'time') return input({ ...common, type: 'datetime-local', step: 1 });
+    if (field.type === 'password') return input({ ...typed, type: 'password' });
     return field.type === 'search' ? input({ ...typed, type: 'search' }) : input(typed);
   };
   return div(
