@@ -13,7 +13,8 @@ import subprocess
 import urllib.request
 from typing import Any
 
-from cluster import ALMADIA, TOP, Cluster, demand, wait_until
+from cluster import ALMADIA, TOP, Cluster, demand, free_ports, wait_until
+from secured_broker import SecuredBroker
 
 DEMO_EVENTS = 500
 
@@ -78,3 +79,27 @@ def console_load(cluster: Cluster, args: argparse.Namespace) -> str:
     cluster.wait_ready()
     demand(drive("load.js", settings | {"url": f"http://127.0.0.1:{cluster.http[1]}"}), "see the steps above")
     return "memory and the number of elements stay bounded under all four loads"
+
+
+def console_login(cluster: Cluster, args: argparse.Namespace) -> str:
+    settings = browser_settings(cluster, args)
+    # To the browser, localhost is another site than 127.0.0.1.
+    issuer = f"http://localhost:{free_ports(1)[0]}"
+    mock = subprocess.Popen(["node", str(TOP / "acceptance/browser/issuer.js"), issuer], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+    cluster.helpers.append(mock)
+    demand(mock.stdout and mock.stdout.readline(), "the mock issuer did not start")
+    broker = SecuredBroker(cluster, f"jwt-issuer={issuer}", "jwt-audience=almadia", "jwt-console-client=console")
+    for topic in ("billing.invoices", "salaries"):
+        broker.call("TopicService/CreateTopic", topic={"topic": topic, "partitions": 1})
+    tokens = {name: broker.create_key(name) for name in ("reader", "writer", "nobody")}
+    broker.grant("key:reader", "READER", "billing.*")
+    broker.grant("key:writer", "WRITER", "billing.*")
+    broker.grant("group:ops", "OPERATOR")
+    demand(drive("login.js", settings | {"url": broker.url, "issuer": issuer, "tokens": tokens}), "see the steps above")
+
+    denied = [call for call in broker.call("AccessService/GetSecurityReport")["calls"] if call["reason"] == "ACCESS_DENIED"]
+    demand(not denied, f"the console made calls that the roles do not allow: {denied}")
+    log = (cluster.directory / "broker-1.log").read_text()
+    demand('"principal":"jwt:ann"' in log, "the audit log lacks the login")
+    demand(not any(secret in log for secret in ("canary", "eyJ", *(token[-64:] for token in tokens.values()))), "a secret is in the log")
+    return "three kinds of login work, forged requests fail, and no secret is in the log"

@@ -30,6 +30,8 @@
   acceptance/run.py encodings                       what is stored can be read by parsers of all languages
   acceptance/run.py locales                         the system speaks Arabic, Turkish, or nothing
   acceptance/run.py console [--screenshots]         every screen and action of the web console, in Chromium
+  acceptance/run.py console-login                   the console's login by token, certificate and OpenID Connect
+  acceptance/run.py quotas                          rates hold, and other principals stay fast
   acceptance/run.py console-load                    response times and memory of the console under four loads
   acceptance/run.py all
 
@@ -49,7 +51,7 @@ import time
 
 from alerts import alerts
 from cluster import TOP, Cluster, Failed, demand
-from console import console, console_load
+from console import console, console_load, console_login
 from costs import idempotence_cost, tls_cost
 from flood import flood
 from groups import groups, many_groups, slow_consumer
@@ -58,6 +60,7 @@ from http_port import http_port
 from idempotent import idempotent
 from locales import locales
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
+from quotas import quotas
 from retention import retention
 from secure_upgrade import secure_upgrade
 from transactions import transactions
@@ -325,7 +328,7 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "secure-upgrade": secure_upgrade, "tls-cost": tls_cost,
              "failover": failover, "throughput": throughput, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
-             "console": console, "console-load": console_load,
+             "console": console, "console-load": console_load, "console-login": console_login, "quotas": quotas,
              "idempotent": idempotent, "idempotence-cost": idempotence_cost, "retention": retention, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales, "transactions": transactions,
              "http": http_port}

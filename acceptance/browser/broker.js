@@ -12,6 +12,8 @@ const { promisify } = require('node:util');
  * @typedef {object} Settings as console.py passes them
  * @property {string} url
  * @property {string} readOnlyUrl
+ * @property {string} issuer the address for the mock issuer
+ * @property {Record<string, string>} tokens API keys by name
  * @property {string} chromium
  * @property {string} almadia
  * @property {string} directory

@@ -161,12 +161,13 @@ class User {
  * Runs all steps, also after one has failed, and prints a line for each. STEPS=PATTERN selects steps by name.
  * @param {Step[]} steps
  */
-async function runSteps(steps, base = settings.url) {
+async function runSteps(steps, base = settings.url, options = {}) {
   const browser = await chromium.launch({ executablePath: settings.chromium, args: FLAGS });
   const context = await browser.newContext({
     viewport: WIDE,
     timezoneId: 'Europe/Madrid',
     permissions: ['clipboard-read', 'clipboard-write'],
+    ...options,
   });
   const user = new User(await context.newPage(), base);
   for (const step of steps.filter(({ name }) => name.match(process.env.STEPS ?? ''))) {
