@@ -16,6 +16,7 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.security.audit.AuditLog;
 import dev.almadia.broker.security.auth.Authenticator;
 import dev.almadia.broker.security.tls.BrokerNames;
+import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Permission;
 import dev.almadia.v1.RetryClass;
@@ -241,10 +242,12 @@ public final class AccessControl {
     if (!isEncrypted) {
       return Decision.refuse(AccessRefusals.tlsRequired());
     }
-    return brokerNames.isBroker(certificate)
-            && !(isReplayed() && rights().isRefused(certificate.credentialId()))
-        ? Decision.ok()
-        : Decision.refuse(AccessRefusals.notBroker());
+    if (!brokerNames.isBroker(certificate)) {
+      return Decision.refuse(AccessRefusals.notBroker());
+    }
+    return isReplayed() && rights().isRefused(certificate.credentialId())
+        ? Decision.refuse(PeerIdentity.refusalOf(certificate, state.image().get()))
+        : Decision.ok();
   }
 
   /** Audits a refusal, and returns it only if security is enforced. */

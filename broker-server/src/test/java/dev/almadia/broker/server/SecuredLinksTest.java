@@ -5,7 +5,9 @@ import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.almadia.broker.security.tls.TestCertificates;
 import dev.almadia.internal.v1.AskClusterRequest;
 import dev.almadia.internal.v1.AskClusterResponse;
 import dev.almadia.internal.v1.BrokerRegistration;
@@ -14,10 +16,15 @@ import dev.almadia.internal.v1.ControlRequest;
 import dev.almadia.internal.v1.PeerHello;
 import dev.almadia.internal.v1.PeerServiceGrpc;
 import dev.almadia.internal.v1.RegisterBrokerRequest;
+import dev.almadia.v1.ClusterServiceGrpc;
+import dev.almadia.v1.DecommissionBrokerRequest;
+import dev.almadia.v1.ProduceStreamRequest;
+import dev.almadia.v1.ProducerServiceGrpc;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -35,6 +42,7 @@ class SecuredLinksTest {
   @BeforeAll
   static void start() throws Exception {
     cluster = new TestCluster(folder, 1).secured().startAll();
+    createTopic(cluster.channel(1), "orders", 1);
   }
 
   @AfterAll
@@ -74,7 +82,7 @@ class SecuredLinksTest {
 
   @Test
   void aBrokerJoinsRenewsAndIsDecommissioned() throws Exception {
-    createTopic(cluster.channel(1), "orders", 1);
+
     cluster.join(4, Map.of());
     cluster.awaitReady();
     assertThat(produce(cluster.channel(4), "orders", 0, "a")).isZero();
@@ -82,5 +90,55 @@ class SecuredLinksTest {
     cluster.certificates().requestBroker(4).write(cluster.certsOf(4));
     cluster.broker(4).reloadCertificates();
     assertThat(produce(cluster.channel(4), "orders", 0, "b")).isEqualTo(1);
+
+    var unused =
+        ClusterServiceGrpc.newBlockingStub(cluster.channel(1))
+            .decommissionBroker(DecommissionBrokerRequest.newBuilder().setBrokerId(4).build());
+    awaitRefusal(4, "decommissioned");
+    cluster.kill(4);
+    cluster.join(4, Map.of());
+    awaitRefusal(4, "decommissioned");
+
+    cluster.kill(4);
+    cluster.wipe(4);
+    cluster.join(4, Map.of());
+    awaitRefusal(4, "The cluster refuses this certificate of spiffe://almadia/broker/4");
+    cluster.certificates().requestBroker(4).write(cluster.certsOf(4));
+    cluster.broker(4).reloadCertificates();
+    cluster.awaitReady();
+  }
+
+  private static void awaitRefusal(int brokerId, String message) {
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> BrokerClusterTest.topicNames(cluster.channel(brokerId)))
+                    .hasMessageContaining(message));
+  }
+
+  @Test
+  void aStreamIsToldToMoveWhenItsCaIsRemoved() throws Exception {
+
+    TestCertificates old = new TestCertificates(folder);
+    Path trusted = cluster.certsOf(1).resolve("ca.crt");
+    Files.writeString(trusted, cluster.certificates().root() + old.root());
+    cluster.broker(1).reloadCertificates();
+    ManagedChannel channel =
+        cluster.channel(1, cluster.certificates().credentials(old.requestClient("admin").write()));
+    var stream =
+        ProducerServiceGrpc.newBlockingV2Stub(channel)
+            .withDeadlineAfter(TestCluster.PATIENCE)
+            .produceStream();
+    ProduceStreamRequest.Builder open = ProduceStreamRequest.newBuilder();
+    open.getOpenBuilder().setTopic("orders");
+    stream.write(open.build());
+    assertThat(stream.read().hasGoingAway()).isFalse();
+
+    Files.writeString(trusted, cluster.certificates().root());
+    cluster.broker(1).reloadCertificates();
+    cluster.broker(1).reloadCertificates();
+
+    assertThat(stream.read().getGoingAway().getReason()).contains("CA");
   }
 }

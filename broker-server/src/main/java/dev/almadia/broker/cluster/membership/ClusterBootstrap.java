@@ -5,9 +5,11 @@ import dev.almadia.broker.cluster.core.BootstrapRules;
 import dev.almadia.broker.cluster.core.BootstrapRules.Verdict;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.routing.BrokerIdentity;
+import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -94,6 +96,10 @@ public final class ClusterBootstrap implements AutoCloseable {
   /** Whether a registration failed since the last turn. */
   // Written by ends of calls, read and taken back by the timer thread.
   private volatile boolean refused;
+
+  /** Whether a peer refused this broker's certificate in the latest query. */
+  // Written by ends of calls, read and taken back by the timer thread.
+  private volatile boolean isCertificateRefused;
 
   private @Nullable String neededFor;
 
@@ -303,7 +309,7 @@ public final class ClusterBootstrap implements AutoCloseable {
     }
     Verdict verdict = BootstrapRules.decide(asker, answers.values());
     BrokerError error = verdict.error();
-    if (error != null && !calls.isEmpty()) {
+    if (error != null && !calls.isEmpty() && !isCertificateRefused) {
       report(error);
     }
     AskClusterResponse through =
@@ -325,6 +331,7 @@ public final class ClusterBootstrap implements AutoCloseable {
   private void ask() {
     askedNanos = ticker.nanoTime();
     hasAsked = true;
+    isCertificateRefused = false;
     answers.clear();
     wakeChannels();
     AskClusterRequest request =
@@ -349,6 +356,9 @@ public final class ClusterBootstrap implements AutoCloseable {
               .handle(
                   (answer, thrown) -> {
                     note(seed, endpoint, thrown == null ? answer : null);
+                    if (thrown != null) {
+                      noteRefusal(Statuses.errorOf(thrown));
+                    }
                     return null;
                   }));
     }
@@ -373,6 +383,18 @@ public final class ClusterBootstrap implements AutoCloseable {
       answers.put(seed, answer);
       if (answer.getBrokerId() != asker.brokerId()) {
         answered.put(answer.getBrokerId(), endpoint);
+      }
+    }
+  }
+
+  private void noteRefusal(@Nullable BrokerError error) {
+    if (error != null && PeerIdentity.isRefusal(error)) {
+      isCertificateRefused = true;
+      if (PeerIdentity.isGivenUp(error, asker.incarnation())) {
+        report(ClusterErrors.brokerDecommissioned(asker.brokerId()));
+      } else if (!admission.isRefused()
+          || admission.error().reason() == ErrorReason.ERROR_REASON_BROKER_STARTING) {
+        report(waits(error.message()));
       }
     }
   }

@@ -16,7 +16,8 @@ import dev.almadia.v1.BrokerState;
  * @param state what it is to do; never unspecified
  * @param featureLevel highest feature level that its software has
  * @param tls whether it has certificates
- * @param certificateFingerprint SHA-256 of its certificate; empty if it has none, or a shared one
+ * @param certificateFingerprint SHA-256 of its certificate's key; empty if it has none, or a shared
+ *     one
  */
 public record BrokerImage(
     int brokerId,

@@ -19,16 +19,14 @@ public final class GrpcSecurity {
   private final BrokerTls tls;
   private final ConnectionLog publicLog;
   private final ConnectionLog internalLog;
-  private final PeerChannelGuard inbound;
-  private final PeerChannelGuard outbound;
+  private final PeerChannelGuard peers;
 
   /** Reads the policy only once there are connections. */
   public GrpcSecurity(BrokerTls tls, Supplier<PeerPolicy> policy, MeterRegistry meters) {
     this.tls = tls;
     publicLog = new ConnectionLog("public", meters);
     internalLog = new ConnectionLog("internal", meters);
-    inbound = new PeerChannelGuard(() -> policy.get().inbound(), internalLog);
-    outbound = new PeerChannelGuard(policy, internalLog);
+    peers = new PeerChannelGuard(policy, internalLog);
     if (tls.isEnabled()) {
       tls.register(meters);
     }
@@ -50,19 +48,18 @@ public final class GrpcSecurity {
   /** Credentials for the internal port. The limits for clients never keep brokers apart. */
   public ServerCredentials internalPort() {
     return InternalNettyServerCredentials.create(
-        new PortSecurity(tls, new ConnectionLimits(0, 0), internalLog, inbound));
+        new PortSecurity(tls, new ConnectionLimits(0, 0), internalLog, peers));
   }
 
   /** Credentials for channels to the internal ports of other brokers. */
   public ChannelCredentials toBrokers() {
     return tls.isEnabled()
-        ? InternalNettyChannelCredentials.create(new PeerNegotiator(tls, outbound, internalLog))
+        ? InternalNettyChannelCredentials.create(new PeerNegotiator(tls, peers, internalLog))
         : InsecureChannelCredentials.create();
   }
 
   /** Closes the connections with brokers that the policy no longer allows. */
   public void recheck() {
-    inbound.recheck();
-    outbound.recheck();
+    peers.recheck();
   }
 }

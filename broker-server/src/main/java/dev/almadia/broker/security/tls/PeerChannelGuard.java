@@ -30,10 +30,10 @@ final class PeerChannelGuard {
    *
    * @param session empty for a plain connection
    */
-  void admit(Channel channel, Optional<SSLSession> session) throws SSLException {
+  void admit(Channel channel, Optional<SSLSession> session, boolean isInbound) throws SSLException {
     open.put(channel, session);
     var unused = channel.closeFuture().addListener(closed -> open.remove(channel));
-    check(session);
+    check(session, isInbound ? policy.get().inbound() : policy.get());
   }
 
   /** Closes the connections that are no longer allowed. */
@@ -41,17 +41,17 @@ final class PeerChannelGuard {
     open.forEach(
         (channel, session) -> {
           try {
-            check(session);
+            check(session, policy.get());
           } catch (SSLException e) {
             log.close(channel, HandshakeCheck.reasonOf(e));
           }
         });
   }
 
-  private void check(Optional<SSLSession> session) throws SSLException {
+  private static void check(Optional<SSLSession> session, PeerPolicy rules) throws SSLException {
     if (session.isPresent()) {
-      policy.get().check(session.get());
-    } else if (requiresTls()) {
+      rules.check(session.get());
+    } else if (rules.requiresTls()) {
       throw new SSLException("the cluster enforces security, so brokers need the setting certs");
     }
   }

@@ -2,8 +2,10 @@
 package dev.almadia.broker.security.tls;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
@@ -16,6 +18,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
+import java.util.Map;
 import javax.net.ssl.SSLSession;
 
 /**
@@ -23,6 +27,8 @@ import javax.net.ssl.SSLSession;
  * compare, and {@link PortSecurity} decides whether it is allowed. Any thread.
  */
 public final class PeerIdentity implements ServerInterceptor {
+  private static final String REFUSED = "broker_certificate_refused";
+  private static final String GIVEN_UP = "given_up_incarnation";
   private static final Context.Key<Attributes> CONNECTION =
       Context.keyWithDefault("almadia-peer", Attributes.EMPTY);
 
@@ -53,6 +59,37 @@ public final class PeerIdentity implements ServerInterceptor {
     return session == null
         ? Decision.ok()
         : CertificateNames.callerOf(session).then(peer -> checkName(peer.principal(), brokerId));
+  }
+
+  /**
+   * The error for a broker's refused certificate. It names the broker's last given-up disk, because
+   * a decommissioned broker can no longer ask for its state.
+   */
+  public static BrokerError refusalOf(Caller certificate, MetadataImage image) {
+    BrokerError error =
+        BrokerError.of(
+            ErrorReason.ERROR_REASON_UNAUTHENTICATED,
+            "The cluster refuses this certificate of "
+                + certificate.principal()
+                + "; issue one with a new key",
+            "cause",
+            REFUSED);
+    for (Map.Entry<Integer, List<String>> disks : image.givenUp().entrySet()) {
+      if (certificate.principal().endsWith("/" + disks.getKey())) {
+        return error.with(GIVEN_UP, disks.getValue().get(disks.getValue().size() - 1));
+      }
+    }
+    return error;
+  }
+
+  /** Whether an error came from {@link #refusalOf}. */
+  public static boolean isRefusal(BrokerError error) {
+    return REFUSED.equals(error.metadata().get("cause"));
+  }
+
+  /** Whether an error from {@link #refusalOf} says that this disk was given up. */
+  public static boolean isGivenUp(BrokerError refusal, String incarnation) {
+    return incarnation.equals(refusal.metadata().get(GIVEN_UP));
   }
 
   private static Decision<Ok> checkName(String principal, int brokerId) {

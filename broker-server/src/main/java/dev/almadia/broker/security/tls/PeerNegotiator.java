@@ -134,7 +134,7 @@ final class PeerNegotiator
           ChannelCredentials credentials =
               NettySslContextChannelCredentials.create(tls.contexts().toBrokers());
           new HandshakeCheck(
-                  session -> peers.admit(channel, Optional.of(session)),
+                  session -> peers.admit(channel, Optional.of(session), false),
                   reason -> log.report(grpc.getAuthority(), reason))
               .negotiateTls(
                   context,
@@ -142,7 +142,7 @@ final class PeerNegotiator
                       .newNegotiator()
                       .newHandler(grpc));
         } else {
-          peers.admit(channel, Optional.empty());
+          peers.admit(channel, Optional.empty(), false);
           HandshakeCheck.negotiate(
               context, InternalProtocolNegotiators.plaintext().newHandler(grpc));
         }

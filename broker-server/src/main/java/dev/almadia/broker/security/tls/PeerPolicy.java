@@ -18,8 +18,8 @@ import javax.net.ssl.SSLSession;
 public record PeerPolicy(
     boolean requiresTls, BrokerNames names, Set<String> refused, boolean isReplayed) {
   /**
-   * The rules for accepted connections. Where possible a refused certificate fails the calls
-   * instead, so that its broker learns why.
+   * The rules for a new inbound connection. One with a refused certificate lasts until the next
+   * recheck, so that its calls fail with the reason.
    */
   PeerPolicy inbound() {
     return isReplayed ? new PeerPolicy(requiresTls, names, Set.of(), true) : this;

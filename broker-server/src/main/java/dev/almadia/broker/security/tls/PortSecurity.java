@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * reason. Any thread.
  */
 final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiator {
-  private static final long GRACE_MS_MIN = 10_000;
+
   private static final long GRACE_MS_MAX = 60_000;
 
   private final BrokerTls tls;
@@ -105,7 +105,7 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
   private void admit(Channel channel, Optional<SSLSession> session) throws SSLException {
     limits.endHandshake(channel);
     if (peers != null) {
-      peers.admit(channel, session);
+      peers.admit(channel, session, true);
     }
   }
 
@@ -114,7 +114,7 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
    * links at once is deposed.
    */
   private static void goAway(Channel channel) {
-    long graceMs = ThreadLocalRandom.current().nextLong(GRACE_MS_MIN, GRACE_MS_MAX);
+    long graceMs = ThreadLocalRandom.current().nextLong(AcceptedConnections.GRACE_MS, GRACE_MS_MAX);
     var unused =
         channel.writeAndFlush(
             InternalGracefulServerCloseCommand.create(

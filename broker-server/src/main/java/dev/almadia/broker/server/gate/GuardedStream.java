@@ -11,12 +11,14 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.security.tls.AcceptedConnections;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import dev.almadia.v1.GoingAway;
 import dev.almadia.v1.ProduceStreamResponse;
 import io.grpc.Deadline;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -69,6 +71,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private @Nullable Deadline plainUntil;
   private @Nullable GoingAway notice;
   private @Nullable Refusal refusal;
+  private boolean isRetired;
   private boolean hasSentHeaders;
   private boolean isClosed;
   private boolean isOver;
@@ -203,13 +206,17 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private synchronized void sendNotice() {
     if (noticeAtMs != Caller.NEVER && broker.wallMillis() >= noticeAtMs) {
       noticeAtMs = Caller.NEVER;
-      BrokerImage self = broker.image().brokers().get(broker.brokerId());
       notice =
-          GoingAway.newBuilder()
-              .setGraceMs((int) Math.max(1, permit.caller().expireTimeMs() - broker.wallMillis()))
-              .addAllEndpoints(self == null ? List.of() : List.of(self.endpoint()))
-              .setReason("the credentials expire soon")
-              .build();
+          reopenHere(
+              (int) Math.max(1, permit.caller().expireTimeMs() - broker.wallMillis()),
+              "the credentials expire soon");
+    }
+    if (!isRetired
+        && AcceptedConnections.isRetired(getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))) {
+      isRetired = true;
+      notice =
+          reopenHere(
+              AcceptedConnections.GRACE_MS, "the CA of the connection's certificate was removed");
     }
     // The first response to an open message must be the handler's.
     boolean maySend = hasSentHeaders || getMethodDescriptor().getType().clientSendsOneMessage();
@@ -221,6 +228,15 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
         sendMessage(response);
       }
     }
+  }
+
+  private GoingAway reopenHere(int graceMs, String reason) {
+    BrokerImage self = broker.image().brokers().get(broker.brokerId());
+    return GoingAway.newBuilder()
+        .setGraceMs(graceMs)
+        .addAllEndpoints(self == null ? List.of() : List.of(self.endpoint()))
+        .setReason(reason)
+        .build();
   }
 
   /** Null if this kind of stream has no going_away. */

@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -240,6 +241,15 @@ public final class Forwarder {
         run();
       } else if (nothingDone) {
         fail(damaged(to.brokerId()));
+      } else if (known != null && PeerIdentity.isRefusal(known)) {
+        // The client's credentials are not at fault, so it should retry.
+        fail(
+            new BrokerError(
+                ErrorReason.ERROR_REASON_NO_LEADER,
+                known.message(),
+                known.metadata(),
+                RETRY_AFTER_MS,
+                null));
       } else {
         boolean isWrite = wasSent && effect != Effect.READ;
         fail(known == null ? errorOf(to.brokerId(), status, isWrite) : known);
