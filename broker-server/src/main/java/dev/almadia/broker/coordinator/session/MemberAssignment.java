@@ -115,6 +115,18 @@ final class MemberAssignment {
     partitions.put(partition.sessionId(), partition);
     if (given.getRevoking()) {
       release(partition, false, given.getReason());
+    } else {
+      start(partition, given);
+    }
+  }
+
+  /**
+   * A partition that the member may not read stays unannounced, until it is revoked or a grant
+   * arrives.
+   */
+  private void start(OwnedPartition partition, MemberPartition given) {
+    if (!context.mayRead(partition.source().getTopic())) {
+      retryStart(partition, () -> start(partition, given));
     } else if (given.hasCommittedOffset()) {
       long start = given.getCommittedOffset();
       boolean resumed = partition.sessionId() <= joined.getLastSessionId();
@@ -140,12 +152,16 @@ final class MemberAssignment {
 
   /** Retries instead of releasing the partition: another member would fail the same way. */
   private void findStartAgain(OwnedPartition partition) {
+    retryStart(partition, () -> findStart(partition));
+  }
+
+  private void retryStart(OwnedPartition partition, Runnable step) {
     context
         .executor()
         .afterBackoff(
             () -> {
               if (partition.is(Phase.STARTING)) {
-                findStart(partition);
+                step.run();
               }
             });
   }

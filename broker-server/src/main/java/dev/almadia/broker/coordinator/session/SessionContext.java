@@ -43,12 +43,12 @@ record SessionContext(
   }
 
   /**
-   * Whether the member may read an assigned topic. The access gate checks named topics. A pattern's
-   * topics stay assigned for a moment after a revocation.
+   * Whether the member may read an assigned topic. The access gate checks named topics. Others stay
+   * assigned for a moment after a revocation, or when the member takes over another one's id.
    */
   boolean mayRead(String topic) {
-    return options.getTopicGlob().isEmpty()
-        || broker.access().allows(call.caller(), Permission.PERMISSION_TOPIC_READ, topic);
+    return broker.access().allows(call.caller(), Permission.PERMISSION_TOPIC_READ, topic)
+        || options.getTopicsList().contains(topic);
   }
 
   /**
