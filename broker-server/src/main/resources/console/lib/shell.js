@@ -5,14 +5,12 @@ import { methodUrl } from './api.js';
 import { security } from './login.js';
 import { knownBrokers, serverInfo } from './session.js';
 
-const DEFAULT_PORT = 9400;
-
 /** @param {string} word */
 export const shellQuote = (word) => (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
-/** The gRPC address of the broker that served the page; a guess if the caller may not see brokers. */
+/** The gRPC address of the broker that served the page; its port is a placeholder if the caller may not see brokers. */
 export const serverEndpoint = () =>
-  knownBrokers().find((broker) => broker.brokerId === serverInfo.get().brokerId)?.endpoint ?? `${location.hostname}:${DEFAULT_PORT}`;
+  knownBrokers().find((broker) => broker.brokerId === serverInfo.get().brokerId)?.endpoint ?? `${location.hostname}:PORT`;
 
 /**
  * The start of a curl line. With security on, it takes the token from the variable TOKEN.
