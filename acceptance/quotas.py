@@ -41,7 +41,8 @@ class Run:
 
     def write(self, name: str, pause: float) -> list[float]:
         """Writes single records over HTTPS. Returns the latencies in ms of those that end after the warm-up."""
-        connection = http.client.HTTPSConnection("127.0.0.1", self.cluster.http[1], context=ssl.create_default_context(cafile=self.broker.ca))
+        trust = ssl.create_default_context(cafile=self.broker.ca)
+        connection = http.client.HTTPSConnection("127.0.0.1", self.cluster.http[1], context=trust)
         start = time.monotonic() + WARMUP_SECONDS
         latencies = []
         while (sent := time.monotonic()) < start + SECONDS:
@@ -91,11 +92,16 @@ def quotas(cluster: Cluster, _args: argparse.Namespace) -> str:
         if quota and abs(rate / quota - 1) > TOLERANCE:
             missed.append(load)
 
-    report("4 producers, MB/s", 0, *run.bench("produce", "--producers", "4"))
+    report("2 producers, MB/s", 0, *run.bench("produce", "--producers", "2"))
     run.limit(inBytesPerSecond=MB_PER_SECOND * 10**6, outBytesPerSecond=MB_PER_SECOND * 10**6)
-    report("4 producers, MB/s", MB_PER_SECOND, *run.bench("produce", "--producers", "4"))
+    report("2 producers, MB/s", MB_PER_SECOND, *run.bench("produce", "--producers", "2"))
     report("2 subscribers, MB/s", MB_PER_SECOND, *run.bench("consume", "--from", "start", "--consumers", "2"))
     report("group member, MB/s", MB_PER_SECOND, run.consume_in_group())
+    # This fits into the connection's buffers, and takes longer than the client's acknowledgement timeout of 10 s.
+    run.limit(inBytesPerSecond=50_000)
+    slow = cluster.json("bench", "produce", "--topic", "greedy", "--records", "750", "--batch-bytes", "16KiB", *run.login)
+    demand(not slow["failedRecords"], f"records failed under a low quota: {slow}")
+    report("1 producer, kB/s", 50, 1.024 * float(slow["recordsPerSecond"]))
     run.limit(requestsPerSecond=REQUESTS_PER_SECOND)
     with ThreadPoolExecutor(20) as pool:
         writers = [pool.submit(run.write, "greedy", 0) for _ in range(20)]

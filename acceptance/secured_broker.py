@@ -15,7 +15,7 @@ class SecuredBroker:
 
     def __init__(self, cluster: Cluster, *settings: str) -> None:
         certs = cluster.directory / "certs"
-        subprocess.run([ALMADIA, "certs", "init", "--brokers", "1=127.0.0.1", "--dir", str(certs)], stdout=subprocess.DEVNULL, check=True)
+        subprocess.run([ALMADIA, "certs", "init", "--brokers", "1=127.0.0.1", "--dir", str(certs)], capture_output=True, check=True)
         cluster.ids = cluster.initial = [1]
         for setting in (f"certs={certs / 'broker-1'}", *settings):
             cluster.flags += ["--set", setting]
@@ -27,7 +27,8 @@ class SecuredBroker:
         self.admin.load_cert_chain(certs / "admin/tls.crt", certs / "admin/tls.key")
 
     def call(self, method: str, **fields: Any) -> Any:
-        request = urllib.request.Request(f"{self.url}/almadia.v1.{method}", json.dumps(fields).encode(), {"content-type": "application/json"})
+        body = json.dumps(fields).encode()
+        request = urllib.request.Request(f"{self.url}/almadia.v1.{method}", body, {"content-type": "application/json"})
         with urllib.request.urlopen(request, timeout=30, context=self.admin) as response:
             return json.load(response)
 

@@ -15,6 +15,7 @@ import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.OpaqueProduceStreamBatch;
 import dev.almadia.internal.v1.OpaqueProduceStreamOpen;
@@ -24,7 +25,6 @@ import dev.almadia.v1.GoingAway;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceStreamAck;
 import dev.almadia.v1.ProduceStreamResponse;
-import dev.almadia.v1.ProduceWindow;
 import dev.almadia.v1.WriteOutcome;
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -92,6 +92,8 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   private final PartitionAppender appender;
   private final ProduceStreamOpener opener;
   private final ByteBudget budget;
+  private final Object account;
+  private final StreamWindow window;
   private final DataLimits limits;
   private final CallContext call;
   private final ServerCallStreamObserver<ProduceStreamResponse> out;
@@ -150,6 +152,8 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     this.budget = streaming.budget();
     this.limits = limits;
     this.call = call;
+    this.account = ByteBudget.accountKey(call);
+    this.window = new StreamWindow(limits, QuotaGate.usageOf(call.context()));
     this.out = out;
     this.goAway = new GoAwayNotifier(broker);
   }
@@ -230,12 +234,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     taking = false;
     send(
         ProduceStreamResponse.newBuilder()
-            .setOpened(
-                found.answer().toBuilder()
-                    .setWindow(
-                        ProduceWindow.newBuilder()
-                            .setMaxUnackedBytes(limits.streamBytesMax())
-                            .setMaxUnackedBatches(limits.streamBatchesMax())))
+            .setOpened(found.answer().toBuilder().setWindow(window.current()))
             .build());
     out.request(1);
     sendAcks();
@@ -302,12 +301,12 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       waiting.add(new ProduceLane.Waiting(batch, waiting.size(), part, sequences, valid.value()));
     }
     taking = true;
+    if (window.maybeResize(batch.bytes)) {
+      send(ProduceStreamResponse.newBuilder().setWindow(window.current()).build());
+    }
     // The batch has already arrived, so it waits for the budget. No more are requested.
     turn =
-        budget.take(
-            ByteBudget.accountKey(call),
-            batch.bytes,
-            () -> sync.execute(() -> taken(present, batch, waiting)));
+        budget.take(account, batch.bytes, () -> sync.execute(() -> taken(present, batch, waiting)));
   }
 
   private static Decision<Ok> takeSequences(
@@ -343,7 +342,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   private void taken(TopicImage present, Batch batch, List<ProduceLane.Waiting> parts) {
     turn = null;
     if (isOver()) {
-      budget.giveBack(ByteBudget.accountKey(call), batch.bytes);
+      budget.giveBack(account, batch.bytes);
       return;
     }
     taking = false;
@@ -491,12 +490,11 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       batch.holdsBudget = false;
       long tookNanos = broker.nanoTime() - batch.takenNanos;
       long restMs =
-          TimeUnit.NANOSECONDS.toMillis(
-              budget.restNanos(ByteBudget.accountKey(call), batch.bytes, tookNanos));
+          TimeUnit.NANOSECONDS.toMillis(budget.restNanos(account, batch.bytes, tookNanos));
       if (restMs == 0) {
-        budget.giveBack(ByteBudget.accountKey(call), batch.bytes);
+        budget.giveBack(account, batch.bytes);
       } else {
-        Later.run(broker, () -> budget.giveBack(ByteBudget.accountKey(call), batch.bytes), restMs);
+        Later.run(broker, () -> budget.giveBack(account, batch.bytes), restMs);
       }
     }
   }

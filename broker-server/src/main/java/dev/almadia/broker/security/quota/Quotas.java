@@ -128,6 +128,15 @@ public final class Quotas {
       out = new Pace(account.out, runtime);
     }
 
+    /** The writes of this size that the rates allow per second; Long.MAX_VALUE without a limit. */
+    public long writesPerSecond(long bytesEach) {
+      long bytes = account.in.rate();
+      long messages = account.requests.rate();
+      return Math.min(
+          bytes == 0 ? Long.MAX_VALUE : bytes / Math.max(1, bytesEach),
+          messages == 0 ? Long.MAX_VALUE : messages);
+    }
+
     /** Refuses with THROTTLED if the call would wait longer than it can. */
     public Decision<Ok> checkWait(Pace pace, long waitMsMax) {
       long waitMs = pace.waitMs();

@@ -48,6 +48,10 @@ final class TokenBucket {
     return debt <= 0 ? 0 : (long) Math.ceil(debt * MS_PER_SECOND / rate);
   }
 
+  long rate() {
+    return limit.of(quota.get());
+  }
+
   /** Whether a new bucket would behave the same. */
   synchronized boolean isFull() {
     long rate = refill();
@@ -71,7 +75,7 @@ final class TokenBucket {
 
   /** Returns the current rate; 0 means no limit and cancels the debt. */
   private long refill() {
-    long rate = limit.of(quota.get());
+    long rate = rate();
     if (rate == 0) {
       paid = Double.POSITIVE_INFINITY;
     } else {

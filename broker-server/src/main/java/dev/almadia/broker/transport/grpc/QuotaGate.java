@@ -47,7 +47,7 @@ public final class QuotaGate implements ServerInterceptor {
   /** Bounds the unread requests of a client that starts calls faster than its rate. */
   static final long WAIT_MS_MAX = 10_000;
 
-  private static final Context.Key<Pace> SEND_PACE = Context.key("almadia-send-pace");
+  private static final Context.Key<Quotas.Usage> USAGE = Context.key("almadia-quota-usage");
   private static final Set<String> WRITES =
       names(DataMethods.PRODUCE, DataMethods.PRODUCE_STREAM, DataMethods.PRODUCE_ATOMIC);
   private static final Set<String> READS =
@@ -75,8 +75,13 @@ public final class QuotaGate implements ServerInterceptor {
    * thread.
    */
   public static BooleanSupplier sendPermit(Context call, Runnable retry) {
-    Pace pace = SEND_PACE.get(call);
-    return () -> pace == null || pace.mayProceed(retry);
+    Quotas.Usage usage = usageOf(call);
+    return () -> usage == null || usage.out.mayProceed(retry);
+  }
+
+  /** Null if quotas do not apply to the call. */
+  public static Quotas.@Nullable Usage usageOf(Context call) {
+    return USAGE.get(call);
   }
 
   @Override
@@ -95,7 +100,7 @@ public final class QuotaGate implements ServerInterceptor {
     PacedCall<Q, R> paced = new PacedCall<>(call, usage);
     paced.admit(context.getDeadline());
     return new SimpleForwardingServerCallListener<>(
-        Contexts.interceptCall(context.withValue(SEND_PACE, usage.out), paced, headers, next)) {
+        Contexts.interceptCall(context.withValue(USAGE, usage), paced, headers, next)) {
       @Override
       public void onMessage(Q message) {
         paced.received(message);
