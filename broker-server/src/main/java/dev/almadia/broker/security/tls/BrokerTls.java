@@ -113,10 +113,11 @@ public final class BrokerTls {
           e);
     }
     LOG.info(
-        "uses the certificate of {}, valid until {}, fingerprint {}",
+        "uses the certificate of {}, valid until {}, fingerprint {}; trusts {}",
         self.principal(),
         Instant.ofEpochMilli(self.expireTimeMs()),
-        self.credentialId());
+        self.credentialId(),
+        files.caNames());
     return new Loaded(
         config,
         files,
