@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,10 @@ final class CpuUsage {
 
   private final Map<Integer, String> endpoints;
   private final ClientOptions credentials;
+
+  /** Kept, so that later reads do not add the cost of its setup to the figures. */
+  private @Nullable SSLSocketFactory tls;
+
   private Used from;
   private Used to;
 
@@ -119,15 +124,17 @@ final class CpuUsage {
   }
 
   private URLConnection openMetrics(String endpoint) throws IOException {
-    Optional<SSLContext> tls = credentials.loadSslContext();
-    URI uri = URI.create((tls.isPresent() ? "https://" : "http://") + endpoint + "/metrics");
+    if (tls == null) {
+      tls = credentials.loadSslContext().map(SSLContext::getSocketFactory).orElse(null);
+    }
+    URI uri = URI.create((tls != null ? "https://" : "http://") + endpoint + "/metrics");
     HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
     connection.setInstanceFollowRedirects(false);
-    if (tls.isPresent()) {
-      ((HttpsURLConnection) connection).setSSLSocketFactory(tls.get().getSocketFactory());
+    if (tls != null) {
+      ((HttpsURLConnection) connection).setSSLSocketFactory(tls);
     }
     Optional<TokenSource> source = credentials.token();
-    if (source.isPresent() && (tls.isPresent() || HostAndPort.parse(endpoint).isLoopback())) {
+    if (source.isPresent() && (tls != null || HostAndPort.parse(endpoint).isLoopback())) {
       connection.setRequestProperty("Authorization", "Bearer " + source.get().token());
     }
     return connection;

@@ -98,8 +98,7 @@ public final class Profiles {
       }
       ProfileKey key = ProfileKey.valueOf(typed.toUpperCase(Locale.ROOT).replace('-', '_'));
       try {
-        if (settings.put(
-                key, checked(key, yaml.text(field).replaceAll("^[\\h\\v]+|[\\h\\v]+$", "")))
+        if (settings.put(key, checked(key, yaml.text(field).replace('\u00A0', ' ').strip()))
             != null) {
           throw yaml.mistake(field.line(), "'" + key.key() + "' is set twice; delete one");
         }

@@ -3,6 +3,7 @@ package dev.almadia.cli.consume;
 
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
@@ -315,7 +316,10 @@ final class GroupReader {
 
     @Override
     public void streamFailed(String name, AlmadiaException failure) {
-      sink.say("almadia: connection lost, reconnecting: " + Errors.oneLine(Errors.why(failure)));
+      // A refusal ends the command with a line of its own.
+      if (failure.isTransient() || Errors.exitCode(failure) != ExitCode.AUTH) {
+        sink.say("almadia: connection lost, reconnecting: " + Errors.oneLine(Errors.why(failure)));
+      }
     }
   }
 }

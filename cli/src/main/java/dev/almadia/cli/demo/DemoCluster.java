@@ -5,8 +5,10 @@ import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.server.Broker;
+import dev.almadia.cli.certs.CertificateAuthority;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.client.ClientOptions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -39,6 +41,7 @@ public final class DemoCluster {
   private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
 
   private final Path directory;
+  private boolean isSecure;
   private final Map<Integer, List<Integer>> ports = new TreeMap<>();
   private final Map<Integer, Broker> brokers = new ConcurrentHashMap<>();
   private final AtomicReference<Throwable> fatal = new AtomicReference<>();
@@ -50,6 +53,33 @@ public final class DemoCluster {
       int first = (id - 1) * PORTS_EACH;
       ports.put(id, List.copyOf(chosen.subList(first, first + PORTS_EACH)));
     }
+  }
+
+  /** Gives the brokers certificates, so that they enforce security. Call it before they start. */
+  public void secure() throws IOException {
+    CertificateAuthority authority = CertificateAuthority.create(directory.resolve("certs"));
+    for (int id = 1; id <= BROKERS; id++) {
+      Path unused =
+          authority.issueBroker(
+              id, List.of("127.0.0.1", "localhost"), CertificateAuthority.VALID_DEFAULT);
+    }
+    Path unused = authority.issueClient("admin", CertificateAuthority.VALID_DEFAULT);
+    isSecure = true;
+  }
+
+  boolean isSecure() {
+    return isSecure;
+  }
+
+  /** The certificate directory of {@code admin}, {@code broker-N} or {@code ca}. */
+  public Path certs(String holder) {
+    return directory.resolve("certs").resolve(holder);
+  }
+
+  /** The options of a client that may do everything. */
+  public ClientOptions clientOptions() {
+    ClientOptions plain = ClientOptions.of(servers());
+    return isSecure ? plain.withCerts(certs("admin")) : plain;
   }
 
   /**
@@ -113,6 +143,9 @@ public final class DemoCluster {
     List<String> initial = new ArrayList<>();
     ports.keySet().forEach(other -> initial.add(other + "=" + address(other, 1)));
     settings.put("initial-brokers", String.join(",", initial));
+    if (isSecure) {
+      settings.put("certs", certs("broker-" + id).toString());
+    }
     // Three brokers share one heap.
     settings.put("tail-cache-bytes", "16MiB");
     settings.put("inflight-bytes", "16MiB");

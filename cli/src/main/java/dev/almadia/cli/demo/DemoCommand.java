@@ -37,6 +37,7 @@ import picocli.CommandLine.Option;
     footer = {
       "  almadia demo",
       "  almadia demo --once           # ends by itself; for scripts",
+      "  almadia demo --secure         # with TLS, an API key and roles",
       "  almadia demo --dir /tmp/demo  # keeps its data there",
       ""
     })
@@ -60,6 +61,9 @@ public final class DemoCommand implements Callable<Integer> {
 
   @Option(names = "--once", description = "Exit after the demonstration")
   private boolean once;
+
+  @Option(names = "--secure", description = "With TLS, an API key and roles; shows who is refused")
+  private boolean secure;
 
   @Option(names = "--events", paramLabel = "N", description = "Events to produce (default 5000)")
   private int events = 5_000;
@@ -100,6 +104,9 @@ public final class DemoCommand implements Callable<Integer> {
             },
             "almadia-demo-end");
     Runtime.getRuntime().addShutdownHook(cleaner);
+    if (secure) {
+      cluster.secure();
+    }
     DemoRun run = new DemoRun(console, console.mayDecorate(color), cluster, data);
     boolean isVerified = run.show(lines);
     if (!isVerified) {

@@ -13,7 +13,7 @@ import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.client.HostAndPort;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.client.Producer;
 import dev.almadia.client.ProducerOptions;
 import dev.almadia.client.ReadRecord;
@@ -26,6 +26,7 @@ import dev.almadia.v1.ReplicaState;
 import dev.almadia.v1.ResolvedOffset;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.VerifyPartitionResponse;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ final class DemoRun {
   private static final String TOPIC = "orders";
   private static final int PARTITIONS = 6;
   private static final int EVENTS_PER_SECOND = 2_500;
-  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+
   private static final long WAIT_SECONDS = 60;
   private static final long POLL_MS = 20;
 
@@ -57,6 +58,7 @@ final class DemoRun {
   private final boolean decorated;
   private final DemoCluster cluster;
   private final Path data;
+  private final DemoSecurity security;
   private long waitSeconds = WAIT_SECONDS;
 
   DemoRun(Console console, boolean decorated, DemoCluster cluster, Path data) {
@@ -64,23 +66,29 @@ final class DemoRun {
     this.decorated = decorated;
     this.cluster = cluster;
     this.data = data;
+    this.security = new DemoSecurity(cluster, data, TOPIC);
   }
 
   /** Shows all steps. False if something could not be verified; that was said. */
-  boolean show(List<Record> events) throws InterruptedException {
+  boolean show(List<Record> events) throws IOException, InterruptedException {
     say("Almadia demo: three brokers, one kill, nothing lost.");
     say("");
     for (int id = 1; id <= DemoCluster.BROKERS; id++) {
       cluster.start(id);
     }
-    List<HostAndPort> addresses = HostAndPort.parseList(cluster.servers());
-    try (AlmadiaClient client = AlmadiaClient.connect(addresses, CALL_TIMEOUT)) {
+
+    try (AlmadiaClient client = AlmadiaClient.connect(cluster.clientOptions())) {
       Admin admin = client.admin();
       await("the cluster is healthy", () -> admin.health().getHealthy());
       ok("three brokers run at " + cluster.servers());
       detail("their logs: " + data.resolve("demo.log"));
       sayConsole(CONSOLE_BROKER);
       createTopic(admin);
+      if (cluster.isSecure()) {
+        security.createKeys(client.access());
+        ok("security is enforced; the producer's API key may only write to 'orders'");
+        security.refusals().forEach(this::detail);
+      }
       DemoLedger ledger = new DemoLedger(events);
       int killed = produceAndKill(client, events, ledger);
       if (killed == 0 || !compare(client, ledger, events.size())) {
@@ -97,7 +105,7 @@ final class DemoRun {
   /** Keeps records flowing and obeys standard input. Ends only with the process. */
   void stay(List<Record> events) throws InterruptedException {
     waitSeconds = TYPED_WAIT_SECONDS;
-    try (AlmadiaClient client = AlmadiaClient.connect(cluster.servers())) {
+    try (AlmadiaClient client = AlmadiaClient.connect(cluster.clientOptions())) {
       new DemoTraffic(client, events).start();
       invite();
       DemoInput input = new DemoInput(console);
@@ -176,6 +184,16 @@ final class DemoRun {
     if (!cluster.endpoint(1).equals(GlobalOptions.SERVER_DEFAULT)) {
       say("  export ALMADIA_SERVER=" + cluster.servers());
     }
+    if (cluster.isSecure()) {
+      say("  export ALMADIA_CLIENT_CERTS=" + shellWord(cluster.certs("admin")));
+      say("  " + command + " access list");
+      say(
+          "  "
+              + command
+              + " access whoami --token-file "
+              + shellWord(security.tokenFile(DemoSecurity.WRITER)));
+      say("  " + command + " security report");
+    }
     for (String example :
         List.of(
             command + " topics list",
@@ -195,7 +213,16 @@ final class DemoRun {
             + " records a second. Watch them in the console,");
     say("then type 'kill 2' here to see an election, and 'start 2' to undo it.");
     say("");
+    if (cluster.isSecure()) {
+      say("Log in to the console with the token in " + security.tokenFile(DemoSecurity.CONSOLE));
+      say("Your browser warns, because it does not know the demo's CA.");
+    }
     sayConsole(CONSOLE_BROKER);
+  }
+
+  private static String shellWord(Path file) {
+    String name = file.toString();
+    return name.matches("[\\w./-]+") ? name : "'" + name.replace("'", "'\\''") + "'";
   }
 
   private void createTopic(Admin admin) throws InterruptedException {
@@ -248,7 +275,7 @@ final class DemoRun {
       throws InterruptedException {
     Admin admin = client.admin();
     CountDownLatch half = new CountDownLatch(1);
-    Thread load = new Thread(() -> produce(client, events, ledger, half), "almadia-demo-produce");
+    Thread load = new Thread(() -> produce(events, ledger, half), "almadia-demo-produce");
     load.setDaemon(true);
     load.start();
     if (!half.await(WAIT_SECONDS, TimeUnit.SECONDS)) {
@@ -299,10 +326,11 @@ final class DemoRun {
     return best;
   }
 
-  private static void produce(
-      AlmadiaClient client, List<Record> events, DemoLedger ledger, CountDownLatch half) {
+  private void produce(List<Record> events, DemoLedger ledger, CountDownLatch half) {
     long startNanos = System.nanoTime();
-    try (Producer producer = client.producer(TOPIC, ProducerOptions.defaults())) {
+    ClientOptions writer = cluster.isSecure() ? security.writer() : cluster.clientOptions();
+    try (AlmadiaClient client = AlmadiaClient.connect(writer);
+        Producer producer = client.producer(TOPIC, ProducerOptions.defaults())) {
       for (int i = 0; i < events.size(); i++) {
         int event = i;
         long due = startNanos + TimeUnit.SECONDS.toNanos(i) / EVENTS_PER_SECOND;

@@ -20,11 +20,25 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
   private Path folder;
   private DemoCluster cluster;
   private AlmadiaClient client;
+  private boolean isSecure;
+
+  /** Makes the brokers enforce security. The client and commands are the administrator's. */
+  public RealCluster secured() {
+    isSecure = true;
+    return this;
+  }
+
+  public Path certs(String holder) {
+    return cluster.certs(holder);
+  }
 
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
     folder = Files.createTempDirectory("almadia-test-");
     cluster = new DemoCluster(folder);
+    if (isSecure) {
+      cluster.secure();
+    }
     client = AlmadiaClient.connect(options().build());
     IntStream.rangeClosed(1, DemoCluster.BROKERS).forEach(cluster::start);
     run("cluster health --wait", "").succeeds();
@@ -44,7 +58,7 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
   }
 
   public ClientOptions.Builder options() {
-    return ClientOptions.to(servers()).timeout(Duration.ofSeconds(30));
+    return cluster.clientOptions().toBuilder().timeout(Duration.ofSeconds(30));
   }
 
   public AlmadiaClient client() {
@@ -55,6 +69,9 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
   public Cli.Run run(String line, String input) {
     Cli cli = new Cli();
     cli.input = input;
+    if (isSecure) {
+      cli.environment.put("ALMADIA_CLIENT_CERTS", certs("admin").toString());
+    }
     return cli.plain((line + " --timeout 60s --server " + servers()).split(" +"));
   }
 }
