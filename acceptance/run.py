@@ -13,6 +13,7 @@
   acceptance/run.py upgrade [--rate 2000]           brokers of the released version become today's under load
   acceptance/run.py secure-upgrade [--rate 2000]    a released cluster is secured under load, then its CA is replaced
   acceptance/run.py tls-cost [--rounds 12]          processor time with TLS on all links and without
+  acceptance/run.py secure-start                    the README's secure demo and secure start, word for word
   acceptance/run.py kubernetes                      the Helm chart: install, upgrade and scale under load
   acceptance/run.py wiped-disk [--gib 1]            a broker comes back with an empty disk
   acceptance/run.py flipped-bits                    a disk damages what it holds, while its broker runs
@@ -62,6 +63,7 @@ from locales import locales
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
 from quotas import quotas
 from retention import retention
+from secure_start import secure_start
 from secure_upgrade import secure_upgrade
 from transactions import transactions
 from upgrade import upgrade
@@ -328,7 +330,7 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "secure-upgrade": secure_upgrade, "tls-cost": tls_cost,
              "failover": failover, "throughput": throughput, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
-             "console": console, "console-load": console_load, "console-login": console_login, "quotas": quotas,
+             "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login, "quotas": quotas,
              "idempotent": idempotent, "idempotence-cost": idempotence_cost, "retention": retention, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales, "transactions": transactions,
              "http": http_port}
