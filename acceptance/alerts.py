@@ -14,7 +14,7 @@ import tempfile
 import time
 
 from alert_traffic import Client, repeating
-from cluster import TOP, Cluster, Failed, demand, wait_until
+from cluster import ALMADIA, TOP, Cluster, Failed, demand, wait_until
 from prometheus import RULES, Prometheus, promtool
 from relays import Relays
 
@@ -31,6 +31,9 @@ def alerts(cluster: Cluster, args: argparse.Namespace) -> str:
         if not args.quick:
             prepare_disks(cluster)
             relays = stack.enter_context(contextlib.closing(Relays(cluster)))
+        # The brokers have certificates for the sake of their metrics; the cluster stays open.
+        certs(cluster, "init")
+        cluster.flags += ["--certs", str(cluster.directory / "certs/broker-all"), "--insecure"]
         cluster.start()
         promtool("check", "rules", "--lint-fatal", str(RULES))
         promtool("test", "rules", str(RULES.with_name("alerts-test.yaml")))
@@ -49,6 +52,12 @@ def alerts(cluster: Cluster, args: argparse.Namespace) -> str:
             Faults(cluster, prometheus, relays).run()
             result += "; each alert was silent until its fault, and then fired"
     return result
+
+
+def certs(cluster: Cluster, command: str, *options: str) -> None:
+    brokers = "--brokers" if command == "init" else "--broker"
+    subprocess.run([ALMADIA, "certs", command, brokers, "all=127.0.0.1", "--dir", cluster.directory / "certs", *options],
+                   capture_output=True, check=True, timeout=120)
 
 
 def dashboard_queries() -> list[str]:
@@ -110,6 +119,7 @@ class Faults:
         for _ in range(24):
             self.client.produce("archive", os.urandom(512 << 10))
         member = self.stop_clients()
+        self.spoil_certificates()
         self.slow_disks()
         self.fill_disks()
         self.cut_link_and_block_drain()
@@ -200,6 +210,14 @@ class Faults:
         self.cluster.wait_ready(3)
         self.expect_end(*codes)
         self.client.call("TopicService/DeleteTopic", topic="single")
+
+    def spoil_certificates(self) -> None:
+        self.cause("CERTIFICATE_RELOAD_FAILED")
+        (self.cluster.directory / "certs/broker-all/tls.key").write_text("")
+        self.expect("CERTIFICATE_RELOAD_FAILED")
+        # The alert fires during the next faults; run() checks at its end that it has.
+        self.cause("CERTIFICATE_EXPIRES")
+        certs(self.cluster, "issue", "--valid", "1d")
 
     def freeze_leaders(self) -> None:
         """Freezes the broker with the most leaders until the others have taken over, again and again."""

@@ -24,6 +24,29 @@ console:
   # More host names that reach the HTTP port, such as that of an Ingress.
   hosts: []
 
+# TLS on all ports. A new cluster then enforces security; an existing one stays open until `almadia security enforce`.
+tls:
+  enabled: false
+  # Secrets with ca.crt, tls.crt and tls.key. Default: NAME-broker-tls, NAME-admin-tls and NAME-prometheus-tls.
+  secrets:
+    # One certificate for all brokers.
+    broker: ""
+    # For the upgrade check and `kubectl exec`.
+    admin: ""
+    # For the ServiceMonitor.
+    prometheus: ""
+  # Lets cert-manager create and renew those Secrets.
+  certManager:
+    enabled: false
+    # Default: a CA of this release alone. Everybody who may use the issuer can get an administrator's certificate.
+    issuerRef: {}
+    duration: 2160h
+    # Brokers warn 30 days before expiry, so this is longer.
+    renewBefore: 1080h
+    # More names and addresses at which clients reach the brokers.
+    dnsNames: []
+    ipAddresses: []
+
 # The volume of each broker. Kubernetes refuses changes after the installation; the manual shows how to grow the volumes.
 storage:
   size: 20Gi
@@ -79,7 +102,7 @@ upgradeCheck:
   timeoutSeconds: 60
   podAnnotations: {}
 
-# One gRPC address for clients outside Kubernetes. Brokers have no authentication: admit trusted networks only.
+# One gRPC address for clients outside Kubernetes. Unless security is enforced, admit trusted networks only.
 externalService:
   enabled: false
   # LoadBalancer or NodePort.

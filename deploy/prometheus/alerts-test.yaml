@@ -414,3 +414,49 @@ tests:
               runbook: docs/operations.md#transaction_records_lost
       - {alertname: AlmadiaTransactionRecordsLost, eval_time: 13m}
       - {alertname: AlmadiaTransactionRecordsLost, eval_time: 15m}
+
+  - name: a certificate nears its end, and is renewed
+    interval: 1m
+    input_series:
+      - {series: 'almadia_certificate_expiry_seconds{instance="1", kind="broker"}', values: 2592000 2591000x5 604000x5 9000000}
+      - {series: 'almadia_certificate_expiry_seconds{instance="1", kind="ca"}', values: 90000000x13}
+    alert_rule_test:
+      - {alertname: AlmadiaCertificateExpires, eval_time: 0m}
+      - alertname: AlmadiaCertificateExpires
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1", kind: broker}
+            exp_annotations:
+              summary: "The broker certificate of 1 expires within 30 days"
+              explain: CERTIFICATE_EXPIRES
+              runbook: docs/operations.md#certificate_expires
+      - alertname: AlmadiaCertificateExpires
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1", kind: broker}
+            exp_annotations:
+              summary: "The broker certificate of 1 expires within 30 days"
+              explain: CERTIFICATE_EXPIRES
+              runbook: docs/operations.md#certificate_expires
+          - exp_labels: {severity: critical, instance: "1", kind: broker}
+            exp_annotations:
+              summary: "The broker certificate of 1 expires within 7 days"
+              explain: CERTIFICATE_EXPIRES
+              runbook: docs/operations.md#certificate_expires
+      - {alertname: AlmadiaCertificateExpires, eval_time: 13m}
+
+  - name: one broker has wrong files, and another saw a half-copied pair once
+    interval: 1m
+    input_series:
+      - {series: 'almadia_certificate_reload_failures_total{instance="1"}', values: 0+6x20}
+      - {series: 'almadia_certificate_reload_failures_total{instance="2"}', values: 0 1x19}
+    alert_rule_test:
+      - {alertname: AlmadiaCertificateReloadFailed, eval_time: 5m}
+      - alertname: AlmadiaCertificateReloadFailed
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1"}
+            exp_annotations:
+              summary: "1 cannot use its new certificate files"
+              explain: CERTIFICATE_RELOAD_FAILED
+              runbook: docs/operations.md#certificate_reload_failed

@@ -191,3 +191,30 @@ groups:
           summary: "A committed transaction lost records; the log of {{ $labels.instance }} names it"
           explain: TRANSACTION_RECORDS_LOST
           runbook: docs/operations.md#transaction_records_lost
+
+      - alert: AlmadiaCertificateExpires
+        expr: almadia_certificate_expiry_seconds < 30 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.kind }} certificate of {{ $labels.instance }} expires within 30 days"
+          explain: CERTIFICATE_EXPIRES
+          runbook: docs/operations.md#certificate_expires
+
+      - alert: AlmadiaCertificateExpires
+        expr: almadia_certificate_expiry_seconds < 7 * 86400
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.kind }} certificate of {{ $labels.instance }} expires within 7 days"
+          explain: CERTIFICATE_EXPIRES
+          runbook: docs/operations.md#certificate_expires
+
+      - alert: AlmadiaCertificateReloadFailed
+        expr: increase(almadia_certificate_reload_failures_total[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its new certificate files"
+          explain: CERTIFICATE_RELOAD_FAILED
+          runbook: docs/operations.md#certificate_reload_failed

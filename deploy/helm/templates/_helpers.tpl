@@ -56,9 +56,18 @@ internal-advertise: $(POD_NAME).{{ include "almadia.brokerDomain" . }}:9401
 initial-brokers: {{ include "almadia.initialBrokers" . }}
 http-api: {{ .Values.console.access | quote }}
 http-hosts: {{ concat $hosts .Values.console.hosts | join "," | quote }}
+{{- if (.Values.tls).enabled }}
+certs: /etc/almadia/broker
+{{- end }}
 {{- end -}}
 
-{{/* The part of the pod spec that brokers and checks share. */}}
+{{/* The Secret with a certificate. Takes the root context and broker, admin or prometheus. */}}
+{{- define "almadia.tlsSecret" -}}
+{{- $root := first . -}}
+{{- default (printf "%s-%s-tls" (include "almadia.name" $root) (last .)) (dig "secrets" (last .) "" $root.Values.tls) | quote -}}
+{{- end -}}
+
+{{/* The part of the pod spec that brokers and checks share. It ends with the volumes, so that both can add theirs. */}}
 {{- define "almadia.pod" -}}
 # Service links would add variables such as ALMADIA_PORT, and the prefix ALMADIA_ belongs to settings.
 enableServiceLinks: false

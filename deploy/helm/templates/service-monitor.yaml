@@ -19,6 +19,16 @@ spec:
   endpoints:
     - port: http
       path: /metrics
+      {{- if (.Values.tls).enabled }}
+      {{- $secret := include "almadia.tlsSecret" (list . "prometheus") }}
+      scheme: https
+      tlsConfig:
+        # Prometheus connects to a pod's address, which the certificate does not name.
+        serverName: {{ include "almadia.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+        ca: {secret: {name: {{ $secret }}, key: ca.crt}}
+        cert: {secret: {name: {{ $secret }}, key: tls.crt}}
+        keySecret: {name: {{ $secret }}, key: tls.key}
+      {{- end }}
       params:
         legacy: ["false"]
       interval: {{ .Values.serviceMonitor.interval }}

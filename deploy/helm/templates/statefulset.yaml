@@ -1,8 +1,8 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- $own := include "almadia.ownSettings" . | fromYaml }}
 {{- range keys .Values.settings }}
-{{- if or (hasKey $own .) (eq . "join") }}
-{{- fail (printf "settings.%s is managed by the chart; see console, listenAddress and replicas in values.yaml" .) }}
+{{- if or (hasKey $own .) (has . (list "join" "certs")) }}
+{{- fail (printf "settings.%s is managed by the chart; see console, listenAddress, replicas and tls in values.yaml" .) }}
 {{- end }}
 {{- end }}
 apiVersion: apps/v1
@@ -30,6 +30,12 @@ spec:
       {{- end }}
     spec:
       {{- include "almadia.pod" . | nindent 6 }}
+        {{- if (.Values.tls).enabled }}
+        - name: broker-tls
+          secret: {secretName: {{ include "almadia.tlsSecret" (list $ "broker") }}, defaultMode: 0440}
+        - name: admin-tls
+          secret: {secretName: {{ include "almadia.tlsSecret" (list $ "admin") }}, defaultMode: 0440}
+        {{- end }}
       # The delay, the leader handover, and 25 s to finish calls and close the store.
       terminationGracePeriodSeconds: {{ add .Values.stopDelaySeconds (div (index .Values.settings "stop-ms") 1000) 25 }}
       affinity:
@@ -78,6 +84,10 @@ spec:
             # For commands that run with `kubectl exec`.
             - name: ALMADIA_SERVER
               value: $(POD_NAME).{{ include "almadia.brokerDomain" . }}:9400
+            {{- if (.Values.tls).enabled }}
+            - name: ALMADIA_CLIENT_CERTS
+              value: /etc/almadia/admin
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -111,6 +121,10 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/almadia}
             - {name: tmp, mountPath: /tmp}
+            {{- if (.Values.tls).enabled }}
+            - {name: broker-tls, mountPath: /etc/almadia/broker, readOnly: true}
+            - {name: admin-tls, mountPath: /etc/almadia/admin, readOnly: true}
+            {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

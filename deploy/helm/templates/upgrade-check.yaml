@@ -15,8 +15,8 @@ metadata:
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 0
-  # Two commands, and time to pull the image.
-  activeDeadlineSeconds: {{ add (mul 2 $.Values.upgradeCheck.timeoutSeconds) 150 }}
+  # Three commands, and time to pull the image.
+  activeDeadlineSeconds: {{ add (mul 3 $.Values.upgradeCheck.timeoutSeconds) 150 }}
   ttlSecondsAfterFinished: 86400
   template:
     metadata:
@@ -27,6 +27,11 @@ spec:
       {{- end }}
     spec:
       {{- include "almadia.pod" $ | nindent 6 }}
+        {{- if ($.Values.tls).enabled }}
+        # Optional, because the upgrade that enables TLS may create the Secret only after this check.
+        - name: admin-tls
+          secret: {secretName: {{ include "almadia.tlsSecret" (list $ "admin") }}, defaultMode: 0440, optional: true}
+        {{- end }}
       {{- with $.Values.nodeAffinity }}
       affinity:
         nodeAffinity: {{- toYaml . | nindent 10 }}
@@ -48,9 +53,16 @@ spec:
             # The client Service leads to ready brokers only. Any other broker may have an outdated list of members.
             - name: ALMADIA_SERVER
               value: {{ include "almadia.name" $ }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:9400
+            {{- if ($.Values.tls).enabled }}
+            - name: ALMADIA_CLIENT_CERTS
+              value: /etc/almadia/admin
+            {{- end }}
           resources:
             requests: {cpu: 100m, memory: 256Mi}
             limits: {cpu: "1", memory: 256Mi}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
+            {{- if ($.Values.tls).enabled }}
+            - {name: admin-tls, mountPath: /etc/almadia/admin, readOnly: true}
+            {{- end }}
 {{- end }}
