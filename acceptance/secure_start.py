@@ -67,7 +67,7 @@ def secure_start(cluster: Cluster, args: argparse.Namespace) -> str:
         # Fails if the port is taken, so that the script cannot talk to another server.
         socket.create_server(("127.0.0.1", port)).close()
     checks = """almadia consume orders --offset start --until-end -f 'admin reads %v\\n'
-                almadia consume orders --until-end --token-file shop.token || echo writer exits with $?"""
+                almadia consume orders --offset start --until-end --token-file shop.token || echo writer exits with $?"""
     with terminal.run("start", start + checks) as said:
         for expected in "admin reads paid", "reason=ACCESS_DENIED", "writer exits with 5":
             demand(expected in said, f"'{expected}' is missing:\n{said[-2000:]}")
