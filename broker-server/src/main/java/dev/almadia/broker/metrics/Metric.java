@@ -314,6 +314,17 @@ public enum Metric {
       "writes",
       "Writes refused by the partition's leader, or for lack of memory, disk space or a leader",
       "reason"),
+  KAFKA_CONVERTED_BYTES(
+      Kind.COUNTER,
+      "almadia.kafka.converted.bytes",
+      "bytes",
+      "Records converted for readers of the other protocol: to kafka or to grpc",
+      "to"),
+  KAFKA_FETCH_HELD_BYTES(
+      Kind.GAUGE,
+      "almadia.kafka.fetch.held.bytes",
+      "bytes",
+      "Records in responses that Kafka consumers have not read yet"),
   PRODUCER_OPENINGS(
       Kind.COUNTER, "almadia.producer.openings", "openings", "Idempotent producers opened"),
   PRODUCERS(

@@ -4,6 +4,7 @@ package dev.almadia.broker.partition;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.produce.ByteBudget;
 import dev.almadia.broker.partition.produce.DataLimits;
+import dev.almadia.broker.partition.produce.KafkaAppends;
 import dev.almadia.broker.partition.produce.OpenProducerHandler;
 import dev.almadia.broker.partition.produce.PartitionAppender;
 import dev.almadia.broker.partition.produce.ProduceHandler;
@@ -12,6 +13,8 @@ import dev.almadia.broker.partition.produce.ProduceStreamOpener;
 import dev.almadia.broker.partition.produce.ProduceStreamSession;
 import dev.almadia.broker.partition.produce.ProducerQueries;
 import dev.almadia.broker.partition.read.FetchHandler;
+import dev.almadia.broker.partition.read.KafkaFetches;
+import dev.almadia.broker.partition.read.KafkaOffsets;
 import dev.almadia.broker.partition.read.LeaderEndOffsets;
 import dev.almadia.broker.partition.read.LocalOffsetLookup;
 import dev.almadia.broker.partition.read.LogReader;
@@ -58,6 +61,7 @@ public final class DataServices implements AutoCloseable {
   private final PartitionReads reads;
   private final SubscribeHandler subscriptions;
   private final OffsetLookup offsetLookup;
+  private final KafkaData kafka;
   private final Queue<ProduceStreamSession> streams = new ConcurrentLinkedQueue<>();
   private final Future<?> ticker;
 
@@ -80,6 +84,12 @@ public final class DataServices implements AutoCloseable {
     fetches = new FetchHandler(reads);
     subscriptions = new SubscribeHandler(reads);
     offsetLookup = new OffsetLookup(leaders, topics, new LocalOffsetLookup(broker, reader));
+    kafka =
+        new KafkaData(
+            broker,
+            new KafkaAppends(broker, writer, budget),
+            new KafkaFetches(reads),
+            new KafkaOffsets(reads));
     ticker =
         broker.timers().scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
     Metric.PRODUCE_HELD_BYTES.read(broker.meters(), budget, ByteBudget::taken);
@@ -100,6 +110,11 @@ public final class DataServices implements AutoCloseable {
     return reads;
   }
 
+  /** Writes and reads for the Kafka port. */
+  public KafkaData kafka() {
+    return kafka;
+  }
+
   /** The offset look-up across topics, for other services of this broker. */
   public OffsetLookup offsetLookup() {
     return offsetLookup;
@@ -109,6 +124,7 @@ public final class DataServices implements AutoCloseable {
   public List<ServerServiceDefinition> forBrokers() {
     return List.of(
         opening(),
+        kafka.forBrokers(),
         ServerServiceDefinition.builder(PlaceServiceGrpc.getServiceDescriptor())
             .addMethod(
                 PlaceServiceGrpc.getFindPlacesMethod(),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.core.Route;
@@ -30,6 +31,14 @@ public record Leaders(BrokerContext broker, Router router, Forwarder forwarder, 
     return now != null && now.topicId() != topic.topicId()
         ? new Route.Refused(TopicNames.notFound(broker.image(), topic.name()))
         : router.route(topic.name(), partition, hop);
+  }
+
+  /** Where a call about the partition with this Raft group is done. */
+  public Route route(long groupId, Hop hop) {
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(groupId);
+    return known == null
+        ? new Route.Refused(LeaderReads.noLeader(broker, groupId))
+        : route(known.topic(), known.partition().partition(), hop);
   }
 
   /** The destination for a call about this topic id, not about a later topic of the same name. */

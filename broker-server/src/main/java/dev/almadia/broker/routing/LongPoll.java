@@ -5,6 +5,9 @@ import com.google.common.util.concurrent.MoreExecutors;
 import dev.almadia.raft.shard.GroupView;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -44,15 +47,34 @@ public final class LongPoll {
       Deadline until,
       Context context,
       Runnable next) {
+    awaitAny(broker, Map.of(groupId, wanted), until, context, next);
+  }
+
+  /** Starts one wait for several Raft groups. It ends when any of them meets its condition. */
+  public static void awaitAny(
+      BrokerContext broker,
+      Map<Long, Predicate<GroupView>> conditions,
+      Deadline until,
+      Context context,
+      Runnable next) {
     LongPoll poll = new LongPoll(context, next);
+    List<AutoCloseable> listeners = new ArrayList<>(conditions.size());
+    conditions.forEach(
+        (groupId, wanted) ->
+            listeners.add(
+                broker.onViewChange(
+                    groupId,
+                    view -> {
+                      if (wanted.test(view)) {
+                        poll.end();
+                      }
+                    })));
     AutoCloseable listening =
-        broker.onViewChange(
-            groupId,
-            view -> {
-              if (wanted.test(view)) {
-                poll.end();
-              }
-            });
+        () -> {
+          for (AutoCloseable listener : listeners) {
+            listener.close();
+          }
+        };
     long waitMs = Math.max(1, until.timeRemaining(TimeUnit.MILLISECONDS));
     poll.began(listening, endLater(broker, poll, waitMs));
     context.addListener(poll.onCancel, MoreExecutors.directExecutor());
@@ -61,10 +83,13 @@ public final class LongPoll {
       context.removeListener(poll.onCancel);
     }
     // Catches a change between the caller's view and the listener's registration.
-    GroupView now = broker.groups().view(groupId);
-    if (now == null || wanted.test(now)) {
-      poll.end();
-    }
+    conditions.forEach(
+        (groupId, wanted) -> {
+          GroupView now = broker.groups().view(groupId);
+          if (now == null || wanted.test(now)) {
+            poll.end();
+          }
+        });
   }
 
   /** When the timers have stopped, the broker is at its end: there is nothing to wait for. */

@@ -14,6 +14,7 @@ import dev.almadia.broker.coordinator.GroupServices;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.partition.DataServices;
+import dev.almadia.broker.partition.KafkaData;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.partition.retention.PartitionLogs;
@@ -126,6 +127,11 @@ public final class BrokerServices implements AutoCloseable {
   /** The check behind {@code /health/caught-up}. Only a broker with an HTTP port starts it. */
   CatchUpCheck catchUp() {
     return catchUp;
+  }
+
+  /** Writes and reads for the Kafka port. */
+  public KafkaData kafkaData() {
+    return data.kafka();
   }
 
   /** The services of the public port. */

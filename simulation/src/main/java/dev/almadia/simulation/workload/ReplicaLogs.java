@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.core.record.CompressedSet;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.broker.transport.core.ByteSlice;
@@ -110,10 +109,7 @@ final class ReplicaLogs {
   private static void add(List<Seen> records, StoredBatches.Stored batch) {
     long offset = batch.firstOffset();
     try {
-      ByteSlice bytes =
-          batch.compressed()
-              ? CompressedSet.readChecked(batch.records()).inflate()
-              : batch.records();
+      ByteSlice bytes = batch.plain().records();
       RecordSet set =
           RecordSet.parseFrom(ByteString.copyFrom(bytes.array(), bytes.offset(), bytes.length()));
       for (Record record : set.getRecordsList()) {

@@ -109,7 +109,7 @@ final class AppendValidator {
       return true;
     }
     producers = table;
-    Verdict verdict = table.validate(term, write, limits.producersMax());
+    Verdict verdict = table.validate(term, table.unfold(term, write), limits.producersMax());
     if (verdict instanceof Verdict.Append append) {
       duplicateOffsets = append.offsets();
       return true;
@@ -187,7 +187,7 @@ final class AppendValidator {
     if (write == null || table == null) {
       return ByteSlice.EMPTY;
     }
-    ProducerStamp stamp = write.stampFrom(duplicateOffsets.size());
+    ProducerStamp stamp = table.unfold(term, write).stampFrom(duplicateOffsets.size());
     producerMark = table.appended(stamp, at.nextOffset(), at.nowMs());
     return ProducerStamps.encode(stamp);
   }

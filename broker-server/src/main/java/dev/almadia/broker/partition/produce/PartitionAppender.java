@@ -12,7 +12,9 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.record.TransactionFields;
 import dev.almadia.broker.partition.core.recordid.DedupSetting;
@@ -218,6 +220,9 @@ public final class PartitionAppender {
 
     @Override
     public CompletableFuture<AppendResult> there(int brokerId) {
+      if (part.batch().form() == RecordForm.KAFKA) {
+        return KafkaAppends.forward(leaders, brokerId, part).thenApply(this::resultOf);
+      }
       return leaders
           .forwarder()
           .unary(
@@ -412,11 +417,14 @@ public final class PartitionAppender {
                   batch.records(),
                   batch.crc32c(),
                   batch.count(),
-                  batch.compressed(),
+                  batch.form(),
                   stamps.producer(),
                   stamps.recordIds(),
                   growth.bytes(term),
                   TransactionFields.ofPlain(staging.keptFrom())));
+      if (batch.form() == RecordForm.KAFKA) {
+        KafkaBatches.place(payload, part.topic().topicId());
+      }
       growth.appended(term, appendTimeMs, payload.length);
       int payloadBytes = payload.length;
       uncountBytes = () -> growth.rollBack(term, payloadBytes);
@@ -437,7 +445,7 @@ public final class PartitionAppender {
                   batch.records(),
                   batch.crc32c(),
                   batch.count(),
-                  batch.compressed(),
+                  batch.form(),
                   ByteSlice.EMPTY,
                   validator.stagedIds(),
                   0,

@@ -5,6 +5,7 @@ import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.Segment;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.transport.core.ByteSlice;
 import java.util.ArrayDeque;
@@ -176,6 +177,7 @@ final class ProduceLane {
     ByteSlice all = ByteSlice.of(records);
     int[] counts = parts.stream().mapToInt(waiting -> waiting.part().batch().count()).toArray();
     RecordIds joined = RecordIds.join(ids, counts);
-    return new ProducedBatch(all, count, all.crc32c(), highest, someWithout, false, joined);
+    return new ProducedBatch(
+        all, count, all.crc32c(), highest, someWithout, RecordForm.PLAIN, joined);
   }
 }

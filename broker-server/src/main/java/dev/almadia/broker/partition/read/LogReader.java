@@ -4,12 +4,17 @@ package dev.almadia.broker.partition.read;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.CodecSet;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordFilter;
+import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.codec.CodecException;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
@@ -69,6 +74,7 @@ public final class LogReader {
    * @param bytesMax most bytes of stored batches; at least one record is returned
    * @param codecs codecs that the reader accepts; other batches are inflated
    * @param filter selects records; null for all
+   * @param kafkaTopicId the topic's id if the reader takes Kafka batches; otherwise 0
    */
   record Wanted(
       long offset,
@@ -77,12 +83,23 @@ public final class LogReader {
       long recordsMax,
       long bytesMax,
       CodecSet codecs,
-      @Nullable RecordFilter filter) {}
+      @Nullable RecordFilter filter,
+      long kafkaTopicId) {
+    /** The read of a Kafka client. At least one batch is returned. */
+    static Wanted forKafka(long topicId, long offset, long index, long bytesMax) {
+      return new Wanted(
+          offset, index, Long.MAX_VALUE, Long.MAX_VALUE, bytesMax, CodecSet.NONE, null, topicId);
+    }
+
+    boolean isKafka() {
+      return kafkaTopicId != 0;
+    }
+  }
 
   /**
    * The result of a read.
    *
-   * @param batches serialized stored batches
+   * @param batches serialized stored batches, or runs of Kafka batches
    * @param records number of records in the batches
    * @param bytes size of the batches
    * @param nextOffset offset for the next read
@@ -152,7 +169,9 @@ public final class LogReader {
       index = collector.addAll(entries, index);
       long gained = collector.scannedBytes() - before;
       searches = searches ? gained >= SEARCH_BYTES_MIN : gained == 0;
-      if (searches && !collector.batches.isEmpty() && gained > collector.bytesLeft()) {
+      if ((searches || wanted.isKafka())
+          && !collector.batches.isEmpty()
+          && gained > collector.bytesLeft()) {
         // Another one like it would be loaded and then not fit.
         break;
       }
@@ -210,20 +229,31 @@ public final class LogReader {
 
     @Override
     public StoredBatches.Stored plain(StoredBatches.Stored batch) {
-      return LogReader.plain(batch);
+      return LogReader.this.plain(batch);
     }
   }
 
-  private static StoredBatches.Stored plain(StoredBatches.Stored batch) {
+  private StoredBatches.Stored plain(StoredBatches.Stored batch) {
     try {
-      return batch.plain();
+      StoredBatches.Stored plain = batch.plain();
+      if (batch.form() == RecordForm.KAFKA) {
+        countConverted("grpc", plain.records());
+      }
+      return plain;
     } catch (CodecException e) {
-      // The batch was produced like this. All replicas have it, so replacing this one cannot help.
-      String what =
-          "the batch at offset " + batch.firstOffset() + " cannot be inflated: " + e.problem();
-      LOG.error(what);
-      throw new StoreException(StoreException.Reason.CORRUPT, what);
+      throw unreadable(batch.firstOffset(), e);
     }
+  }
+
+  /** The batch was produced like this. All replicas have it, so replacing this one cannot help. */
+  static StoreException unreadable(long offset, CodecException e) {
+    String what = "the batch at offset " + offset + " cannot be inflated: " + e.problem();
+    LOG.error(what);
+    return new StoreException(StoreException.Reason.CORRUPT, what);
+  }
+
+  private void countConverted(String to, ByteSlice result) {
+    Metric.KAFKA_CONVERTED_BYTES.counter(broker.meters(), to).increment(result.length());
   }
 
   /**
@@ -303,7 +333,7 @@ public final class LogReader {
   }
 
   /** Takes entries until the reader has enough. */
-  private static final class Collector implements EntryBatches.Sink {
+  private final class Collector implements EntryBatches.Sink {
     private final EntryBatches source;
     private final GroupView view;
     private final Wanted wanted;
@@ -318,7 +348,8 @@ public final class LogReader {
     /**
      * Starts empty.
      *
-     * @param mayInflate if false, collecting stops before a batch that needs inflating
+     * @param mayInflate if false, collecting stops before a batch that needs inflating or
+     *     converting
      */
     private Collector(GroupView view, Wanted wanted, boolean mayInflate, EntryBatches source) {
       this.source = source;
@@ -370,7 +401,9 @@ public final class LogReader {
 
     @Override
     public boolean take(ReadableBatch batch) {
-      if (wanted.filter() == null) {
+      if (wanted.isKafka()) {
+        addForKafka(batch.stored());
+      } else if (wanted.filter() == null) {
         add(batch);
       } else {
         addPassing(batch, wanted.filter());
@@ -385,6 +418,10 @@ public final class LogReader {
       long recordsLeft = recordsLeft();
       if (recordsLeft <= 0 || (!first && bytes + payloadBytes > wanted.bytesMax())) {
         full = true;
+        return;
+      }
+      if (stored.form() == RecordForm.KAFKA) {
+        addConverted(stored);
         return;
       }
       boolean accepted = wanted.codecs().accepts(stored) && isWanted(stored, recordsLeft);
@@ -409,6 +446,47 @@ public final class LogReader {
       add(out, part.count());
       nextOffset = part.nextOffset();
       full = recordsLeft() <= 0 || bytes >= wanted.bytesMax();
+    }
+
+    /** The converted size is not known in advance, so the records are sliced to fit. */
+    private void addConverted(StoredBatches.Stored stored) {
+      full = true;
+      if (mayInflate) {
+        StoredBatches.Stored part =
+            StoredBatches.slice(
+                plain(stored),
+                nextOffset,
+                recordsLeft(),
+                bytesLeft() - StoredBatches.OVERHEAD_BYTES_MAX);
+        addIfItFits(UnsafeByteOperations.unsafeWrap(StoredBatches.write(part)), part.nextOffset());
+      }
+    }
+
+    private void addForKafka(StoredBatches.Stored stored) {
+      full = true;
+      boolean converts = stored.form() != RecordForm.KAFKA;
+      if (converts && !mayInflate) {
+        return;
+      }
+      try {
+        KafkaBatches.Piece piece =
+            KafkaBatches.read(stored, nextOffset, bytesLeft(), wanted.kafkaTopicId());
+        if (converts) {
+          countConverted("kafka", piece.bytes());
+        }
+        addIfItFits(ByteSlices.share(piece.bytes()), piece.nextOffset());
+      } catch (CodecException e) {
+        throw unreadable(stored.firstOffset(), e);
+      }
+    }
+
+    /** Adds the records up to an offset, and clears {@code full} if room remains. */
+    private void addIfItFits(ByteString batch, long endOffset) {
+      if (batches.isEmpty() || batch.size() <= bytesLeft()) {
+        add(batch, (int) (endOffset - nextOffset));
+        nextOffset = endOffset;
+        full = recordsLeft() <= 0 || bytes >= wanted.bytesMax();
+      }
     }
 
     private void add(ByteString batch, int count) {

@@ -282,7 +282,8 @@ public final class PartitionReader {
           limits.recordsMax() == 0 ? Long.MAX_VALUE : limits.recordsMax(),
           Math.max(1, Math.min(bytes, Math.min(sendBytes, broker.maxSendBytes()) - FRAME_BYTES)),
           codecs,
-          filter);
+          filter,
+          0);
     }
   }
 }

@@ -140,7 +140,10 @@ final class TimeLookup implements EntryBatches.Sink {
   /** Moves on to the batch's first record at or after the time, or past the batch. */
   @Override
   public boolean take(ReadableBatch readable) {
-    StoredBatches.Stored batch = log.plain(readable.stored());
+    // The log may start inside the batch.
+    StoredBatches.Stored batch =
+        StoredBatches.slice(
+            log.plain(readable.stored()), nextOffset, Long.MAX_VALUE, Long.MAX_VALUE);
     int number = RecordRanges.firstAtOrAfter(batch.records(), timestampMs, batch.appendTimeMs());
     nextOffset = Math.max(nextOffset, batch.firstOffset() + number);
     isFound = number < batch.count();

@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.record.TransactionFields;
 import dev.almadia.broker.partition.core.recordid.DedupSetting;
@@ -127,7 +128,7 @@ final class TransactionProposal<R> implements Proposal {
                 ByteSlice.EMPTY,
                 0,
                 batch.count(),
-                false,
+                RecordForm.PLAIN,
                 ByteSlice.EMPTY,
                 rememberIds(place, machine.recordIds(), batch, timeMs),
                 growth.bytes(term),

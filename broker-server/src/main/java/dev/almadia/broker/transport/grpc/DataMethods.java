@@ -2,6 +2,11 @@
 package dev.almadia.broker.transport.grpc;
 
 import com.google.protobuf.Message;
+import dev.almadia.internal.v1.AppendKafkaRequest;
+import dev.almadia.internal.v1.AppendKafkaResponse;
+import dev.almadia.internal.v1.FetchKafkaRequest;
+import dev.almadia.internal.v1.FetchKafkaResponse;
+import dev.almadia.internal.v1.KafkaDataServiceGrpc;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueProduceAtomicRequest;
@@ -78,6 +83,18 @@ public final class DataMethods {
               TransactionServiceGrpc.getProduceAtomicMethod(),
               OpaqueProduceAtomicRequest.getDefaultInstance(),
               ProduceAtomicResponse.getDefaultInstance());
+
+  public static final MethodDescriptor<AppendKafkaRequest, AppendKafkaResponse> APPEND_KAFKA =
+      opaque(
+          KafkaDataServiceGrpc.getAppendKafkaMethod(),
+          AppendKafkaRequest.getDefaultInstance(),
+          AppendKafkaResponse.getDefaultInstance());
+
+  public static final MethodDescriptor<FetchKafkaRequest, FetchKafkaResponse> FETCH_KAFKA =
+      opaque(
+          KafkaDataServiceGrpc.getFetchKafkaMethod(),
+          FetchKafkaRequest.getDefaultInstance(),
+          FetchKafkaResponse.getDefaultInstance());
 
   private DataMethods() {}
 

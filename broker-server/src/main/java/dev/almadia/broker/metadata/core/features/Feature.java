@@ -16,7 +16,9 @@ public enum Feature {
   TRANSACTIONS("transactions", 1),
 
   /** The security mode, bindings, API keys, quotas and refused certificates. */
-  SECURITY("security", 1);
+  SECURITY("security", 1),
+  /** The Kafka port, its batches and groups, and replica assignments in CreateTopic. */
+  KAFKA("kafka", 1);
 
   private final String apiName;
   private final int level;

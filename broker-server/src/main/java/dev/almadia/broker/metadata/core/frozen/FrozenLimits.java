@@ -33,7 +33,10 @@ public final class FrozenLimits {
    */
   public static final int NOTE_CHARS_MAX = 512;
 
-  /** Transient producers that a partition remembers. */
+  /**
+   * Transient producers that a partition remembers. It remembers as many Kafka producers beside
+   * them.
+   */
   public static final int TRANSIENT_PRODUCERS_MAX = 1_000;
 
   /**

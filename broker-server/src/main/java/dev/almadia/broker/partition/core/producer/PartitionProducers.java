@@ -50,9 +50,21 @@ public final class PartitionProducers {
     table = new ProducerTable(transientMax);
   }
 
+  /** Gives a Kafka producer's write the table's sequences; other writes have them already. */
+  public ProducerWrite unfold(long leaderTerm, ProducerWrite write) {
+    enterTerm(leaderTerm);
+    return KafkaProducers.isKafka(write.producerId())
+        ? KafkaProducers.unfold(state(write.producerId()), write)
+        : write;
+  }
+
   /** Validates a write against the applied and pending state. */
   public Verdict validate(long leaderTerm, ProducerWrite write, int producersMax) {
     enterTerm(leaderTerm);
+    if (KafkaProducers.isKafka(write.producerId())) {
+      return KafkaProducers.validate(
+          state(write.producerId()), write, table.mayHaveEvicted(write.producerId()));
+    }
     Verdict verdict = ProducerRules.validate(state(write.producerId()), write);
     return limited(verdict, write.producerId(), producersMax);
   }
@@ -76,7 +88,7 @@ public final class PartitionProducers {
 
   /** Transient ones are not counted: the table makes room for them itself. */
   private boolean isNewLasting(String producerId) {
-    return !ProducerTable.isTransient(producerId) && !table.has(producerId);
+    return ProducerTable.isLasting(producerId) && !table.has(producerId);
   }
 
   private void enterTerm(long leaderTerm) {

@@ -82,7 +82,9 @@ public record ProducerState(
    * producer can be evicted between validation and apply.
    */
   ProducerState appended(ProducerStamp stamp, long firstOffset, long appendMs) {
-    List<Run> newRuns = new ArrayList<>(runs);
+    // A Kafka producer's sequences restart with each epoch.
+    boolean restarts = stamp.epoch() > epoch && KafkaProducers.isKafka(stamp.producerId());
+    List<Run> newRuns = new ArrayList<>(restarts ? List.of() : runs);
     long offset = firstOffset;
     long last = lastSequence;
     for (Segment segment : stamp.segments()) {

@@ -28,6 +28,12 @@ final class ProducerTable {
   /** Transient producers, least recently active first. */
   private Map<String, ProducerState> transients = new LinkedHashMap<>();
 
+  /** Kafka's producers, likewise. They are kept apart, so that they evict no transient producer. */
+  private Map<String, ProducerState> kafka = new LinkedHashMap<>();
+
+  /** The highest id of an evicted Kafka producer; -1 if there is none. Ids rise with time. */
+  private long kafkaEvictedMax = -1;
+
   /**
    * An empty one.
    *
@@ -43,7 +49,19 @@ final class ProducerTable {
   }
 
   private Map<String, ProducerState> kindOf(String producerId) {
-    return isTransient(producerId) ? transients : lasting;
+    return KafkaProducers.isKafka(producerId)
+        ? kafka
+        : isTransient(producerId) ? transients : lasting;
+  }
+
+  /** Whether this id names a producer that is never evicted. */
+  static boolean isLasting(String producerId) {
+    return !isTransient(producerId) && !KafkaProducers.isKafka(producerId);
+  }
+
+  /** False if this Kafka producer was certainly never evicted. */
+  boolean mayHaveEvicted(String producerId) {
+    return kafkaEvictedMax >= 0 && KafkaProducers.numberOf(producerId) <= kafkaEvictedMax;
   }
 
   /** What is known of a producer. */
@@ -62,10 +80,10 @@ final class ProducerTable {
 
   /** Number of all. */
   int size() {
-    return lasting.size() + transients.size();
+    return lasting.size() + transients.size() + kafka.size();
   }
 
-  /** The next producer ids after this one, in lexicographic order. */
+  /** The next producer ids after this one, in lexicographic order, without Kafka's. */
   List<String> idsAfter(String producerId, int limit) {
     Stream<String> behind = lasting.tailMap(producerId, false).keySet().stream().limit(limit);
     Stream<String> others = transients.keySet().stream().filter(id -> id.compareTo(producerId) > 0);
@@ -87,24 +105,32 @@ final class ProducerTable {
   }
 
   private void put(String producerId, ProducerState state) {
-    if (!isTransient(producerId)) {
+    if (isLasting(producerId)) {
       lasting.put(producerId, state);
       return;
     }
-    transients.remove(producerId);
-    transients.put(producerId, state);
-    if (transients.size() > transientMax) {
-      transients.remove(transients.keySet().iterator().next());
+    Map<String, ProducerState> kind = kindOf(producerId);
+    kind.remove(producerId);
+    kind.put(producerId, state);
+    if (kind.size() > transientMax) {
+      String evicted = kind.keySet().iterator().next();
+      kind.remove(evicted);
+      if (KafkaProducers.isKafka(evicted)) {
+        kafkaEvictedMax = Math.max(kafkaEvictedMax, KafkaProducers.numberOf(evicted));
+      }
     }
   }
 
   byte[] encode() {
-    return ProducerTableCodec.encode(lasting, transients);
+    return ProducerTableCodec.encode(
+        new ProducerTableCodec.Table(List.of(lasting, transients, kafka), kafkaEvictedMax));
   }
 
   /** Takes a table that was decoded; null for an empty one. */
-  void replace(@Nullable List<Map<String, ProducerState>> decoded) {
-    lasting = decoded == null ? new TreeMap<>() : new TreeMap<>(decoded.get(0));
-    transients = decoded == null ? new LinkedHashMap<>() : decoded.get(1);
+  void replace(ProducerTableCodec.@Nullable Table decoded) {
+    lasting = decoded == null ? new TreeMap<>() : new TreeMap<>(decoded.kinds().get(0));
+    transients = decoded == null ? new LinkedHashMap<>() : decoded.kinds().get(1);
+    kafka = decoded == null ? new LinkedHashMap<>() : decoded.kinds().get(2);
+    kafkaEvictedMax = decoded == null ? -1 : decoded.kafkaEvictedMax();
   }
 }

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Encodes a producer table: a version, then count and states of the lasting producers, then the
  * same for the transient ones, in order. An empty table has no bytes. Numbers are varints and runs
  * are delta-encoded, so a typical producer takes about 40 bytes.
+ *
+ * <p>A table with Kafka producers has the next version, which adds them and the highest evicted id.
  */
 final class ProducerTableCodec {
   /** How {@link Numbering} is written. */
@@ -28,20 +30,30 @@ final class ProducerTableCodec {
   private static final int ROUTED = 2;
 
   private static final int VERSION = 3;
+  private static final int VERSION_WITH_KAFKA = 4;
   private static final int ID_BYTES_MAX = 128;
   private static final int FIRST_BYTES = 256;
 
   private ProducerTableCodec() {}
 
-  static byte[] encode(Map<String, ProducerState> lasting, Map<String, ProducerState> transients) {
-    if (lasting.isEmpty() && transients.isEmpty()) {
+  /**
+   * The lasting, transient and Kafka producers, and the highest id of an evicted Kafka producer.
+   */
+  record Table(List<Map<String, ProducerState>> kinds, long kafkaEvictedMax) {}
+
+  static byte[] encode(Table table) {
+    if (table.kinds().stream().allMatch(Map::isEmpty)) {
       return new byte[0];
     }
     WireWriter out = new WireWriter(FIRST_BYTES);
-    out.varint(VERSION);
-    for (Map<String, ProducerState> kind : List.of(lasting, transients)) {
+    boolean hasKafka = !table.kinds().get(2).isEmpty();
+    out.varint(hasKafka ? VERSION_WITH_KAFKA : VERSION);
+    for (Map<String, ProducerState> kind : table.kinds().subList(0, hasKafka ? 3 : 2)) {
       out.varint(kind.size());
       kind.forEach((producerId, state) -> put(out, producerId, state));
+    }
+    if (hasKafka) {
+      out.varint(table.kafkaEvictedMax());
     }
     return out.toByteArray();
   }
@@ -78,27 +90,28 @@ final class ProducerTableCodec {
   }
 
   /**
-   * Reads a table: the lasting producers, then the transient ones. Null if the bytes are none that
-   * this version can read.
+   * Reads a table. Null if the bytes are none that this version can read.
    *
    * @throws NewerVersionException if a newer version wrote them
    */
-  static @Nullable List<Map<String, ProducerState>> decode(byte[] bytes) {
-    List<Map<String, ProducerState>> kinds = List.of(new LinkedHashMap<>(), new LinkedHashMap<>());
+  static @Nullable Table decode(byte[] bytes) {
+    List<Map<String, ProducerState>> kinds =
+        List.of(new LinkedHashMap<>(), new LinkedHashMap<>(), new LinkedHashMap<>());
     if (bytes.length == 0) {
-      return kinds;
+      return new Table(kinds, -1);
     }
     WireReader in = WireReader.ofChecked(bytes, 0);
     int end = bytes.length;
     try {
       long version = in.number(end);
-      if (version > VERSION) {
+      if (version > VERSION_WITH_KAFKA) {
         throw new NewerVersionException("producers in version " + version);
       }
-      if (version != VERSION) {
+      if (version < VERSION) {
         return null;
       }
-      for (Map<String, ProducerState> kind : kinds) {
+      boolean hasKafka = version == VERSION_WITH_KAFKA;
+      for (Map<String, ProducerState> kind : kinds.subList(0, hasKafka ? 3 : 2)) {
         for (long left = in.number(end); left > 0; left--) {
           int length = in.count(end, Math.min(ID_BYTES_MAX, end));
           String id = new String(bytes, in.at(), length, StandardCharsets.UTF_8);
@@ -106,10 +119,11 @@ final class ProducerTableCodec {
           kind.put(id, state(in, end));
         }
       }
+      long kafkaEvictedMax = hasKafka ? in.number(end) : -1;
+      return in.at() < end ? null : new Table(kinds, kafkaEvictedMax);
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       return null;
     }
-    return in.at() < end ? null : kinds;
   }
 
   private static ProducerState state(WireReader in, int end) {

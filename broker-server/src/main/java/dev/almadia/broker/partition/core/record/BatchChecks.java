@@ -101,7 +101,7 @@ public final class BatchChecks {
             crc,
             sound.highestTimestampMs(),
             sound.someWithoutTimestamp(),
-            false,
+            RecordForm.PLAIN,
             sound.ids()));
   }
 
@@ -153,7 +153,7 @@ public final class BatchChecks {
             crc,
             sound.highestTimestampMs(),
             sound.someWithoutTimestamp(),
-            true,
+            RecordForm.COMPRESSED,
             sound.ids()));
   }
 

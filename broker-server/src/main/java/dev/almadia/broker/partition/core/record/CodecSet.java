@@ -26,7 +26,7 @@ public record CodecSet(long bits) {
   /** Whether the reader takes this batch as it is stored. */
   public boolean accepts(StoredBatches.Stored batch) {
     if (!batch.compressed()) {
-      return true;
+      return batch.form() == RecordForm.PLAIN;
     }
     int number = CompressedSet.readChecked(batch.records()).codecNumber();
     return number > 0 && number < Long.SIZE && (bits & (1L << number)) != 0;

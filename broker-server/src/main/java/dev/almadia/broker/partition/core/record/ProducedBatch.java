@@ -8,12 +8,12 @@ import dev.almadia.v1.Codec;
 /**
  * A batch that was checked and may be appended.
  *
- * @param records serialized RecordSet, or serialized CompressedRecords if compressed
+ * @param records the records in their form
  * @param count number of records, at least 1
  * @param crc32c checksum of records, or of the data of the compressed ones
  * @param highestTimestampMs highest timestamp given, Long.MIN_VALUE if none is
  * @param someWithoutTimestamp some record has none, so the append time counts for it
- * @param compressed records are CompressedRecords, as they came
+ * @param form the encoding of the records, as they came
  * @param ids of its records, or that nobody read them
  */
 public record ProducedBatch(
@@ -22,8 +22,12 @@ public record ProducedBatch(
     int crc32c,
     long highestTimestampMs,
     boolean someWithoutTimestamp,
-    boolean compressed,
+    RecordForm form,
     RecordIds ids) {
+  /** Whether the records are CompressedRecords. */
+  public boolean compressed() {
+    return form == RecordForm.COMPRESSED;
+  }
 
   /** Upper bound of the records' times if the batch is appended at this time. */
   public long highestTimestampMs(long appendTimeMs) {
@@ -46,7 +50,7 @@ public record ProducedBatch(
     }
     ByteSlice content = part.bytes();
     ByteSlice checked = content;
-    if (compressed) {
+    if (compressed()) {
       Codec codec = CompressedSet.readChecked(records).codec();
       content = CompressedSet.compress(codec, part.bytes(), sound.count());
       checked = CompressedSet.readChecked(content).data();
@@ -57,7 +61,7 @@ public record ProducedBatch(
         checked.crc32c(),
         sound.highestTimestampMs(),
         sound.someWithoutTimestamp(),
-        compressed,
+        form,
         sound.ids());
   }
 
@@ -80,12 +84,18 @@ public record ProducedBatch(
       throw new IllegalStateException("a sound set is unsound");
     }
     return new ProducedBatch(
-        records, count, crc32c, highestTimestampMs, someWithoutTimestamp, compressed, sound.ids());
+        records, count, crc32c, highestTimestampMs, someWithoutTimestamp, form, sound.ids());
   }
 
-  /** Its records from number {@code first} on, of which there is at least one; it is plain. */
+  /**
+   * Its records from number {@code first} on, of which there is at least one. Compressed records
+   * cannot be split, Kafka batches only between two of them.
+   */
   public ProducedBatch from(int first) {
-    if (compressed) {
+    if (form == RecordForm.KAFKA) {
+      return KafkaBatches.skip(this, first);
+    }
+    if (compressed()) {
       throw new IllegalStateException("compressed records are whole");
     }
     ByteSlice rest = RecordRanges.range(records, first, count, records.length()).bytes();
@@ -98,13 +108,13 @@ public record ProducedBatch(
         rest.crc32c(),
         sound.highestTimestampMs(),
         sound.someWithoutTimestamp(),
-        false,
+        form,
         ids.from(first));
   }
 
   /** Its records, a serialized RecordSet; inflated if it is compressed. */
   public ByteSlice plainRecords() {
-    if (!compressed) {
+    if (form == RecordForm.PLAIN) {
       return records;
     }
     try {

@@ -10,7 +10,8 @@ import dev.almadia.internal.v1.StagedRange;
 /**
  * A batch as readers get it. The records stay in the entry that holds them.
  *
- * @param bytes the serialized StoredBatch, without the fields for brokers
+ * @param bytes the serialized StoredBatch, without the fields for brokers; Kafka batches in it are
+ *     not converted
  */
 public record ReadableBatch(StoredBatches.Stored stored, ByteString bytes) {
   /** The batch of a plain entry. */
@@ -55,7 +56,7 @@ public record ReadableBatch(StoredBatches.Stored stored, ByteString bytes) {
         staged.records(),
         staged.crc32c(),
         staged.count(),
-        staged.compressed(),
+        staged.form(),
         ByteSlice.EMPTY,
         ByteSlice.EMPTY,
         0,

@@ -31,8 +31,10 @@ public final class StoredBatches {
   private static final int RELEASE_TAG = WireReader.tagOf(14, WireReader.LENGTH);
   private static final int KEPT_FROM_TAG = WireReader.tagOf(15, WireReader.VARINT);
 
+  private static final int KAFKA_TAG = WireReader.tagOf(17, WireReader.LENGTH);
+
   /** A bit for each field that a stored batch may have. */
-  private static final int FIELDS = 0b1111_1110_1111_1110;
+  private static final int FIELDS = 0b10_1111_1110_1111_1110;
 
   private StoredBatches() {}
 
@@ -54,10 +56,11 @@ public final class StoredBatches {
    * @param firstOffset offset of the first record
    * @param appendTimeMs when it was appended, milliseconds since 1970
    * @param term term of the leader that appended it
-   * @param records serialized RecordSet, or serialized CompressedRecords if compressed
-   * @param crc32c checksum of records, or of the data of the compressed ones
+   * @param records the records in their form
+   * @param crc32c checksum of records, or of the data of the compressed ones; 0 for Kafka batches,
+   *     which have their own
    * @param count number of records
-   * @param compressed records are CompressedRecords
+   * @param form the encoding of the records
    * @param producer serialized ProducerStamp, empty if the producer has no id
    * @param recordIds serialized RecordIdStamp, empty if the topic remembers no ids; what nobody but
    *     brokers reads
@@ -71,12 +74,12 @@ public final class StoredBatches {
       ByteSlice records,
       int crc32c,
       int count,
-      boolean compressed,
+      RecordForm form,
       ByteSlice producer,
       ByteSlice recordIds,
       long logBytes,
       TransactionFields transaction) {
-    /** A batch that has nothing to do with transactions. */
+    /** A batch of the gRPC API that has nothing to do with transactions. */
     public Stored(
         long firstOffset,
         long appendTimeMs,
@@ -95,7 +98,7 @@ public final class StoredBatches {
           records,
           crc32c,
           count,
-          compressed,
+          compressed ? RecordForm.COMPRESSED : RecordForm.PLAIN,
           producer,
           recordIds,
           logBytes,
@@ -107,12 +110,20 @@ public final class StoredBatches {
       return firstOffset + count;
     }
 
-    /** The same with its records inflated. */
+    /** Whether the records are CompressedRecords. */
+    public boolean compressed() {
+      return form == RecordForm.COMPRESSED;
+    }
+
+    /** The same with its records as a RecordSet. All code that looks into records starts here. */
     public Stored plain() throws CodecException {
-      if (!compressed) {
+      if (form == RecordForm.PLAIN) {
         return this;
       }
-      ByteSlice set = CompressedSet.readChecked(records).inflate();
+      ByteSlice set =
+          compressed()
+              ? CompressedSet.readChecked(records).inflate()
+              : KafkaBatches.toRecordSet(records);
       return new Stored(
           firstOffset,
           appendTimeMs,
@@ -120,8 +131,8 @@ public final class StoredBatches {
           set,
           set.crc32c(),
           count,
-          false,
-          producer,
+          RecordForm.PLAIN,
+          compressed() ? producer : ByteSlice.EMPTY,
           ByteSlice.EMPTY,
           0,
           transaction.forReaders());
@@ -195,7 +206,12 @@ public final class StoredBatches {
 
   private static void writeHead(WireWriter out, Stored batch) {
     writePlace(out, batch);
-    out.varint(batch.compressed() ? COMPRESSED_TAG : RECORDS_TAG);
+    out.varint(
+        switch (batch.form()) {
+          case PLAIN -> RECORDS_TAG;
+          case COMPRESSED -> COMPRESSED_TAG;
+          case KAFKA -> KAFKA_TAG;
+        });
     out.varint(batch.records().length());
   }
 
@@ -265,7 +281,7 @@ public final class StoredBatches {
     ByteSlice records = ByteSlice.EMPTY;
     int crc32c = 0;
     int count = 0;
-    boolean compressed = false;
+    RecordForm form = RecordForm.PLAIN;
     ByteSlice producer = ByteSlice.EMPTY;
     ByteSlice recordIds = ByteSlice.EMPTY;
     ByteSlice transaction = ByteSlice.EMPTY;
@@ -282,7 +298,10 @@ public final class StoredBatches {
       } else if (tag == TERM_TAG) {
         term = cursor.varint(payload.length);
       } else if (tag == RECORDS_TAG || tag == COMPRESSED_TAG) {
-        compressed = tag == COMPRESSED_TAG;
+        form = tag == COMPRESSED_TAG ? RecordForm.COMPRESSED : RecordForm.PLAIN;
+        records = bytes(cursor, payload);
+      } else if (tag == KAFKA_TAG) {
+        form = RecordForm.KAFKA;
         records = bytes(cursor, payload);
       } else if (tag == CRC_TAG) {
         crc32c = fixed32(cursor, payload);
@@ -315,7 +334,7 @@ public final class StoredBatches {
         records,
         crc32c,
         count,
-        compressed,
+        form,
         producer,
         recordIds,
         logBytes,
@@ -350,7 +369,7 @@ public final class StoredBatches {
    */
   public static Stored slice(Stored batch, long fromOffset, long recordsMax, long bytesMax) {
     int from = (int) Math.max(0, fromOffset - batch.firstOffset());
-    if (batch.compressed()) {
+    if (batch.form() != RecordForm.PLAIN) {
       return batch;
     }
     if (from == 0 && recordsMax >= batch.count() && bytesMax >= batch.records().length()) {
@@ -364,7 +383,7 @@ public final class StoredBatches {
         range.bytes(),
         range.bytes().crc32c(),
         range.count(),
-        false,
+        RecordForm.PLAIN,
         ByteSlice.EMPTY,
         ByteSlice.EMPTY,
         0,

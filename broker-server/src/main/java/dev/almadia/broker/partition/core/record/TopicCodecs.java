@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.core.record;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.codec.kafka.KafkaCompression;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.TopicCompression;
@@ -20,6 +21,15 @@ final class TopicCodecs {
    * @param codec CODEC_UNSPECIFIED for a plain batch
    */
   static Decision<Ok> check(String topic, TopicConfig config, Codec codec) {
+    return check(topic, config, codec, codec);
+  }
+
+  /** Checks that the topic allows the codec of a Kafka batch. */
+  static Decision<Ok> check(String topic, TopicConfig config, KafkaCompression compression) {
+    return check(topic, config, compression.codec(), compression);
+  }
+
+  private static Decision<Ok> check(String topic, TopicConfig config, Codec codec, Enum<?> shown) {
     TopicCompression allowed = config.getCompression();
     boolean isAllowed =
         switch (allowed) {
@@ -33,7 +43,7 @@ final class TopicCodecs {
         };
     return isAllowed
         ? Decision.ok()
-        : Decision.refuse(notAllowed(topic, nameOf(codec), nameOf(allowed)));
+        : Decision.refuse(notAllowed(topic, codecName(shown), nameOf(allowed)));
   }
 
   private static BrokerError notAllowed(String topic, String codec, String allowed) {
@@ -57,7 +67,7 @@ final class TopicCodecs {
         allowed);
   }
 
-  private static String nameOf(Codec codec) {
+  private static String codecName(Enum<?> codec) {
     return codec == Codec.CODEC_UNSPECIFIED ? "none" : lastWord(codec.name(), "CODEC_");
   }
 

@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.core.transaction;
 
 import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
 import dev.almadia.broker.transport.core.ByteSlice;
@@ -97,7 +98,7 @@ public final class ReleasePlan {
         0,
         highestTimestampMs,
         someWithoutTimestamp,
-        false,
+        RecordForm.PLAIN,
         recordIds);
   }
 }

@@ -97,7 +97,7 @@ class RecordBytesTest {
         bytes.crc32c(),
         sound.highestTimestampMs(),
         sound.someWithoutTimestamp(),
-        false,
+        RecordForm.PLAIN,
         RecordIds.NOT_READ);
   }
 

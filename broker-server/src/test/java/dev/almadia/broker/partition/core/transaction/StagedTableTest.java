@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.record.TransactionFields;
@@ -26,7 +27,8 @@ class StagedTableTest {
   private final PartitionMachine machine = new PartitionMachine(view -> {}, () -> true);
 
   private void stage(long term, long index) {
-    ProducedBatch batch = new ProducedBatch(ByteSlice.EMPTY, 3, 0, 0, true, false, RecordIds.NONE);
+    ProducedBatch batch =
+        new ProducedBatch(ByteSlice.EMPTY, 3, 0, 0, true, RecordForm.PLAIN, RecordIds.NONE);
     byte[] payload =
         StoredBatches.write(
             new StoredBatches.Stored(
@@ -36,7 +38,7 @@ class StagedTableTest {
                 ByteSlice.EMPTY,
                 0,
                 3,
-                false,
+                RecordForm.PLAIN,
                 ByteSlice.EMPTY,
                 ByteSlice.EMPTY,
                 0,

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.producer;
+
+import dev.almadia.codec.kafka.KafkaBatch;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules of Kafka's idempotent producers. They need no opening: a batch with a higher epoch
+ * starts again at sequence 0.
+ *
+ * <p>Kafka's sequences start at 0 and wrap after 2^31 - 1. The table's start at 1 and never wrap,
+ * so each write is unfolded before it is validated.
+ */
+public final class KafkaProducers {
+  /** No producer of the gRPC API can have a colon in its name. */
+  private static final String PREFIX = "kafka:";
+
+  private KafkaProducers() {}
+
+  /**
+   * The write of batches that {@link #continues continue} each other; null if they have no producer
+   * id.
+   *
+   * @param needsPredecessor whether the producer's previous batch is still in flight, so that this
+   *     write must not become its first one
+   */
+  public static @Nullable ProducerWrite writeOf(
+      List<KafkaBatch> batches, boolean needsPredecessor) {
+    KafkaBatch first = batches.get(0);
+    if (first.producerId() < 0) {
+      return null;
+    }
+    List<ProducerWrite.Part> parts = new ArrayList<>(batches.size());
+    long last = first.baseSequence();
+    for (KafkaBatch batch : batches) {
+      parts.add(
+          new ProducerWrite.Part(
+              new Segment(last + 1, last + batch.count(), batch.count()),
+              needsPredecessor ? Math.max(1, last) : 0));
+      last += batch.count();
+    }
+    return new ProducerWrite(PREFIX + first.producerId(), first.producerEpoch(), false, 0, parts);
+  }
+
+  /**
+   * Whether a batch has the producer and the next sequence of another, or neither has a producer
+   * id.
+   */
+  public static boolean continues(KafkaBatch before, KafkaBatch next) {
+    return before.producerId() == next.producerId()
+        && (next.producerId() < 0
+            || (before.producerEpoch() == next.producerEpoch()
+                && ((before.baseSequence() + before.count()) & Integer.MAX_VALUE)
+                    == next.baseSequence()));
+  }
+
+  static boolean isKafka(String producerId) {
+    return producerId.startsWith(PREFIX);
+  }
+
+  /** Kafka's id of a producer. */
+  static long numberOf(String producerId) {
+    return Long.parseLong(producerId.substring(PREFIX.length()));
+  }
+
+  /** Adds the multiple of 2^31 that brings the write nearest to the producer's last sequence. */
+  static ProducerWrite unfold(ProducerState state, ProducerWrite write) {
+    long behind = state.lastSequence() - write.parts().get(0).segment().firstSequence();
+    long shift = (behind + (1L << 30)) >> 31 << 31;
+    if (shift <= 0 || write.epoch() != state.epoch()) {
+      return write;
+    }
+    List<ProducerWrite.Part> parts = new ArrayList<>(write.parts().size());
+    for (ProducerWrite.Part part : write.parts()) {
+      Segment folded = part.segment();
+      parts.add(
+          new ProducerWrite.Part(
+              new Segment(
+                  folded.firstSequence() + shift, folded.lastSequence() + shift, folded.count()),
+              part.previousSequence()));
+    }
+    return new ProducerWrite(write.producerId(), write.epoch(), false, 0, parts);
+  }
+
+  /**
+   * Validates an unfolded write. A batch counts as a duplicate only while its offset is known.
+   *
+   * <p>A new producer must start at sequence 0. Otherwise its second batch could overtake a first
+   * one that failed, which could then never be appended (KAFKA-15591).
+   *
+   * @param mayBeEvicted whether the table may have forgotten this producer; it then continues at
+   *     any sequence
+   */
+  static Verdict validate(ProducerState state, ProducerWrite write, boolean mayBeEvicted) {
+    if (write.epoch() < state.epoch()) {
+      return new Verdict.Refused(Verdict.Refusal.FENCED, state);
+    }
+    boolean isUnknown = state.lastSequence() == 0;
+    if (isUnknown || write.epoch() > state.epoch()) {
+      ProducerWrite.Part first = write.parts().get(0);
+      boolean mayStart = first.segment().firstSequence() == 1 || (isUnknown && mayBeEvicted);
+      return mayStart && first.previousSequence() == 0
+          ? new Verdict.Append(List.of())
+          : new Verdict.Refused(Verdict.Refusal.GAP, state);
+    }
+    List<Long> offsets = new ArrayList<>(0);
+    for (ProducerWrite.Part part : write.parts()) {
+      Segment segment = part.segment();
+      if (segment.firstSequence() == state.lastSequence() + 1) {
+        return new Verdict.Append(offsets);
+      }
+      long offset = state.offsetOf(segment);
+      if (offset < 0) {
+        return new Verdict.Refused(
+            segment.firstSequence() > state.lastSequence()
+                ? Verdict.Refusal.GAP
+                : Verdict.Refusal.REGRESSED,
+            state);
+      }
+      offsets.add(offset);
+    }
+    return new Verdict.Duplicate(offsets);
+  }
+}

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.data;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.KafkaData;
+import dev.almadia.broker.partition.read.KafkaFetches;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.broker.transport.grpc.ByteSlices;
+import dev.almadia.internal.v1.FetchKafkaRequest;
+import dev.almadia.internal.v1.KafkaRead;
+import dev.almadia.internal.v1.KafkaReadResult;
+import dev.almadia.kafka.api.ApiHandler;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.KafkaErrors;
+import dev.almadia.kafka.api.RequestContext;
+import dev.almadia.kafka.api.SharedRecords;
+import dev.almadia.v1.Permission;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Answers Fetch. A request runs on its connection's event loop.
+ *
+ * <p>Records of a transaction get their offsets at the commit. So both isolation levels read the
+ * same, and nothing is ever listed as aborted.
+ */
+final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchResponseData> {
+  private static final short STORAGE_ERROR_VERSION = 6;
+  private static final short REDIRECT_VERSION = 16;
+  private static final int WAIT_MS_MAX = 30_000;
+
+  /** Each takes about 200 bytes. */
+  private static final int SESSION_PARTITIONS_MAX = 100_000;
+
+  /**
+   * Records in unread responses. A response gets a quarter of what is free, and at least one batch.
+   */
+  private static final long HELD_BYTES_MAX = 64 << 20;
+
+  private static final int SHARE = 4;
+
+  /** At this level, responses lose their records and are delayed. */
+  private static final long EXHAUSTED_BYTES = 2 * HELD_BYTES_MAX;
+
+  private static final long EXHAUSTED_PAUSE_MS = 100;
+
+  private final ClusterView cluster;
+  private final KafkaData data;
+  private final Semaphore sessionRoom = new Semaphore(SESSION_PARTITIONS_MAX);
+  private final AtomicLong heldBytes = new AtomicLong();
+
+  FetchApiHandler(ClusterView cluster, KafkaData data) {
+    this.cluster = cluster;
+    this.data = data;
+    Metric.KAFKA_FETCH_HELD_BYTES.read(data.broker().meters(), heldBytes, AtomicLong::get);
+  }
+
+  @Override
+  public CompletableFuture<FetchResponseData> handle(
+      RequestContext context, FetchRequestData request) {
+    FetchSession session = context.connectionState(FetchSession.class, () -> newSession(context));
+    Errors error = session.check(request, context.version());
+    return error == Errors.NONE
+        ? new Fetch(context, session).start(request)
+        : CompletableFuture.completedFuture(new FetchResponseData().setErrorCode(error.code()));
+  }
+
+  private FetchSession newSession(RequestContext context) {
+    FetchSession session = new FetchSession(sessionRoom);
+    context.call().context().addListener(closed -> session.close(), context.executor());
+    return session;
+  }
+
+  /** One partition of a request; it is read if its error is NONE. */
+  private record Part(FetchSession.Key key, RequestedTopic topic, Errors error) {}
+
+  /** One request. */
+  private final class Fetch {
+    private final RequestContext context;
+    private final FetchSession session;
+    private final List<Part> parts = new ArrayList<>();
+    private final FetchResponseData response = new FetchResponseData();
+
+    private Fetch(RequestContext context, FetchSession session) {
+      this.context = context;
+      this.session = session;
+    }
+
+    private CompletableFuture<FetchResponseData> start(FetchRequestData request) {
+      // A follower gets the error that Kafka has for a client without a broker's rights.
+      boolean claimsReplica = request.replicaId() >= 0 || request.replicaState().replicaId() >= 0;
+      FetchKafkaRequest.Builder fetch =
+          FetchKafkaRequest.newBuilder()
+              .setMinBytes(request.minBytes())
+              .setMaxBytes(
+                  (int)
+                      Math.max(
+                          1,
+                          Math.min(request.maxBytes(), (HELD_BYTES_MAX - heldBytes.get()) / SHARE)))
+              .setMaxWaitMs(Math.max(0, Math.min(request.maxWaitMs(), WAIT_MS_MAX)));
+      Map<FetchSession.TopicKey, RequestedTopic> topics = new HashMap<>();
+      session
+          .update(request, context.version(), () -> 1 + data.broker().random(Integer.MAX_VALUE))
+          .forEach(
+              (key, wanted) -> {
+                RequestedTopic topic = topics.computeIfAbsent(key.topic(), this::find);
+                Errors error =
+                    claimsReplica
+                        ? Errors.TOPIC_AUTHORIZATION_FAILED
+                        : topic.check(key.partition(), wanted.leaderEpoch());
+                parts.add(new Part(key, topic, error));
+                if (error == Errors.NONE) {
+                  fetch.addReads(
+                      KafkaRead.newBuilder()
+                          .setGroupId(topic.groupId(key.partition()))
+                          .setOffset(wanted.offset())
+                          .setMaxBytes(wanted.bytesMax()));
+                } else if (error == Errors.FENCED_LEADER_EPOCH
+                    || error == Errors.UNKNOWN_LEADER_EPOCH) {
+                  fetch.clearMaxWaitMs();
+                }
+              });
+      if (fetch.getReadsCount() == 0) {
+        fetch.clearMaxWaitMs();
+      }
+      return data.fetches()
+          .fetch(fetch.build(), context.call(), context.executor())
+          .thenCompose(this::hold)
+          .thenApplyAsync(this::respond, context.executor());
+    }
+
+    private RequestedTopic find(FetchSession.TopicKey key) {
+      return context.version() >= FetchSession.TOPIC_ID_VERSION
+          ? RequestedTopic.byId(cluster, context, Permission.PERMISSION_TOPIC_READ, key.id())
+          : RequestedTopic.byName(cluster, context, Permission.PERMISSION_TOPIC_READ, key.name());
+    }
+
+    /** Counts the records until the response has left. Any thread. */
+    private CompletableFuture<List<KafkaReadResult>> hold(List<KafkaReadResult> results) {
+      long bytes = KafkaFetches.bytesOf(results);
+      if (bytes > 0 && heldBytes.get() >= EXHAUSTED_BYTES) {
+        List<KafkaReadResult> empty =
+            results.stream().map(result -> result.toBuilder().clearPieces().build()).toList();
+        return Later.pause(data.broker(), EXHAUSTED_PAUSE_MS).thenApply(unused -> empty);
+      }
+      heldBytes.addAndGet(bytes);
+      var unused = context.finished().thenRun(() -> heldBytes.addAndGet(-bytes));
+      return CompletableFuture.completedFuture(results);
+    }
+
+    private FetchResponseData respond(List<KafkaReadResult> results) {
+      Iterator<KafkaReadResult> next = results.iterator();
+      Map<FetchSession.TopicKey, FetchableTopicResponse> topics = new LinkedHashMap<>();
+      for (Part part : parts) {
+        PartitionData answer =
+            part.error() == Errors.NONE ? answerOf(next.next()) : refusal(part.error());
+        answer.setPartitionIndex(part.key().partition());
+        if (context.version() >= REDIRECT_VERSION) {
+          part.topic()
+              .redirect(
+                  answer.partitionIndex(),
+                  answer.errorCode(),
+                  (node, epoch) -> redirect(answer, node, epoch));
+        }
+        if (session.isNews(part.key(), answer)) {
+          topics
+              .computeIfAbsent(
+                  part.key().topic(),
+                  key -> new FetchableTopicResponse().setTopic(key.name()).setTopicId(key.id()))
+              .partitions()
+              .add(answer);
+        }
+      }
+      return response.setSessionId(session.id()).setResponses(List.copyOf(topics.values()));
+    }
+
+    private PartitionData answerOf(KafkaReadResult result) {
+      if (result.hasFailure()) {
+        Errors error = KafkaErrors.of(Failures.errorOf(result.getFailure()));
+        // The Java consumer throws at a code that it does not expect in a fetch.
+        boolean isUnexpected =
+            error == Errors.REQUEST_TIMED_OUT
+                || (error == Errors.KAFKA_STORAGE_ERROR
+                    && context.version() < STORAGE_ERROR_VERSION);
+        return refusal(isUnexpected ? Errors.NOT_LEADER_OR_FOLLOWER : error);
+      }
+      List<ByteBuffer> pieces = new ArrayList<>(result.getPiecesCount());
+      for (ByteString piece : result.getPiecesList()) {
+        ByteSlice bytes = ByteSlices.of(piece);
+        pieces.add(ByteBuffer.wrap(bytes.array(), bytes.offset(), bytes.length()));
+      }
+      return new PartitionData()
+          .setHighWatermark(result.getHighWatermark())
+          .setLastStableOffset(result.getHighWatermark())
+          .setLogStartOffset(result.getLogStartOffset())
+          .setRecords(new SharedRecords(pieces));
+    }
+
+    private static PartitionData refusal(Errors error) {
+      return new PartitionData()
+          .setErrorCode(error.code())
+          .setHighWatermark(-1)
+          .setRecords(SharedRecords.EMPTY);
+    }
+
+    private void redirect(PartitionData answer, Node node, int epoch) {
+      answer.currentLeader().setLeaderId(node.id()).setLeaderEpoch(epoch);
+      if (response.nodeEndpoints().find(node.id()) == null) {
+        response
+            .nodeEndpoints()
+            .add(
+                new FetchResponseData.NodeEndpoint()
+                    .setNodeId(node.id())
+                    .setHost(node.host())
+                    .setPort(node.port())
+                    .setRack(node.rack()));
+      }
+    }
+  }
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.data;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.function.IntSupplier;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchRequestData.ForgottenTopic;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchMetadata;
+
+/**
+ * The fetch session of one connection (KIP-227). Requests name only the partitions that changed,
+ * and so do responses. Event loop only.
+ *
+ * <p>The session ends with its connection, so no other caller can use it. Clients start a new one
+ * when theirs is not found.
+ */
+final class FetchSession {
+  /** The version from which topics are named by id. */
+  static final short TOPIC_ID_VERSION = 13;
+
+  /** Longest topic name in Kafka. A session with a longer one is not kept. */
+  private static final int NAME_CHARS_MAX = 249;
+
+  /** A topic by name or id; the other one is empty. */
+  record TopicKey(String name, Uuid id) {}
+
+  /** A partition. */
+  record Key(TopicKey topic, int partition) {}
+
+  /** The client's last request for a partition. */
+  record Wanted(long offset, int bytesMax, int leaderEpoch) {}
+
+  private record Told(long logStartOffset, long highWatermark) {}
+
+  /** Partitions that all sessions of the broker may still hold. */
+  private final Semaphore room;
+
+  private Map<Key, Wanted> partitions = new LinkedHashMap<>();
+  private Map<Key, Told> told = new HashMap<>();
+  private int heldPartitions;
+  private int id;
+  private int nextEpoch;
+  private boolean usesTopicIds;
+
+  FetchSession(Semaphore room) {
+    this.room = room;
+  }
+
+  /** The id for the response; 0 without a session. */
+  int id() {
+    return id;
+  }
+
+  /** Checks that an incremental request is the next one of this session. */
+  Errors check(FetchRequestData request, short version) {
+    if (isFull(request)) {
+      return Errors.NONE;
+    }
+    if (id == FetchMetadata.INVALID_SESSION_ID || request.sessionId() != id) {
+      return Errors.FETCH_SESSION_ID_NOT_FOUND;
+    }
+    if (request.sessionEpoch() != nextEpoch) {
+      return Errors.INVALID_FETCH_SESSION_EPOCH;
+    }
+    return usesTopicIds == (version >= TOPIC_ID_VERSION)
+        ? Errors.NONE
+        : Errors.FETCH_SESSION_TOPIC_ID_ERROR;
+  }
+
+  /**
+   * Applies a checked request, and returns all partitions to read, in order. Without room, the
+   * session ends.
+   */
+  Map<Key, Wanted> update(FetchRequestData request, short version, IntSupplier newIds) {
+    if (isFull(request)) {
+      close();
+      id = newIds.getAsInt();
+      usesTopicIds = version >= TOPIC_ID_VERSION;
+    }
+    nextEpoch = FetchMetadata.nextEpoch(request.sessionEpoch());
+    boolean isKept = request.sessionEpoch() != FetchMetadata.FINAL_EPOCH;
+    for (FetchTopic topic : request.topics()) {
+      isKept &= topic.topic().length() <= NAME_CHARS_MAX;
+      TopicKey key = new TopicKey(topic.topic(), topic.topicId());
+      for (FetchPartition one : topic.partitions()) {
+        partitions.put(
+            new Key(key, one.partition()),
+            new Wanted(one.fetchOffset(), one.partitionMaxBytes(), one.currentLeaderEpoch()));
+      }
+    }
+    for (ForgottenTopic topic : request.forgottenTopicsData()) {
+      for (int partition : topic.partitions()) {
+        Key key = new Key(new TopicKey(topic.topic(), topic.topicId()), partition);
+        partitions.remove(key);
+        told.remove(key);
+      }
+    }
+    Map<Key, Wanted> all = partitions;
+    int more = all.size() - heldPartitions;
+    if (!isKept || all.isEmpty() || (more > 0 && !room.tryAcquire(more))) {
+      close();
+    } else {
+      room.release(Math.max(0, -more));
+      heldPartitions = all.size();
+    }
+    return all;
+  }
+
+  /**
+   * Whether the response must have this answer. A partition with records moves to the end, so that
+   * each is first in turn.
+   */
+  boolean isNews(Key key, PartitionData answer) {
+    if (id == FetchMetadata.INVALID_SESSION_ID) {
+      return true;
+    }
+    boolean hasRecords = answer.records().sizeInBytes() > 0;
+    if (hasRecords) {
+      partitions.put(key, partitions.remove(key));
+    }
+    Told now = new Told(answer.logStartOffset(), answer.highWatermark());
+    return !now.equals(told.put(key, now))
+        || hasRecords
+        || answer.errorCode() != Errors.NONE.code();
+  }
+
+  void close() {
+    room.release(heldPartitions);
+    heldPartitions = 0;
+    id = FetchMetadata.INVALID_SESSION_ID;
+    partitions = new LinkedHashMap<>();
+    told = new HashMap<>();
+  }
+
+  private static boolean isFull(FetchRequestData request) {
+    return new FetchMetadata(request.sessionId(), request.sessionEpoch()).isFull();
+  }
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.data;
+
+import com.google.common.base.Splitter;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.partition.KafkaData;
+import dev.almadia.broker.partition.core.record.KafkaChecks;
+import dev.almadia.broker.partition.produce.KafkaProduceSession;
+import dev.almadia.codec.kafka.KafkaBatch;
+import dev.almadia.codec.kafka.KafkaCompression;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.KafkaErrors;
+import dev.almadia.kafka.api.RequestContext;
+import dev.almadia.kafka.api.SharedRecords;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.v1.Permission;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Answers Produce and InitProducerId. Every value of acks waits for the topic's durability. Event
+ * loop only.
+ */
+final class ProduceHandlers {
+  private static final short STORAGE_ERROR_VERSION = 4;
+  private static final short ZSTD_VERSION = 7;
+  private static final short REDIRECT_VERSION = 10;
+  private static final short TOPIC_ID_VERSION = 13;
+
+  private final ClusterView cluster;
+  private final KafkaData data;
+
+  ProduceHandlers(ClusterView cluster, KafkaData data) {
+    this.cluster = cluster;
+    this.data = data;
+  }
+
+  /** A transactional id gets the one error at which all clients stop instead of retrying. */
+  CompletableFuture<InitProducerIdResponseData> initProducerId(
+      RequestContext context, InitProducerIdRequestData request) {
+    if (request.transactionalId() != null) {
+      throw Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.exception();
+    }
+    if (!context.allowsAny(Permission.PERMISSION_TOPIC_WRITE)) {
+      throw Errors.CLUSTER_AUTHORIZATION_FAILED.exception();
+    }
+    if ((request.producerId() == -1) != (request.producerEpoch() == -1)) {
+      throw Errors.INVALID_REQUEST.exception();
+    }
+    return CompletableFuture.completedFuture(
+        new InitProducerIdResponseData().setProducerId(data.appends().newProducerId()));
+  }
+
+  CompletableFuture<ProduceResponseData> produce(
+      RequestContext context, ProduceRequestData request) {
+    if (Math.abs(request.acks()) > 1) {
+      throw Errors.INVALID_REQUIRED_ACKS.exception();
+    }
+    return new Produce(context).start(request);
+  }
+
+  private static Errors errorOf(BrokerError error, short version) {
+    String fault = error.metadata().get(KafkaChecks.FAULT);
+    Errors code = fault == null ? KafkaErrors.of(error) : Errors.valueOf(fault);
+    return code == Errors.KAFKA_STORAGE_ERROR && version < STORAGE_ERROR_VERSION
+        ? Errors.NOT_LEADER_OR_FOLLOWER
+        : code;
+  }
+
+  /** One request. */
+  private final class Produce {
+    private final RequestContext context;
+    private final KafkaProduceSession session;
+    private final ProduceResponseData response = new ProduceResponseData();
+    private final List<CompletableFuture<?>> writes = new ArrayList<>();
+
+    private Produce(RequestContext context) {
+      this.context = context;
+      this.session =
+          context.connectionState(
+              KafkaProduceSession.class, () -> data.appends().newSession(context.executor()));
+    }
+
+    private CompletableFuture<ProduceResponseData> start(ProduceRequestData request) {
+      for (TopicProduceData sent : request.topicData()) {
+        RequestedTopic topic =
+            context.version() >= TOPIC_ID_VERSION
+                ? RequestedTopic.byId(
+                    cluster, context, Permission.PERMISSION_TOPIC_WRITE, sent.topicId())
+                : RequestedTopic.byName(
+                    cluster, context, Permission.PERMISSION_TOPIC_WRITE, sent.name());
+        var answers = new TopicProduceResponse().setName(sent.name()).setTopicId(sent.topicId());
+        response.responses().add(answers);
+        sent.partitionData()
+            .forEach(partition -> answers.partitionResponses().add(append(topic, partition)));
+      }
+      return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
+          .thenApply(unused -> response);
+    }
+
+    /** Returns an answer that is filled in when the write ends. */
+    private PartitionProduceResponse append(RequestedTopic topic, PartitionProduceData sent) {
+      var answer = new PartitionProduceResponse().setIndex(sent.index()).setBaseOffset(-1);
+      Errors error = topic.check(sent.index());
+      if (error != Errors.NONE) {
+        return answer.setErrorCode(error.code());
+      }
+      ByteBuffer bytes = SharedRecords.bytesOf(sent.records());
+      var batch =
+          new KafkaBatch(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+      if (batch.compression() == KafkaCompression.ZSTD && context.version() < ZSTD_VERSION) {
+        return answer.setErrorCode(Errors.UNSUPPORTED_COMPRESSION_TYPE.code());
+      }
+      writes.add(
+          session
+              .append(topic.image(), sent.index(), batch, context.call())
+              .thenAccept(
+                  result -> {
+                    GroupView view = data.broker().groups().view(topic.groupId(answer.index()));
+                    answer.setLogStartOffset(view == null ? -1 : view.logStartOffset());
+                    if (result.isRefused()) {
+                      refuse(topic, answer, result.error());
+                    } else {
+                      long timeMs = result.value().getAppendTimeMs();
+                      answer
+                          .setBaseOffset(result.value().getFirstOffset())
+                          .setLogAppendTimeMs(batch.isLogAppendTime() && timeMs != 0 ? timeMs : -1);
+                    }
+                  }));
+      return answer;
+    }
+
+    private void refuse(RequestedTopic topic, PartitionProduceResponse answer, BrokerError error) {
+      answer
+          .setErrorCode(errorOf(error, context.version()).code())
+          .setErrorMessage(error.message());
+      for (String record :
+          Splitter.on(',')
+              .omitEmptyStrings()
+              .split(error.metadata().getOrDefault(KafkaChecks.RECORDS, ""))) {
+        answer
+            .recordErrors()
+            .add(
+                new BatchIndexAndErrorMessage()
+                    .setBatchIndex(Integer.parseInt(record))
+                    .setBatchIndexErrorMessage(error.message()));
+      }
+      if (context.version() >= REDIRECT_VERSION) {
+        topic.redirect(
+            answer.index(),
+            answer.errorCode(),
+            (node, epoch) -> {
+              answer.currentLeader().setLeaderId(node.id()).setLeaderEpoch(epoch);
+              if (response.nodeEndpoints().find(node.id()) == null) {
+                response
+                    .nodeEndpoints()
+                    .add(
+                        new ProduceResponseData.NodeEndpoint()
+                            .setNodeId(node.id())
+                            .setHost(node.host())
+                            .setPort(node.port())
+                            .setRack(node.rack()));
+              }
+            });
+      }
+    }
+  }
+}
