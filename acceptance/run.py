@@ -28,6 +28,7 @@
   acceptance/run.py many-groups                     1,000 groups commit once a second
   acceptance/run.py flood [--rounds 5]              what one connection that floods costs 199 others
   acceptance/run.py http                            stuck HTTP clients; streams and writes while brokers stop
+  acceptance/run.py kafka-bounds                    bad frames, huge requests and silent connections on the Kafka port
   acceptance/run.py encodings                       what is stored can be read by parsers of all languages
   acceptance/run.py locales                         the system speaks Arabic, Turkish, or nothing
   acceptance/run.py console [--screenshots]         every screen and action of the web console, in Chromium
@@ -58,6 +59,7 @@ from flood import flood
 from groups import groups, many_groups, slow_consumer
 from helm_chart import kubernetes
 from http_port import http_port
+from kafka_bounds import kafka_bounds
 from idempotent import idempotent
 from locales import locales
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
@@ -333,7 +335,7 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login, "quotas": quotas,
              "idempotent": idempotent, "idempotence-cost": idempotence_cost, "retention": retention, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales, "transactions": transactions,
-             "http": http_port}
+             "kafka-bounds": kafka_bounds, "http": http_port}
 
 
 def main():

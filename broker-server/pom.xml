@@ -174,6 +174,17 @@
       </resource>
     </resources>
     <plugins>
+      <!-- TestCluster and the test CA, for the tests of the Kafka port. -->
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
       <!-- The commit for version.properties; a build from sources without git has none. -->
       <plugin>
         <groupId>io.github.git-commit-id</groupId>

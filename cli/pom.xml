@@ -27,6 +27,11 @@
       <artifactId>almadia-broker-server</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.almadia</groupId>
+      <artifactId>almadia-kafka</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>

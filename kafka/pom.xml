@@ -28,4 +28,29 @@
       <version>${kafka.version}</version>
     </dependency>
   </dependencies>
+  <profiles>
+    <!-- Without tests there is no such jar, and Maven would look for it even so. -->
+    <profile>
+      <id>broker-tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.almadia</groupId>
+          <artifactId>almadia-broker-server</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.bouncycastle</groupId>
+          <artifactId>bcpkix-jdk18on</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

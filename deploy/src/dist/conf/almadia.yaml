@@ -38,6 +38,18 @@ initial-brokers: 1=127.0.0.1:9401
 # HTTP port for the console, the HTTP API, /metrics, /health/live and /health/ready; or: off
 # http-listen: 127.0.0.1:9402
 
+# Address for clients that speak Kafka's protocol, such as 127.0.0.1:9092. Set it on all brokers.
+# kafka-listen: "off"
+
+# The address that Kafka's clients are told. Default: kafka-listen.
+# kafka-advertise: broker-1.example.org:9092
+
+# leaders: Kafka's clients connect to each leader. proxy: they need only kafka-advertise, and the broker forwards.
+# kafka-route: leaders
+
+# Partitions of a topic that is created when a Kafka client asks for it. 0 creates none.
+# kafka-auto-create-partitions: 0
+
 # Console and HTTP API: on, read (no changes) or off. auto is on if http-listen is a loopback address, and off otherwise.
 # http-api: auto
 

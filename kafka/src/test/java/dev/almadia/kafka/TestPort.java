@@ -125,4 +125,9 @@ public final class TestPort implements PortHost {
       context.cancel(null);
     }
   }
+
+  @Override
+  public boolean hasTls() {
+    return false;
+  }
 }

@@ -268,6 +268,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
         .setInternalEndpoint(
             addresses.isEmpty() ? broker.internalEndpoint() : addresses.get(0).toString())
         .setHttpEndpoint(broker.httpEndpoint())
+        .setKafkaEndpoint(broker.kafkaEndpoint())
         .setVersion(broker.version())
         .setFeatureLevel(broker.featureLevel())
         .build();

@@ -144,6 +144,7 @@ final class BrokerViews {
               .setEndpoint(broker.endpoint())
               .setInternalEndpoint(broker.internalEndpoint())
               .setHttpEndpoint(broker.httpEndpoint())
+              .setKafkaEndpoint(broker.kafkaEndpoint())
               .setVersion(broker.version())
               .setReachable(context.isReachable(id))
               .setReplicas(replicas.getOrDefault(id, 0))

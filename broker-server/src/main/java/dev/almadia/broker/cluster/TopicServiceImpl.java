@@ -8,6 +8,8 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.Page;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
@@ -84,6 +86,9 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
 
   @Override
   public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> out) {
+    if (request.getAssignmentsCount() > 0) {
+      Features.check(Feature.KAFKA, image()).require();
+    }
     refuseUnknownSettings(request.getTopic());
     Caller caller = CallContext.current().caller();
     Answers.sendWhenDone(
@@ -273,7 +278,9 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
     }
     CreateTopicRequest.Builder complete = request.toBuilder();
     int factor = server.defaultReplicationFactor();
-    if (request.getTopic().getReplicationFactor() == 0 && factor > 0) {
+    if (request.getTopic().getReplicationFactor() == 0
+        && factor > 0
+        && request.getAssignmentsCount() == 0) {
       int brokers = Math.max(1, image.brokers().size());
       complete.getTopicBuilder().setReplicationFactor(Math.min(factor, brokers));
     }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param brokerId id, above 0
  * @param data data directory
  * @param network addresses
+ * @param kafka the Kafka port
  * @param initialBrokers internal addresses of the brokers that form the cluster, by id; empty if
  *     this one only joins
  * @param join internal addresses of brokers of the cluster to join; empty if it may form one. One
@@ -33,6 +34,7 @@ public record BrokerConfig(
     int brokerId,
     Path data,
     Network network,
+    KafkaConfig kafka,
     SortedMap<Integer, Endpoint> initialBrokers,
     List<Endpoint> join,
     String zone,

@@ -68,6 +68,7 @@ final class ConfigValues {
         brokerId,
         data,
         network,
+        kafka(),
         joinsInitial ? new TreeMap<>() : initial,
         joinsInitial ? joinInitial(initial, brokerId, network) : join(),
         zone(),
@@ -118,6 +119,23 @@ final class ConfigValues {
         Setting.INTERNAL_ADVERTISE,
         network.internalAdvertise());
     return network;
+  }
+
+  private KafkaConfig kafka() throws ConfigException {
+    boolean isProxy =
+        switch (required(Setting.KAFKA_ROUTE).toLowerCase(Locale.ROOT)) {
+          case "leaders" -> false;
+          case "proxy" -> true;
+          default -> throw wrong(Setting.KAFKA_ROUTE, "is neither leaders nor proxy");
+        };
+    int partitions = (int) number(Setting.KAFKA_AUTO_CREATE_PARTITIONS, 0, 1_000);
+    if (required(Setting.KAFKA_LISTEN).equalsIgnoreCase("off")) {
+      return KafkaConfig.OFF;
+    }
+    Endpoint listen = endpoint(Setting.KAFKA_LISTEN);
+    Endpoint advertise = optionalEndpoint(Setting.KAFKA_ADVERTISE);
+    demandAddress(Setting.KAFKA_LISTEN, listen, Setting.KAFKA_ADVERTISE, advertise);
+    return new KafkaConfig(listen, advertise, isProxy, partitions);
   }
 
   private HttpAccess httpAccess(Endpoint listen) throws ConfigException {

@@ -32,6 +32,17 @@ public enum Setting {
   ADVERTISE("advertise", "", "public address advertised to clients; default: listen"),
   INTERNAL_ADVERTISE(
       "internal-advertise", "", "internal address advertised to brokers; default: internal-listen"),
+  KAFKA_LISTEN("kafka-listen", "off", "address for clients that speak Kafka's protocol, or off"),
+  KAFKA_ADVERTISE(
+      "kafka-advertise", "", "address advertised to Kafka's clients; default: kafka-listen"),
+  KAFKA_ROUTE(
+      "kafka-route",
+      "leaders",
+      "leaders: Kafka's clients connect to each leader; proxy: they need only kafka-advertise"),
+  KAFKA_AUTO_CREATE_PARTITIONS(
+      "kafka-auto-create-partitions",
+      "0",
+      "partitions of a topic that is created when a Kafka client asks for it; 0: none is created"),
   INITIAL_BROKERS(
       "initial-brokers",
       "",
@@ -157,6 +168,7 @@ public enum Setting {
       case CERTS, INSECURE, ADMINS, BROKER_NAMES, METRICS_OPEN -> true;
       case JWT_ISSUER, JWT_AUDIENCE, JWT_KEYS, JWT_CONSOLE_CLIENT -> true;
       case MAX_CLIENT_CONNECTIONS, MAX_CONNECTIONS_PER_ADDRESS -> true;
+      case KAFKA_LISTEN, KAFKA_ADVERTISE, KAFKA_ROUTE, KAFKA_AUTO_CREATE_PARTITIONS -> true;
       default -> false;
     };
   }

@@ -436,6 +436,26 @@ public enum Metric {
       "Calls refused by a quota on rates, connections or calls",
       "principal",
       "quota"),
+  KAFKA_REQUESTS(
+      Kind.TIMER,
+      "almadia.kafka.requests",
+      "seconds",
+      "Time to answer requests on the Kafka port, long polls included",
+      "api",
+      "error"),
+  KAFKA_CONNECTIONS(
+      Kind.GAUGE, "almadia.kafka.connections", "connections", "Open connections on the Kafka port"),
+  KAFKA_HELD_BYTES(
+      Kind.GAUGE,
+      "almadia.kafka.held.bytes",
+      "bytes",
+      "Requests and responses that the Kafka port holds"),
+  KAFKA_REFUSED(
+      Kind.COUNTER,
+      "almadia.kafka.refused",
+      "connections",
+      "Connections that the Kafka port closed because of a bound, a bad request or security",
+      "reason"),
   RETENTION_CUTS(
       Kind.COUNTER,
       "almadia.retention.cuts",

@@ -102,6 +102,7 @@ public final class Broker {
   private @Nullable Server publicServer;
   private @Nullable Server internalServer;
   private @Nullable HttpFront http;
+  private KafkaModule.@Nullable Port kafka;
 
   private Broker(
       BrokerConfig config,
@@ -248,6 +249,7 @@ public final class Broker {
               httpContent(servers),
               HttpLimits.DEFAULT);
     }
+    openKafka(servers);
     running.start(registration());
     if (running.tls().isEnabled()) {
       watchCertificates();
@@ -296,6 +298,21 @@ public final class Broker {
     running.tls().reload();
   }
 
+  private void openKafka(GrpcServers servers) throws StartupException {
+    Endpoint listen = config.kafka().listen();
+    if (listen != null) {
+      kafka =
+          KafkaModule.start(
+              listen,
+              new KafkaModule.Parts(
+                  config,
+                  running,
+                  services,
+                  services.forClients().stream().map(servers::forKafka).toList()));
+      LOG.info("broker {} listens on {} (Kafka)", config.brokerId(), listen.withPort(kafka.port()));
+    }
+  }
+
   private HttpFront.Content httpContent(GrpcServers servers) {
     Map<String, BooleanSupplier> ready =
         Map.of("member", running::isReady, "metadata_leader", running::hasMetadataLeader);
@@ -334,6 +351,7 @@ public final class Broker {
                 : new Endpoint(
                         httpListen.isWildcard() ? open.host() : httpListen.host(), httpPort())
                     .toString())
+        .setKafkaEndpoint(kafka == null ? "" : config.kafka().advertised(kafka.port()).toString())
         .setVersion(Version.current())
         .setZone(config.zone())
         .build();
@@ -402,6 +420,9 @@ public final class Broker {
       if (http != null) {
         http.refuseCalls(Errors.stopping(config.brokerId()));
       }
+      if (kafka != null) {
+        kafka.drain();
+      }
       // Before the groups end: what was appended before a leader was handed over is answered when
       // this replica hears that it is committed.
       awaitCalls(forClients, CALLS_END_MS);
@@ -418,11 +439,16 @@ public final class Broker {
     LOG.info("broker {} has stopped", config.brokerId());
   }
 
-  /** Waits until the calls on the public port and on the HTTP port have ended. */
+  /** Waits until the calls on the ports of clients have ended. */
   private void awaitCalls(Server forClients, long millisMax) {
     HttpFront front = http;
     boolean unused =
-        pollUntil(() -> forClients.isTerminated() && (front == null || front.isIdle()), millisMax);
+        pollUntil(
+            () ->
+                forClients.isTerminated()
+                    && (front == null || front.isIdle())
+                    && (kafka == null || kafka.connections() == 0),
+            millisMax);
   }
 
   private static void awaitEnd(Server server, long millisMax) {
@@ -450,6 +476,9 @@ public final class Broker {
     HttpFront endpoint = http;
     if (endpoint != null) {
       endpoint.close();
+    }
+    if (kafka != null) {
+      kafka.close();
     }
     running.close();
     services.close();

@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.CatchUpCheck;
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.ControlServices;
 import dev.almadia.broker.cluster.CoordinatorTopic;
+import dev.almadia.broker.cluster.KafkaAdminGate;
 import dev.almadia.broker.cluster.access.AccessServiceImpl;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.BrokerConfig;
@@ -37,6 +38,7 @@ public final class BrokerServices implements AutoCloseable {
   private final DataServices data;
   private final ConsumeSessions consuming;
   private final CatchUpCheck catchUp;
+  private final KafkaAdminGate kafkaAdmin;
   private final AccessGate gate;
   private final List<ServerServiceDefinition> forClients;
   private final List<ServerServiceDefinition> forBrokers;
@@ -56,6 +58,7 @@ public final class BrokerServices implements AutoCloseable {
                 usual.retryMs()));
     ControlParts parts = controlParts(config, running);
     catchUp = new CatchUpCheck(parts, config.timing().electionTimeoutMs());
+    kafkaAdmin = new KafkaAdminGate(parts);
     CoordinatorTopic coordinators = new CoordinatorTopic(parts);
     GroupServices groups =
         new GroupServices(parts, running.groupMachines(), coordinators, data.offsetLookup());
@@ -122,6 +125,11 @@ public final class BrokerServices implements AutoCloseable {
             config.limits().defaultReplicationFactor(),
             config.initialBrokers().keySet(),
             config.settings()));
+  }
+
+  /** For the admin APIs of the Kafka port. */
+  public KafkaAdminGate kafkaAdmin() {
+    return kafkaAdmin;
   }
 
   /** The check behind {@code /health/caught-up}. Only a broker with an HTTP port starts it. */

@@ -27,7 +27,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /** Brokers in this process, on loopback, each with its own directory. */
-final class TestCluster implements AutoCloseable {
+public final class TestCluster implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private final Path folder;
@@ -35,11 +35,12 @@ final class TestCluster implements AutoCloseable {
   private final Map<Integer, Broker> brokers = new ConcurrentHashMap<>();
   private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final Map<String, String> more = new TreeMap<>();
+  private final Map<Integer, Map<String, String>> moreOfOne = new TreeMap<>();
   private final List<ManagedChannel> allChannels = new CopyOnWriteArrayList<>();
   private TestCertificates certificates;
   final List<Throwable> fatal = new ArrayList<>();
 
-  TestCluster(Path folder, int count) throws IOException {
+  public TestCluster(Path folder, int count) throws IOException {
     this.folder = folder;
     List<Integer> ports = FreePorts.choose(count);
     for (int id = 1; id <= count; id++) {
@@ -47,7 +48,7 @@ final class TestCluster implements AutoCloseable {
     }
   }
 
-  Map<String, String> settings(int id) {
+  public Map<String, String> settings(int id) {
     Map<String, String> settings = new HashMap<>();
     settings.put("broker-id", String.valueOf(id));
     settings.put("data", folder.resolve("broker-" + id).toString());
@@ -68,6 +69,7 @@ final class TestCluster implements AutoCloseable {
       settings.put("certs", certsOf(id).toString());
     }
     settings.putAll(more);
+    settings.putAll(moreOfOne.getOrDefault(id, Map.of()));
     return settings;
   }
 
@@ -75,28 +77,34 @@ final class TestCluster implements AutoCloseable {
    * Brokers get certificates when they start, and {@link #channel(int)} is then the
    * administrator's.
    */
-  TestCluster secured() {
+  public TestCluster secured() {
     certificates = new TestCertificates(folder);
     return this;
   }
 
-  TestCertificates certificates() {
+  public TestCertificates certificates() {
     return certificates;
   }
 
-  Path certsOf(int id) {
+  public Path certsOf(int id) {
     Path directory = folder.resolve("certs-of-" + id);
     return Files.exists(directory) ? directory : certificates.requestBroker(id).write(directory);
   }
 
   /** All brokers get this setting when they start. */
-  TestCluster with(String key, String value) {
+  public TestCluster with(String key, String value) {
     more.put(key, value);
     return this;
   }
 
+  /** One broker gets this setting when it starts. */
+  public TestCluster with(int id, String key, String value) {
+    moreOfOne.computeIfAbsent(id, absent -> new TreeMap<>()).put(key, value);
+    return this;
+  }
+
   /** Starts a broker that none of the others was told of; it joins through broker 1. */
-  Broker join(int id, Map<String, String> more) throws Exception {
+  public Broker join(int id, Map<String, String> more) throws Exception {
     Map<String, String> settings = settings(id);
     settings.put("internal-listen", "127.0.0.1:0");
     settings.remove("initial-brokers");
@@ -106,7 +114,7 @@ final class TestCluster implements AutoCloseable {
   }
 
   /** Its disk is lost. */
-  void wipe(int id) throws IOException {
+  public void wipe(int id) throws IOException {
     try (Stream<Path> files = Files.walk(folder.resolve("broker-" + id))) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
@@ -115,16 +123,16 @@ final class TestCluster implements AutoCloseable {
   }
 
   /** From their next start on, all brokers are at other addresses. */
-  void move() throws IOException {
+  public void move() throws IOException {
     List<Integer> ports = new ArrayList<>(FreePorts.choose(internalPorts.size()));
     internalPorts.replaceAll((id, old) -> ports.remove(0));
   }
 
-  int internalPort(int id) {
+  public int internalPort(int id) {
     return internalPorts.get(id);
   }
 
-  Broker start(int id) throws ConfigException, StartupException {
+  public Broker start(int id) throws ConfigException, StartupException {
     return start(id, settings(id));
   }
 
@@ -142,7 +150,7 @@ final class TestCluster implements AutoCloseable {
     return broker;
   }
 
-  TestCluster startAll() throws ConfigException, StartupException {
+  public TestCluster startAll() throws ConfigException, StartupException {
     for (int id : internalPorts.keySet()) {
       start(id);
     }
@@ -150,15 +158,15 @@ final class TestCluster implements AutoCloseable {
     return this;
   }
 
-  void awaitReady() {
+  public void awaitReady() {
     await().atMost(PATIENCE).until(() -> brokers.values().stream().allMatch(Broker::isReady));
   }
 
-  Broker broker(int id) {
+  public Broker broker(int id) {
     return brokers.get(id);
   }
 
-  ManagedChannel channel(int id) {
+  public ManagedChannel channel(int id) {
     return channels.computeIfAbsent(
         id,
         unused ->
@@ -170,22 +178,22 @@ final class TestCluster implements AutoCloseable {
   }
 
   /** A new channel to the public port; it is closed with the cluster. */
-  ManagedChannel channel(int id, ChannelCredentials credentials) {
+  public ManagedChannel channel(int id, ChannelCredentials credentials) {
     return channelToPort(broker(id).publicPort(), credentials);
   }
 
-  ManagedChannel channelToPort(int port, ChannelCredentials credentials) {
+  public ManagedChannel channelToPort(int port, ChannelCredentials credentials) {
     ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", port, credentials).build();
     allChannels.add(channel);
     return channel;
   }
 
-  void kill(int id) {
+  public void kill(int id) {
     closeChannel(id);
     brokers.remove(id).kill();
   }
 
-  void stop(int id) {
+  public void stop(int id) {
     closeChannel(id);
     brokers.remove(id).stop();
   }
@@ -197,7 +205,7 @@ final class TestCluster implements AutoCloseable {
     }
   }
 
-  List<Integer> running() {
+  public List<Integer> running() {
     return brokers.keySet().stream().sorted().toList();
   }
 

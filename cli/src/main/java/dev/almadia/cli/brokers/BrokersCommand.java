@@ -186,6 +186,7 @@ public final class BrokersCommand {
         .row("public address", broker.getEndpoint())
         .row("internal address", broker.getInternalEndpoint())
         .row("http address", orDash(broker.getHttpEndpoint()))
+        .row("kafka address", orDash(broker.getKafkaEndpoint()))
         .row("metadata", broker.getMetadataVoter() ? "voter" : "learner")
         .row("replicas", broker.getReplicas())
         .row("replicas that leave", broker.getLeavingReplicas())

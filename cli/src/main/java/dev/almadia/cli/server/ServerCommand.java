@@ -71,6 +71,12 @@ public final class ServerCommand implements Callable<Integer> {
   private @Nullable String httpListen;
 
   @Option(
+      names = "--kafka-listen",
+      paramLabel = "HOST:PORT",
+      description = "Address for clients that speak Kafka's protocol (default off)")
+  private @Nullable String kafkaListen;
+
+  @Option(
       names = "--advertise",
       paramLabel = "HOST:PORT",
       description = "Address advertised to clients (default: --listen)")
@@ -181,6 +187,7 @@ public final class ServerCommand implements Callable<Integer> {
     put(overrides, "listen", listen);
     put(overrides, "internal-listen", internalListen);
     put(overrides, "http-listen", httpListen);
+    put(overrides, "kafka-listen", kafkaListen);
     put(overrides, "advertise", advertise);
     put(overrides, "internal-advertise", internalAdvertise);
     put(overrides, "initial-brokers", initialBrokers);

@@ -6,6 +6,7 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.routing.core.LeaderTable;
 import java.util.List;
 import java.util.Map;
@@ -163,7 +164,7 @@ public final class ClusterView {
    * never changes.
    */
   public int epoch(TopicImage topic, long term) {
-    return isProxy() ? UNKNOWN : (int) Math.min(Integer.MAX_VALUE, topic.topicId() + term);
+    return isProxy() ? UNKNOWN : KafkaBatches.leaderEpoch(topic.topicId(), term);
   }
 
   /**

@@ -24,6 +24,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -342,6 +343,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
     Errors error = body == null ? Errors.UNKNOWN_SERVER_ERROR : Responses.errorOf(body);
     port.host().onAnswered(api, error, exchange.ageNanos());
     exchange.checkStillReadable();
+    if (api == ApiKeys.SASL_AUTHENTICATE && error.exception() instanceof RetriableException) {
+      // Clients take any error of this API as final, but they retry after a disconnect.
+      throw new Refusal(Refusal.Reason.NOT_SERVING, "credentials cannot be checked now");
+    }
     if (api == ApiKeys.SASL_AUTHENTICATE && sasl.isBare()) {
       if (error == Errors.NONE) {
         exchange.setEmptyResponse();

@@ -2,6 +2,7 @@
 package dev.almadia.kafka.port;
 
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.server.KafkaModule;
 import dev.almadia.kafka.api.Api;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -26,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The listening socket and its connections. Any thread. */
-public final class KafkaPort implements AutoCloseable {
+public final class KafkaPort implements KafkaModule.Port {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaPort.class);
   private static final int BACKLOG = 4096;
   private static final int CLOSE_MS = 1_000;
@@ -38,11 +39,15 @@ public final class KafkaPort implements AutoCloseable {
 
   private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** A TLS engine takes native memory for a peer that has proved nothing. */
+  private static final int TLS_NEWCOMERS_MAX = 2_048;
+
   private final PortHost host;
   private final PortLimits limits;
   private final PortMemory memory;
   private final EventLoopGroup loops;
   private final Channel listener;
+  private final int port;
 
   // Set once, before the first connection is accepted.
   private volatile ApiTable apis;
@@ -91,6 +96,7 @@ public final class KafkaPort implements AutoCloseable {
           ? cause
           : new IOException(bound.cause().toString());
     }
+    port = ((InetSocketAddress) listener.localAddress()).getPort();
   }
 
   /** Starts to accept connections. */
@@ -105,13 +111,11 @@ public final class KafkaPort implements AutoCloseable {
     channel.pipeline().addLast(connection);
     synchronized (this) {
       newcomers.add(connection);
-      if (connections() > limits.connectionsMax()) {
+      if (connections() > limits.connectionsMax()
+          || (host.hasTls() && newcomers.size() > TLS_NEWCOMERS_MAX)) {
         Connection oldest = newcomers.iterator().next();
         newcomers.remove(oldest);
-        oldest.evict(
-            new Refusal(
-                Refusal.Reason.CONNECTIONS,
-                "the port has " + limits.connectionsMax() + " connections"));
+        oldest.evict(new Refusal(Refusal.Reason.CONNECTIONS, "the port has too many connections"));
       }
     }
   }
@@ -158,12 +162,12 @@ public final class KafkaPort implements AutoCloseable {
     return apis;
   }
 
-  /** The port that was bound. */
+  @Override
   public int port() {
-    return ((InetSocketAddress) listener.localAddress()).getPort();
+    return port;
   }
 
-  /** The number of open connections. */
+  @Override
   public synchronized int connections() {
     return newcomers.size() + established.size();
   }
@@ -173,7 +177,7 @@ public final class KafkaPort implements AutoCloseable {
     return memory.heldBytes();
   }
 
-  /** Stops accepting. Each connection closes soon, once its running requests are answered. */
+  @Override
   public void drain() {
     listener.close().awaitUninterruptibly(CLOSE_MS);
     var unused = loops.schedule(this::drainConnections, LINGER_MS, TimeUnit.MILLISECONDS);
@@ -184,7 +188,6 @@ public final class KafkaPort implements AutoCloseable {
     established.forEach(Connection::drain);
   }
 
-  /** Closes the port and all connections at once. */
   @Override
   public void close() {
     loops.shutdownGracefully(0, CLOSE_MS, TimeUnit.MILLISECONDS).awaitUninterruptibly(CLOSE_MS);

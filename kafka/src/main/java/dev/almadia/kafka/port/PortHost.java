@@ -15,6 +15,9 @@ public interface PortHost {
    */
   Session open(Channel channel);
 
+  /** Whether connections may use TLS. */
+  boolean hasTls();
+
   /** Checks that the broker may serve Kafka's clients now. */
   Decision<Ok> checkServing();
 

@@ -21,8 +21,8 @@ public record PortLimits(int connectionsMax, long heldBytesMax, long tickMs, int
   private static final int IDLE_SECONDS = 600;
 
   /**
-   * The limits of a broker. Half of the process's file descriptors stay free for the store and the
-   * other ports.
+   * The limits of a broker. A small heap lowers the bytes. Half of the process's file descriptors
+   * stay free for the store and the other ports.
    */
   public static PortLimits of(long inflightBytes) {
     long files =
@@ -31,7 +31,7 @@ public record PortLimits(int connectionsMax, long heldBytesMax, long tickMs, int
             : Long.MAX_VALUE;
     return new PortLimits(
         (int) Math.min(CONNECTIONS_MAX, files / 2),
-        inflightBytes + RESPONSE_BYTES,
+        Math.min(inflightBytes + RESPONSE_BYTES, Runtime.getRuntime().maxMemory() / 4),
         1000,
         IDLE_SECONDS);
   }

@@ -3,6 +3,7 @@ package dev.almadia.simulation.cluster;
 
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.HttpAccess;
+import dev.almadia.broker.config.KafkaConfig;
 import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.metadata.core.ImageHash;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -253,6 +254,7 @@ public final class SimBroker implements BrokerWatch {
             Hosts.internal(id),
             HttpAccess.NONE,
             false),
+        KafkaConfig.OFF,
         deployment.initialBrokers(),
         deployment.join(),
         "",

@@ -75,6 +75,7 @@ public final class ClusterMembership {
         && known.endpoint().equals(registration.getEndpoint())
         && known.internalEndpoint().equals(registration.getInternalEndpoint())
         && known.httpEndpoint().equals(registration.getHttpEndpoint())
+        && known.kafkaEndpoint().equals(registration.getKafkaEndpoint())
         && known.version().equals(registration.getVersion())
         && known.featureLevel() == registration.getFeatureLevel()
         && known.tls() == security.hasCerts()

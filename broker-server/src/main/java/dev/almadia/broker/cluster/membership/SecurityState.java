@@ -169,7 +169,9 @@ public final class SecurityState {
    * Whether other machines may call without credentials, and the operator has not accepted that.
    */
   public boolean isOpenToNetwork() {
-    return !isEnforced() && !config.security().insecure() && config.network().isBeyondLoopback();
+    return !isEnforced()
+        && !config.security().insecure()
+        && (config.network().isBeyondLoopback() || config.kafka().isBeyondLoopback());
   }
 
   /** The certificate in use. */

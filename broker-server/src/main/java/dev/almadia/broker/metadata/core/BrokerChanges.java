@@ -105,6 +105,7 @@ final class BrokerChanges {
                 command.getEndpoint(),
                 command.getInternalEndpoint(),
                 command.getHttpEndpoint(),
+                command.getKafkaEndpoint(),
                 command.getVersion(),
                 command.getZone(),
                 known == null ? BrokerState.BROKER_STATE_ACTIVE : known.state(),

@@ -11,6 +11,7 @@ import dev.almadia.v1.BrokerState;
  * @param endpoint public address, host:port
  * @param internalEndpoint address for brokers, host:port
  * @param httpEndpoint address of the HTTP port, empty if off
+ * @param kafkaEndpoint address of the Kafka port, empty if off
  * @param version version of its software
  * @param zone rack, room or availability zone; empty if none
  * @param state what it is to do; never unspecified
@@ -25,6 +26,7 @@ public record BrokerImage(
     String endpoint,
     String internalEndpoint,
     String httpEndpoint,
+    String kafkaEndpoint,
     String version,
     String zone,
     BrokerState state,
@@ -58,6 +60,7 @@ public record BrokerImage(
         endpoint,
         internalEndpoint,
         httpEndpoint,
+        kafkaEndpoint,
         version,
         zone,
         changed,

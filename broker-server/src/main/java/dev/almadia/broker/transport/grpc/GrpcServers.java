@@ -42,6 +42,7 @@ public final class GrpcServers {
   private static final String INTERNAL = "internal";
   private static final String PUBLIC = "public";
   private static final String HTTP = "http";
+  private static final String KAFKA = "kafka";
   private static final int METADATA_BYTES_MAX = 8 << 10;
 
   /** A forwarded call lists the groups of its caller's JWT, each with a prefix. */
@@ -166,6 +167,11 @@ public final class GrpcServers {
   public ServerServiceDefinition forHttp(ServerServiceDefinition service) {
     return ServerInterceptors.intercept(
         LateParsing.of(service, PUBLIC_MESSAGE_BYTES_MAX), interceptors(false, HTTP));
+  }
+
+  /** Wraps a service for the calls that the Kafka port makes for its clients. */
+  public ServerServiceDefinition forKafka(ServerServiceDefinition service) {
+    return ServerInterceptors.intercept(service, interceptors(false, KAFKA));
   }
 
   /** The interceptors of a gRPC port; the last one is the outermost. */

@@ -12,6 +12,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.TopicQuotas;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
+import dev.almadia.internal.v1.Assignment;
 import dev.almadia.internal.v1.CreateTopic;
 import dev.almadia.internal.v1.DeleteTopic;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -84,7 +85,11 @@ public final class TopicCommands {
   public static Decision<MetadataCommand> create(
       MetadataImage image, CreateTopicRequest request, CreateLimits limits, long nowMs) {
     return check(image, request.getTopic(), limits.partitionsMax())
-        .then(ok -> place(image, request.getTopic(), limits.isReachable(), nowMs));
+        .then(
+            ok ->
+                request.getAssignmentsCount() == 0
+                    ? place(image, request.getTopic(), limits.isReachable(), nowMs)
+                    : placeAsAssigned(image, request, limits.isReachable(), nowMs));
   }
 
   /** Makes a new topic count for the caller's quota. It counts for nobody while security is off. */
@@ -138,6 +143,34 @@ public final class TopicCommands {
       active.removeAll(reachable);
       return Decision.refuse(tooFewReachable(replicationFactor, reachable, active));
     }
+    return Decision.accept(
+        command(
+            topic,
+            replicationFactor,
+            ReplicaPlacement.place(image, topic.getPartitions(), replicationFactor, reachable),
+            nowMs));
+  }
+
+  private static Decision<MetadataCommand> placeAsAssigned(
+      MetadataImage image, CreateTopicRequest request, IntPredicate isReachable, long nowMs) {
+    Topic topic = request.getTopic();
+    if (request.getAssignmentsCount() != topic.getPartitions()) {
+      return Decision.refuse(
+          Errors.invalid(
+              "assignments",
+              String.valueOf(request.getAssignmentsCount()),
+              "there must be one for each partition"));
+    }
+    int factor =
+        topic.getReplicationFactor() == 0
+            ? request.getAssignments(0).getBrokerIdsCount()
+            : topic.getReplicationFactor();
+    return ManualAssignments.check(image, request.getAssignmentsList(), factor, isReachable)
+        .map(assignments -> command(topic, factor, assignments, nowMs));
+  }
+
+  private static MetadataCommand command(
+      Topic topic, int replicationFactor, List<Assignment> assignments, long nowMs) {
     Topic complete =
         Topic.newBuilder()
             .setTopic(topic.getTopic())
@@ -146,16 +179,10 @@ public final class TopicCommands {
             .setConfig(TopicConfigs.withDefaults(topic.getConfig()))
             .putAllLabels(topic.getLabelsMap())
             .build();
-    return Decision.accept(
-        MetadataCommand.newBuilder()
-            .setTimeMs(nowMs)
-            .setCreateTopic(
-                CreateTopic.newBuilder()
-                    .setTopic(complete)
-                    .addAllAssignments(
-                        ReplicaPlacement.place(
-                            image, topic.getPartitions(), replicationFactor, reachable)))
-            .build());
+    return MetadataCommand.newBuilder()
+        .setTimeMs(nowMs)
+        .setCreateTopic(CreateTopic.newBuilder().setTopic(complete).addAllAssignments(assignments))
+        .build();
   }
 
   private static Decision<Ok> check(MetadataImage image, Topic topic, int partitionsMax) {

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.config;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of the Kafka port.
+ *
+ * @param listen null if the port is off
+ * @param advertise the address told to clients; null: listen, with the port that was bound
+ * @param isProxy whether clients stay at one address instead of going to the leaders
+ * @param autoCreatePartitions partitions of a topic that is created because a client asked for it;
+ *     0: none is
+ */
+public record KafkaConfig(
+    @Nullable Endpoint listen,
+    @Nullable Endpoint advertise,
+    boolean isProxy,
+    int autoCreatePartitions) {
+  /** No Kafka port. */
+  public static final KafkaConfig OFF = new KafkaConfig(null, null, false, 0);
+
+  /** The address told to the clients of an open port. */
+  public Endpoint advertised(int boundPort) {
+    return advertise != null ? advertise : Objects.requireNonNull(listen).withPort(boundPort);
+  }
+
+  /** Partitions of a topic that is created without a number. */
+  public int defaultPartitions() {
+    return Math.max(1, autoCreatePartitions);
+  }
+
+  /** Whether other machines can reach the port. */
+  public boolean isBeyondLoopback() {
+    return listen != null && !listen.isLoopback();
+  }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.server;
+
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.config.Setting;
+import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.transport.grpc.GrpcServers;
+import io.grpc.ServerServiceDefinition;
+import java.io.IOException;
+import java.util.List;
+import java.util.ServiceLoader;
+
+/**
+ * The optional module that speaks Kafka's protocol. Only a broker with {@code kafka-listen} loads
+ * it.
+ */
+public interface KafkaModule {
+  /**
+   * The broker behind the port.
+   *
+   * @param publicApi the public services behind their interceptors
+   */
+  record Parts(
+      BrokerConfig config,
+      RunningBroker running,
+      BrokerServices services,
+      List<ServerServiceDefinition> publicApi) {}
+
+  /** An open Kafka port. Any thread. */
+  interface Port extends AutoCloseable {
+    /** The port that was bound. */
+    int port();
+
+    /** The number of open connections. */
+    int connections();
+
+    /** Stops accepting. Each connection closes soon, once its running requests are answered. */
+    void drain();
+
+    /** Closes the port and all connections at once. */
+    @Override
+    void close();
+  }
+
+  /** Binds the address and serves it. */
+  Port open(Endpoint listen, Parts parts) throws IOException;
+
+  /** Finds the module and opens its port. */
+  static Port start(Endpoint listen, Parts parts) throws StartupException {
+    try {
+      return ServiceLoader.load(KafkaModule.class)
+          .findFirst()
+          .orElseThrow(
+              () ->
+                  new IOException(
+                      "this installation lacks almadia-kafka; use the full distribution"))
+          .open(listen, parts);
+    } catch (IOException e) {
+      throw GrpcServers.cannotListen(listen, Setting.KAFKA_LISTEN, e);
+    }
+  }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka;
+
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.routing.core.LeaderTable;
+import dev.almadia.broker.server.KafkaModule;
+import dev.almadia.broker.server.RunningBroker;
+import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.port.PortHost;
+import dev.almadia.kafka.port.Refusal;
+import dev.almadia.kafka.port.Session;
+import io.micrometer.core.instrument.Timer;
+import io.netty.channel.Channel;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
+/** A running broker as the port and the handlers see it. Any thread. */
+final class BrokerHost implements PortHost, ClusterView.Source {
+  private final RunningBroker running;
+  private final boolean isProxy;
+  private final LocalCalls calls;
+  private final Map<Outcome, Timer> timers = new ConcurrentHashMap<>();
+
+  private record Outcome(ApiKeys api, Errors error) {}
+
+  BrokerHost(KafkaModule.Parts parts) {
+    running = parts.running();
+    isProxy = parts.config().kafka().isProxy();
+    calls = new LocalCalls(parts.publicApi());
+  }
+
+  @Override
+  public Session open(Channel channel) {
+    if (hasTls()) {
+      channel.pipeline().addFirst(running.tls().newDetector());
+    }
+    return new BrokerSession(running, calls, channel, isProxy ? Hop.PROXY : Hop.DIRECT);
+  }
+
+  @Override
+  public Decision<Ok> checkServing() {
+    return running.checkServing().then(ok -> Features.check(Feature.KAFKA, image()));
+  }
+
+  @Override
+  public boolean hasTls() {
+    return running.tls().isEnabled();
+  }
+
+  @Override
+  public boolean isCutOff() {
+    return running.isCutOff();
+  }
+
+  @Override
+  public boolean isNode(String clusterId, int nodeId) {
+    return clusterId.equals(image().clusterId())
+        && nodeId == (isProxy ? ClusterView.PROXY_ID : brokerId());
+  }
+
+  @Override
+  public void onAnswered(ApiKeys api, Errors error, long tookNanos) {
+    timers
+        .computeIfAbsent(
+            new Outcome(api, error),
+            outcome ->
+                Metric.KAFKA_REQUESTS.timer(
+                    running.meters(), outcome.api.name, outcome.error.name()))
+        .record(tookNanos, TimeUnit.NANOSECONDS);
+  }
+
+  @Override
+  public void onRefused(Refusal.Reason reason) {
+    Metric.KAFKA_REFUSED.counter(running.meters(), reason.name()).increment();
+  }
+
+  @Override
+  public int brokerId() {
+    return running.brokerId();
+  }
+
+  @Override
+  public MetadataImage image() {
+    return running.image();
+  }
+
+  @Override
+  public LeaderTable.Leader leaderOf(long groupId) {
+    return running.router().leaderOf(groupId);
+  }
+
+  @Override
+  public String endpointOf(BrokerImage broker) {
+    return broker.kafkaEndpoint();
+  }
+
+  @Override
+  public boolean isReachable(int brokerId) {
+    return running.isReachable(brokerId);
+  }
+}

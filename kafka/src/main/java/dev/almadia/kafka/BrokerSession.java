@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka;
+
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.quota.Quotas;
+import dev.almadia.broker.security.tls.CertificateNames;
+import dev.almadia.broker.server.RunningBroker;
+import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.kafka.port.Charge;
+import dev.almadia.kafka.port.Refusal;
+import dev.almadia.kafka.port.Session;
+import dev.almadia.v1.Permission;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
+import java.net.SocketAddress;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLSession;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the broker's security to one connection. Every decision is {@link AccessControl}'s, and
+ * none is cached: a change of mode, rights or keys applies to the next request.
+ */
+final class BrokerSession implements Session {
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** Clients convert the lifetime to nanoseconds, which must not overflow. */
+  private static final long LIFETIME_MS_MAX = TimeUnit.DAYS.toMillis(365);
+
+  private final RunningBroker running;
+  private final AccessControl access;
+  private final LocalCalls calls;
+  private final Channel channel;
+  private final SocketAddress address;
+  private final Hop hop;
+  private final Context.CancellableContext context = Context.ROOT.withCancellation();
+  private final Quotas.Connection quotaConnection = new Quotas.Connection();
+
+  // The event loop writes it between requests; handlers read it on any thread.
+  private volatile Credentials credentials =
+      new Credentials(null, null, Decision.accept(Caller.ANONYMOUS));
+
+  /** A token replaces the certificate's identity, also if it is invalid. */
+  private static final class Credentials {
+    private final @Nullable SSLSession tls;
+    private final @Nullable String authorization;
+    private final Decision<Caller> identity;
+
+    Credentials(
+        @Nullable SSLSession tls, @Nullable String authorization, Decision<Caller> identity) {
+      this.tls = tls;
+      this.authorization = authorization;
+      this.identity = identity;
+    }
+  }
+
+  BrokerSession(RunningBroker running, LocalCalls calls, Channel channel, Hop hop) {
+    this.running = running;
+    this.calls = calls;
+    this.channel = channel;
+    this.hop = hop;
+    access = running.access();
+    address = channel.remoteAddress();
+  }
+
+  @Override
+  public CallContext call() {
+    return new CallContext(hop, false, "", 0, 0, address, caller(), context);
+  }
+
+  @Override
+  public Caller caller() {
+    Decision<Caller> identity = credentials.identity;
+    return identity.isRefused() ? Caller.ANONYMOUS : identity.value();
+  }
+
+  /** Takes the client's certificate once the TLS handshake has succeeded. */
+  private boolean isEncrypted() {
+    if (credentials.tls == null && running.tls().isEnabled()) {
+      SslHandler handler = channel.pipeline().get(SslHandler.class);
+      if (handler != null && handler.handshakeFuture().isSuccess()) {
+        SSLSession tls = handler.engine().getSession();
+        credentials = new Credentials(tls, null, CertificateNames.callerOf(tls));
+      }
+    }
+    return credentials.tls != null;
+  }
+
+  @Override
+  public boolean needsCredentials() {
+    return access.isEnforced() && (!isEncrypted() || caller().kind() == Caller.Kind.ANONYMOUS);
+  }
+
+  @Override
+  public CompletableFuture<Long> authenticate(String token) {
+    if (access.isOff() && !isEncrypted()) {
+      return CompletableFuture.completedFuture(0L);
+    }
+    String authorization = "Bearer " + token;
+    return access
+        .identify(authorization, null, origin(ApiKeys.SASL_AUTHENTICATE))
+        .thenApplyAsync(identity -> adopt(authorization, identity), channel.eventLoop());
+  }
+
+  private long adopt(String authorization, Decision<Caller> identity) {
+    String before = credentials.authorization == null ? "" : caller().principal();
+    if (!before.isEmpty()
+        && !identity.isRefused()
+        && !identity.value().principal().equals(before)) {
+      throw new SaslAuthenticationException("A connection cannot change its principal");
+    }
+    credentials = new Credentials(credentials.tls, authorization, identity);
+    checkCaller(ApiKeys.SASL_AUTHENTICATE).require();
+    long expiryMs = caller().expireTimeMs();
+    return expiryMs == Caller.NEVER
+        ? 0
+        : Math.max(1, Math.min(LIFETIME_MS_MAX, expiryMs - running.wallMillis()));
+  }
+
+  /** A plain connection ends at its first request, before the client sends a secret. */
+  @Override
+  public void admit(ApiKeys api, boolean isHandshake) {
+    if ((isEncrypted() && isHandshake) || access.isOff()) {
+      return;
+    }
+    Decision<?> verdict = checkCaller(api);
+    if (verdict.isRefused()) {
+      throw new Refusal(Refusal.Reason.UNAUTHENTICATED, verdict.error().message());
+    }
+  }
+
+  private Decision<?> checkCaller(ApiKeys api) {
+    return access.enforce(
+        access.verifyCaller(credentials.identity, credentials.tls != null), caller(), origin(api));
+  }
+
+  @Override
+  public boolean allows(ApiKeys api, Permission permission, @Nullable String resource) {
+    Caller caller = caller();
+    return access.isOff()
+        || (resource == null && access.holdsAny(caller, permission))
+        || !access
+            .check(caller, permission, Objects.requireNonNullElse(resource, ""), origin(api))
+            .isRefused();
+  }
+
+  @Override
+  public boolean shows(Permission permission, String resource) {
+    return access.allows(caller(), permission, resource);
+  }
+
+  @Override
+  public void auditChange(ApiKeys api, String resource) {
+    if (!access.isOff()) {
+      access.auditChange(caller(), origin(api), resource, "OK");
+    }
+  }
+
+  private AccessControl.Origin origin(ApiKeys api) {
+    return new AccessControl.Origin(address, "kafka/" + api.name);
+  }
+
+  /** Passes the credentials on, not the identity, so the services' own gate decides. */
+  @Override
+  public <Q, R> CompletableFuture<R> invoke(MethodDescriptor<Q, R> method, Q request) {
+    Credentials shown = credentials;
+    Attributes.Builder attributes =
+        Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, address);
+    if (shown.tls != null) {
+      attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, shown.tls);
+    }
+    Metadata headers = new Metadata();
+    if (shown.authorization != null) {
+      headers.put(AUTHORIZATION, shown.authorization);
+    }
+    return calls.call(
+        new LocalCalls.Client(attributes.build(), headers, context, channel.eventLoop()),
+        method,
+        request);
+  }
+
+  @Override
+  public @Nullable Charge beginCharge(ApiKeys api) {
+    if (!Quotas.appliesTo(caller())) {
+      return Charge.FREE;
+    }
+    Decision<Quotas.Usage> usage = running.quotas().begin(caller().principal(), quotaConnection);
+    if (!usage.isRefused()) {
+      return new QuotaCharge(api, usage.value());
+    }
+    if ("max_calls".equals(usage.error().metadata().get("quota"))) {
+      return null;
+    }
+    throw new Refusal(Refusal.Reason.QUOTA, usage.error().message());
+  }
+
+  @Override
+  public void close() {
+    quotaConnection.close();
+    context.close();
+  }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka;
+
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.server.KafkaModule;
+import dev.almadia.kafka.admin.AdminApis;
+import dev.almadia.kafka.api.Api;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.data.DataApis;
+import dev.almadia.kafka.port.KafkaPort;
+import dev.almadia.kafka.port.PortLimits;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The Kafka port of one broker: wires port and handlers. The broker finds it with ServiceLoader.
+ */
+public final class KafkaGateway implements KafkaModule {
+  @Override
+  public Port open(Endpoint listen, Parts parts) throws IOException {
+    BrokerConfig config = parts.config();
+    var host = new BrokerHost(parts);
+    var port =
+        new KafkaPort(
+            listen,
+            "almadia-" + config.brokerId() + "-kafka",
+            host,
+            PortLimits.of(config.memory().inflightBytes()));
+    try {
+      var cluster =
+          new ClusterView(
+              host, config.kafka().isProxy() ? config.kafka().advertised(port.port()) : null);
+      Metric.KAFKA_CONNECTIONS.read(parts.running().meters(), port, KafkaPort::connections);
+      Metric.KAFKA_HELD_BYTES.read(parts.running().meters(), port, KafkaPort::heldBytes);
+      port.serve(apis(cluster, parts));
+      return port;
+    } catch (RuntimeException e) {
+      port.close();
+      throw e;
+    }
+  }
+
+  private static List<Api> apis(ClusterView cluster, Parts parts) {
+    List<Api> apis = new ArrayList<>();
+    apis.addAll(AdminApis.of(cluster, parts.config(), parts.services().kafkaAdmin()));
+    apis.addAll(DataApis.of(cluster, parts.services().kafkaData()));
+    return apis;
+  }
+}

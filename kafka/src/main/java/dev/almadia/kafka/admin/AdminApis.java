@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.admin;
+
+import static dev.almadia.v1.Permission.PERMISSION_CLUSTER_DESCRIBE;
+import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
+import static dev.almadia.v1.Permission.PERMISSION_TOPIC_MANAGE;
+
+import dev.almadia.broker.cluster.KafkaAdminGate;
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.kafka.api.Api;
+import dev.almadia.kafka.api.ClusterView;
+import java.util.List;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+
+/** The table of the admin APIs. */
+public final class AdminApis {
+  private AdminApis() {}
+
+  /** The APIs of one broker. */
+  public static List<Api> of(ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate) {
+    var configs = new TopicConfigMapping(settings.limits().maxBatchBytes());
+    var topics = new TopicHandlers(cluster, settings, gate, configs);
+    var metadata = new MetadataHandler(cluster, topics);
+    var brokers = new ClusterHandlers(cluster, settings, gate);
+    var editor = new ConfigHandlers(cluster, settings, gate, configs);
+    return List.of(
+        Api.of(
+            MetadataRequestData.class,
+            metadata,
+            PERMISSION_TOPIC_DESCRIBE,
+            PERMISSION_TOPIC_MANAGE),
+        Api.forAnyPrincipal(DescribeClusterRequestData.class, brokers::describeCluster),
+        Api.of(
+            DescribeLogDirsRequestData.class,
+            brokers::describeLogDirs,
+            PERMISSION_CLUSTER_DESCRIBE),
+        Api.of(CreateTopicsRequestData.class, topics::create, PERMISSION_TOPIC_MANAGE),
+        Api.of(DeleteTopicsRequestData.class, topics::delete, PERMISSION_TOPIC_MANAGE),
+        Api.of(
+            DescribeConfigsRequestData.class,
+            editor::describe,
+            PERMISSION_TOPIC_DESCRIBE,
+            PERMISSION_CLUSTER_DESCRIBE),
+        Api.of(AlterConfigsRequestData.class, editor::replace, PERMISSION_TOPIC_MANAGE),
+        Api.of(IncrementalAlterConfigsRequestData.class, editor::edit, PERMISSION_TOPIC_MANAGE));
+  }
+}

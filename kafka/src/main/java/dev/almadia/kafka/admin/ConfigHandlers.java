@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.admin;
+
+import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
+
+import com.google.protobuf.FieldMask;
+import dev.almadia.broker.cluster.KafkaAdminGate;
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.Topics;
+import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.RequestContext;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.Permission;
+import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicServiceGrpc;
+import dev.almadia.v1.UpdateTopicRequest;
+import dev.almadia.v1.UpdateTopicResponse;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
+
+/**
+ * Answers DescribeConfigs, AlterConfigs and IncrementalAlterConfigs. Only the configs of topics can
+ * change.
+ */
+final class ConfigHandlers {
+  /** Attempts of a change that races with other changes of its topic. */
+  private static final int ATTEMPTS_MAX = 10;
+
+  private static final long RETRY_MS = 50;
+  private static final FieldMask CHANGED =
+      FieldMask.newBuilder()
+          .addPaths("config.retention_time_ms")
+          .addPaths("config.retention_bytes")
+          .addPaths("config.max_batch_bytes")
+          .addPaths("labels")
+          .build();
+
+  private final ClusterView cluster;
+  private final BrokerConfig settings;
+  private final KafkaAdminGate gate;
+  private final TopicConfigMapping configs;
+
+  private record Resource(byte type, String name) {}
+
+  /**
+   * The change of one resource. If it replaces, the configs that it does not name return to their
+   * defaults.
+   */
+  private record Change(Resource resource, Collection<AlterableConfig> edits, boolean replaces) {}
+
+  ConfigHandlers(
+      ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate, TopicConfigMapping configs) {
+    this.cluster = cluster;
+    this.settings = settings;
+    this.gate = gate;
+    this.configs = configs;
+  }
+
+  /** A repeated resource is described once, so the response is bounded by the number of topics. */
+  CompletableFuture<DescribeConfigsResponseData> describe(
+      RequestContext context, DescribeConfigsRequestData request) {
+    return AdminRequests.eachPart(
+            context,
+            AdminRequests.distinct(
+                request.resources(),
+                asked -> new Resource(asked.resourceType(), asked.resourceName())),
+            asked -> {
+              List<String> keys = asked.configurationKeys();
+              return CompletableFuture.completedFuture(
+                  resultOf(asked, ApiError.NONE)
+                      .setConfigs(
+                          rowsOf(context, asked).stream()
+                              .filter(
+                                  row ->
+                                      keys == null || keys.isEmpty() || keys.contains(row.name()))
+                              .map(row -> entryOf(row, asked, request))
+                              .toList()));
+            },
+            ConfigHandlers::resultOf)
+        .thenApply(results -> new DescribeConfigsResponseData().setResults(results));
+  }
+
+  private List<ConfigRow> rowsOf(RequestContext context, DescribeConfigsResource asked) {
+    String name = asked.resourceName();
+    if (asked.resourceType() == ConfigResource.Type.TOPIC.id()) {
+      AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_DESCRIBE, name);
+      return configs.describe(topic(name));
+    }
+    if (asked.resourceType() != ConfigResource.Type.BROKER.id()) {
+      throw new InvalidRequestException("Only topics and brokers have configs.");
+    }
+    if (!context.allows(Permission.PERMISSION_CLUSTER_DESCRIBE, "")) {
+      throw Errors.CLUSTER_AUTHORIZATION_FAILED.exception();
+    }
+    if (!name.isEmpty() && !name.equals(Integer.toString(cluster.nodeId()))) {
+      throw new InvalidRequestException("This is broker " + cluster.nodeId() + ", not " + name);
+    }
+    // The empty name asks for the cluster's dynamic defaults, and there are none.
+    return name.isEmpty() ? List.of() : BrokerConfigRows.of(settings, cluster);
+  }
+
+  private Topic topic(String name) {
+    AdminRequests.requireValidName(name);
+    TopicImage topic = cluster.topic(name);
+    if (topic == null) {
+      throw new UnknownTopicOrPartitionException("The topic '" + name + "' does not exist.");
+    }
+    return Topics.toProto(topic);
+  }
+
+  private static DescribeConfigsResult resultOf(DescribeConfigsResource asked, ApiError error) {
+    return new DescribeConfigsResult()
+        .setResourceType(asked.resourceType())
+        .setResourceName(asked.resourceName())
+        .setErrorCode(error.error().code())
+        .setErrorMessage(error.message());
+  }
+
+  private static DescribeConfigsResourceResult entryOf(
+      ConfigRow row, DescribeConfigsResource asked, DescribeConfigsRequestData request) {
+    var entry =
+        new DescribeConfigsResourceResult()
+            .setName(row.name())
+            .setValue(row.value())
+            .setConfigSource(row.source().id())
+            .setReadOnly(asked.resourceType() != ConfigResource.Type.TOPIC.id())
+            .setConfigType(ConfigType.valueOf(row.type().name()).id())
+            .setDocumentation(request.includeDocumentation() ? row.documentation() : null);
+    if (request.includeSynonyms()) {
+      entry
+          .synonyms()
+          .add(
+              new DescribeConfigsSynonym()
+                  .setName(row.name())
+                  .setValue(row.value())
+                  .setSource(row.source().id()));
+    }
+    return entry;
+  }
+
+  CompletableFuture<AlterConfigsResponseData> replace(
+      RequestContext context, AlterConfigsRequestData request) {
+    List<Change> changes = new ArrayList<>();
+    for (var asked : request.resources()) {
+      List<AlterableConfig> edits =
+          asked.configs().stream()
+              .map(
+                  config ->
+                      new AlterableConfig()
+                          .setName(config.name())
+                          .setValue(config.value())
+                          .setConfigOperation(OpType.SET.id()))
+              .toList();
+      changes.add(
+          new Change(new Resource(asked.resourceType(), asked.resourceName()), edits, true));
+    }
+    return changeAll(
+            context,
+            changes,
+            request.validateOnly(),
+            (resource, error) ->
+                new AlterConfigsResponseData.AlterConfigsResourceResponse()
+                    .setResourceType(resource.type)
+                    .setResourceName(resource.name)
+                    .setErrorCode(error.error().code())
+                    .setErrorMessage(error.message()))
+        .thenApply(results -> new AlterConfigsResponseData().setResponses(results));
+  }
+
+  CompletableFuture<IncrementalAlterConfigsResponseData> edit(
+      RequestContext context, IncrementalAlterConfigsRequestData request) {
+    List<Change> changes =
+        request.resources().stream()
+            .map(
+                asked ->
+                    new Change(
+                        new Resource(asked.resourceType(), asked.resourceName()),
+                        asked.configs(),
+                        false))
+            .toList();
+    return changeAll(
+            context,
+            changes,
+            request.validateOnly(),
+            (resource, error) ->
+                new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+                    .setResourceType(resource.type)
+                    .setResourceName(resource.name)
+                    .setErrorCode(error.error().code())
+                    .setErrorMessage(error.message()))
+        .thenApply(results -> new IncrementalAlterConfigsResponseData().setResponses(results));
+  }
+
+  private <R> CompletableFuture<List<R>> changeAll(
+      RequestContext context,
+      List<Change> changes,
+      boolean validateOnly,
+      BiFunction<Resource, ApiError, R> resultOf) {
+    Set<Resource> duplicates = AdminRequests.duplicates(changes, Change::resource);
+    return AdminRequests.eachPart(
+            context,
+            changes,
+            change -> {
+              if (duplicates.contains(change.resource)) {
+                throw new InvalidRequestException("Each resource must appear at most once.");
+              }
+              check(context, change);
+              return attempt(context, change, validateOnly, 1)
+                  .thenApply(changed -> resultOf.apply(change.resource, ApiError.NONE));
+            },
+            (change, error) -> resultOf.apply(change.resource, error))
+        .thenCompose(results -> gate.awaitPropagation().thenApply(known -> results));
+  }
+
+  private static void check(RequestContext context, Change change) {
+    if (change.resource.type != ConfigResource.Type.TOPIC.id()) {
+      throw new InvalidRequestException(
+          "Only the configs of topics can be changed while a broker runs.");
+    }
+    AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_MANAGE, change.resource.name);
+    if (!AdminRequests.duplicates(change.edits, AlterableConfig::name).isEmpty()) {
+      throw new InvalidRequestException("Error due to duplicate config keys");
+    }
+    for (AlterableConfig edit : change.edits) {
+      OpType operation = OpType.forId(edit.configOperation());
+      if (operation == null || (edit.value() == null && operation != OpType.DELETE)) {
+        throw new InvalidRequestException("Unknown operation or null value for " + edit.name());
+      }
+    }
+  }
+
+  /** Reads, edits and writes the topic. The etag keeps a concurrent change from being lost. */
+  private CompletableFuture<UpdateTopicResponse> attempt(
+      RequestContext context, Change change, boolean validateOnly, int number) {
+    Topic topic = topic(change.resource.name);
+    Map<String, String> overrides = change.replaces ? new TreeMap<>() : configs.overridesOf(topic);
+    change.edits.forEach(edit -> apply(edit, overrides));
+    Topic.Builder changed = configs.withOverrides(topic, overrides).toBuilder();
+    // The group stays, and naming it would need a permission for it.
+    changed.getConfigBuilder().clearRetentionGroup();
+    UpdateTopicRequest request =
+        UpdateTopicRequest.newBuilder()
+            .setTopic(changed)
+            .setUpdateMask(CHANGED)
+            .setEtag(topic.getEtag())
+            .setValidateOnly(validateOnly)
+            .build();
+    return context
+        .invoke(TopicServiceGrpc.getUpdateTopicMethod(), request)
+        .exceptionallyCompose(
+            thrown -> {
+              BrokerError error = Statuses.errorOf(thrown);
+              if (error == null
+                  || error.reason() != ErrorReason.ERROR_REASON_ETAG_MISMATCH
+                  || number == ATTEMPTS_MAX) {
+                return CompletableFuture.failedFuture(thrown);
+              }
+              CompletableFuture<Integer> paused = new CompletableFuture<>();
+              var unused =
+                  context
+                      .executor()
+                      .schedule(() -> paused.complete(number + 1), RETRY_MS, TimeUnit.MILLISECONDS);
+              return paused.thenCompose(next -> attempt(context, change, validateOnly, next));
+            });
+  }
+
+  private static void apply(AlterableConfig edit, Map<String, String> overrides) {
+    OpType operation = OpType.forId(edit.configOperation());
+    switch (operation) {
+      case SET -> overrides.put(edit.name(), edit.value());
+      case DELETE -> overrides.remove(edit.name());
+      case APPEND, SUBTRACT -> {
+        if (TopicConfigKeys.get(edit.name()).type != LIST) {
+          throw new InvalidConfigurationException(
+              operation + " needs a list, and " + edit.name() + " is none.");
+        }
+        Set<String> items = TopicConfigKeys.items(TopicConfigKeys.valueOf(overrides, edit.name()));
+        TopicConfigKeys.items(edit.value())
+            .forEach(operation == OpType.APPEND ? items::add : items::remove);
+        overrides.put(edit.name(), String.join(",", items));
+      }
+    }
+  }
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.admin;
+
+import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.kafka.api.ApiHandler;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.RequestContext;
+import dev.almadia.v1.Permission;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers Metadata, and creates missing topics if the broker is set to. Every broker calls itself
+ * the controller, because each takes admin requests.
+ */
+final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataResponseData> {
+  private static final int LISTENER_NOT_FOUND_VERSION = 6;
+  private static final int TOPIC_IDS_VERSION = 12;
+
+  private final ClusterView cluster;
+  private final TopicHandlers topics;
+
+  MetadataHandler(ClusterView cluster, TopicHandlers topics) {
+    this.cluster = cluster;
+    this.topics = topics;
+  }
+
+  @Override
+  public CompletableFuture<MetadataResponseData> handle(
+      RequestContext context, MetadataRequestData request) {
+    return describeTopics(context, request)
+        .thenApply(
+            described -> {
+              var response =
+                  new MetadataResponseData()
+                      .setClusterId(cluster.image().clusterId())
+                      .setControllerId(cluster.nodeId());
+              for (Node node : cluster.nodes()) {
+                response
+                    .brokers()
+                    .add(
+                        new MetadataResponseBroker()
+                            .setNodeId(node.id())
+                            .setHost(node.host())
+                            .setPort(node.port())
+                            .setRack(node.rack()));
+              }
+              for (MetadataResponseTopic topic : described) {
+                if (request.includeTopicAuthorizedOperations() && topic.errorCode() == 0) {
+                  topic.setTopicAuthorizedOperations(
+                      AuthorizedOperations.ofTopic(context, topic.name()));
+                }
+                response.topics().add(topic);
+              }
+              return request.includeClusterAuthorizedOperations()
+                  ? response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(context))
+                  : response;
+            });
+  }
+
+  private CompletableFuture<List<MetadataResponseTopic>> describeTopics(
+      RequestContext context, MetadataRequestData request) {
+    List<MetadataRequestTopic> asked = request.topics();
+    if (asked == null || (asked.isEmpty() && context.version() == 0)) {
+      return CompletableFuture.completedFuture(
+          cluster.topics().stream()
+              .filter(topic -> context.shows(Permission.PERMISSION_TOPIC_DESCRIBE, topic.name()))
+              .map(topic -> describe(context, topic))
+              .toList());
+    }
+    List<Uuid> ids =
+        asked.stream()
+            .filter(topic -> topic.name() == null || !topic.topicId().equals(Uuid.ZERO_UUID))
+            .map(MetadataRequestTopic::topicId)
+            .distinct()
+            .toList();
+    if (!ids.isEmpty()) {
+      if (context.version() < TOPIC_IDS_VERSION) {
+        throw new InvalidRequestException("Topic ids need version " + TOPIC_IDS_VERSION);
+      }
+      return CompletableFuture.completedFuture(ids.stream().map(id -> byId(context, id)).toList());
+    }
+    List<String> names = asked.stream().map(MetadataRequestTopic::name).distinct().toList();
+    if (!request.allowAutoTopicCreation() || !topics.createsAutomatically()) {
+      return CompletableFuture.completedFuture(
+          names.stream().map(name -> byName(context, name)).toList());
+    }
+    return AdminRequests.eachPart(
+        context,
+        names,
+        name -> createIfUnknown(context, name),
+        (name, error) ->
+            failed(
+                name,
+                switch (error.error()) {
+                  case TOPIC_ALREADY_EXISTS, NOT_CONTROLLER, REQUEST_TIMED_OUT ->
+                      Errors.LEADER_NOT_AVAILABLE;
+                  default -> error.error();
+                }));
+  }
+
+  private CompletableFuture<MetadataResponseTopic> createIfUnknown(
+      RequestContext context, String name) {
+    MetadataResponseTopic found = byName(context, name);
+    return found.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
+        ? topics.createWithDefaults(context, name).thenApply(created -> byName(context, name))
+        : CompletableFuture.completedFuture(found);
+  }
+
+  private MetadataResponseTopic byName(RequestContext context, String name) {
+    if (!context.allows(Permission.PERMISSION_TOPIC_DESCRIBE, name)) {
+      return failed(name, Errors.TOPIC_AUTHORIZATION_FAILED);
+    }
+    TopicImage topic = cluster.topic(name);
+    return topic != null
+        ? describe(context, topic)
+        : failed(
+            name,
+            TopicNames.isValid(name)
+                ? Errors.UNKNOWN_TOPIC_OR_PARTITION
+                : Errors.INVALID_TOPIC_EXCEPTION);
+  }
+
+  private MetadataResponseTopic byId(RequestContext context, Uuid id) {
+    TopicImage topic = cluster.topic(id);
+    if (topic != null && context.allows(Permission.PERMISSION_TOPIC_DESCRIBE, topic.name())) {
+      return describe(context, topic);
+    }
+    return failed(null, topic == null ? Errors.UNKNOWN_TOPIC_ID : Errors.TOPIC_AUTHORIZATION_FAILED)
+        .setTopicId(id);
+  }
+
+  private static MetadataResponseTopic failed(@Nullable String name, Errors error) {
+    return new MetadataResponseTopic().setName(name).setErrorCode(error.code());
+  }
+
+  private MetadataResponseTopic describe(RequestContext context, TopicImage topic) {
+    var described =
+        new MetadataResponseTopic()
+            .setName(topic.name())
+            .setTopicId(ClusterView.uuidOf(topic.topicId()));
+    for (PartitionImage partition : topic.partitions()) {
+      ClusterView.Leader leader = cluster.leader(topic, partition.partition());
+      Errors error =
+          leader.node() == null && context.version() < LISTENER_NOT_FOUND_VERSION
+              ? Errors.LEADER_NOT_AVAILABLE
+              : leader.error();
+      List<Integer> replicas =
+          cluster.isProxy()
+              ? List.of(ClusterView.PROXY_ID)
+              : PartitionImage.brokersOf(partition.present()).stream().distinct().toList();
+      var row =
+          new MetadataResponsePartition()
+              .setPartitionIndex(partition.partition())
+              .setErrorCode(error.code())
+              .setLeaderId(leader.id())
+              .setLeaderEpoch(leader.epoch())
+              .setReplicaNodes(replicas);
+      for (int broker : replicas) {
+        (cluster.isProxy() || cluster.isReachable(broker) ? row.isrNodes() : row.offlineReplicas())
+            .add(broker);
+      }
+      described.partitions().add(row);
+    }
+    return described;
+  }
+}

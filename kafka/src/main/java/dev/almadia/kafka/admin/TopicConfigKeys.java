@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.admin;
+
+import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
+import static org.apache.kafka.common.config.ConfigDef.Range.between;
+import static org.apache.kafka.common.config.ConfigDef.Type.BOOLEAN;
+import static org.apache.kafka.common.config.ConfigDef.Type.DOUBLE;
+import static org.apache.kafka.common.config.ConfigDef.Type.INT;
+import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
+import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
+import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
+
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.ConfigKey;
+import org.apache.kafka.common.config.ConfigDef.ValidString;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.jspecify.annotations.Nullable;
+
+/** Kafka's topic configs with their types, defaults and ranges. Any thread. */
+final class TopicConfigKeys {
+  static final String CLEANUP_POLICY = "cleanup.policy";
+  static final String MAX_MESSAGE_BYTES = "max.message.bytes";
+  static final String RETENTION_BYTES = "retention.bytes";
+  static final String RETENTION_MS = "retention.ms";
+
+  private static final ConfigDef KEYS = new ConfigDef();
+
+  static {
+    define(
+        CLEANUP_POLICY,
+        LIST,
+        "delete",
+        ConfigDef.ValidList.in("compact", "delete"),
+        "Without delete, all records are kept. Nothing is compacted.");
+    define(
+        MAX_MESSAGE_BYTES,
+        INT,
+        (int) TopicConfigs.MAX_BATCH_BYTES_DEFAULT,
+        atLeast(0),
+        "Sets max.batch.bytes, within 1 KiB and the broker's max-batch-bytes.");
+    define(
+        RETENTION_BYTES,
+        LONG,
+        TopicConfigs.UNLIMITED,
+        null,
+        "Sets retention.bytes, to at least 1 MiB.");
+    define(
+        RETENTION_MS,
+        LONG,
+        TopicConfigs.RETENTION_TIME_MS_DEFAULT,
+        atLeast(-1),
+        "Sets retention.time, to at least 1 s. It counts from the append.");
+    define(
+        "message.timestamp.type",
+        STRING,
+        "CreateTime",
+        ValidString.in("CreateTime", "LogAppendTime"),
+        "Whether Kafka's batches keep the producer's time.");
+    define(
+        "message.timestamp.after.max.ms",
+        LONG,
+        Long.MAX_VALUE,
+        atLeast(0),
+        "How far a record's time may be ahead.");
+    define(
+        "message.timestamp.before.max.ms",
+        LONG,
+        Long.MAX_VALUE,
+        atLeast(0),
+        "How far a record's time may be behind.");
+  }
+
+  static {
+    stored("compression.gzip.level", INT, -1, between(-1, 9));
+    stored("compression.lz4.level", INT, 9, between(1, 17));
+    stored(
+        "compression.type",
+        STRING,
+        "producer",
+        ValidString.in("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"));
+    stored("compression.zstd.level", INT, 3, between(-131_072, 22));
+    stored("delete.retention.ms", LONG, 86_400_000, atLeast(0));
+    stored("errors.deadletterqueue.group.enable", BOOLEAN, false, null);
+    stored("file.delete.delay.ms", LONG, 60_000, atLeast(0));
+    stored("flush.messages", LONG, Long.MAX_VALUE, atLeast(1));
+    stored("flush.ms", LONG, Long.MAX_VALUE, atLeast(0));
+    stored("follower.replication.throttled.replicas", LIST, "", null);
+    stored("index.interval.bytes", INT, 4096, atLeast(0));
+    stored("leader.replication.throttled.replicas", LIST, "", null);
+    stored("local.retention.bytes", LONG, -2, atLeast(-2));
+    stored("local.retention.ms", LONG, -2, atLeast(-2));
+    stored("max.compaction.lag.ms", LONG, Long.MAX_VALUE, atLeast(1));
+    stored("max.decompressed.message.bytes", INT, Integer.MAX_VALUE - 8, atLeast(1));
+    stored("min.cleanable.dirty.ratio", DOUBLE, 0.5, between(0, 1));
+    stored("min.compaction.lag.ms", LONG, 0, atLeast(0));
+    stored("min.insync.replicas", INT, 1, atLeast(1));
+    stored("preallocate", BOOLEAN, false, null);
+    stored("remote.copy.lag.bytes", LONG, -1, atLeast(-1));
+    stored("remote.copy.lag.ms", LONG, 0, atLeast(-1));
+    stored("remote.log.copy.disable", BOOLEAN, false, null);
+    stored("remote.log.delete.on.disable", BOOLEAN, false, null);
+    stored("remote.storage.enable", BOOLEAN, false, null);
+    stored("segment.bytes", INT, 1 << 30, atLeast(14));
+    stored("segment.index.bytes", INT, 10 << 20, atLeast(4));
+    stored("segment.jitter.ms", LONG, 0, atLeast(0));
+    stored("segment.ms", LONG, 604_800_000, atLeast(1));
+    stored("unclean.leader.election.enable", BOOLEAN, false, null);
+    // Kafka 4 has dropped these. MirrorMaker copies them from older clusters.
+    stored("message.downconversion.enable", BOOLEAN, true, null);
+    stored("message.format.version", STRING, "3.0-IV1", null);
+    stored("message.timestamp.difference.max.ms", LONG, Long.MAX_VALUE, atLeast(0));
+  }
+
+  private TopicConfigKeys() {}
+
+  private static void stored(
+      String name, ConfigDef.Type type, Object usual, ConfigDef.@Nullable Validator range) {
+    define(name, type, usual, range, "Stored and shown, without effect.");
+  }
+
+  private static void define(
+      String name,
+      ConfigDef.Type type,
+      Object usual,
+      ConfigDef.@Nullable Validator range,
+      String effect) {
+    KEYS.define(name, type, usual, range, ConfigDef.Importance.LOW, effect);
+  }
+
+  static Collection<ConfigKey> all() {
+    return KEYS.configKeys().values();
+  }
+
+  /** The key of this name; throws INVALID_CONFIG if there is none. */
+  static ConfigKey get(String name) {
+    ConfigKey key = KEYS.configKeys().get(name);
+    if (key == null) {
+      throw new InvalidConfigurationException("Unknown topic config name: " + name);
+    }
+    return key;
+  }
+
+  /** The overridden value, or else the default. */
+  static String valueOf(Map<String, String> overrides, String name) {
+    ConfigKey key = get(name);
+    return overrides.getOrDefault(name, ConfigDef.convertToString(key.defaultValue, key.type));
+  }
+
+  /** The canonical text of a value; throws INVALID_CONFIG if it is wrong. */
+  static String normalize(String name, @Nullable String text) {
+    ConfigKey key = get(name);
+    if (text == null) {
+      throw new InvalidConfigurationException(
+          "Null value not supported for topic configs: " + name);
+    }
+    try {
+      Object value =
+          key.type == LIST ? List.copyOf(items(text)) : ConfigDef.parseType(name, text, key.type);
+      if (key.validator != null) {
+        key.validator.ensureValid(name, value);
+      }
+      return ConfigDef.convertToString(value, key.type);
+    } catch (ConfigException e) {
+      throw new InvalidConfigurationException(e.getMessage(), e);
+    }
+  }
+
+  /** The items of a comma-separated list. */
+  static Set<String> items(String list) {
+    return Arrays.stream(list.split(",", -1))
+        .map(String::strip)
+        .filter(item -> !item.isEmpty())
+        .collect(Collectors.toCollection(LinkedHashSet::new));
+  }
+}

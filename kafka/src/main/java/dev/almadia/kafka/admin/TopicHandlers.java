@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.admin;
+
+import dev.almadia.broker.cluster.KafkaAdminGate;
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.metadata.core.topics.Topics;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.RequestContext;
+import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.DeleteTopicRequest;
+import dev.almadia.v1.Permission;
+import dev.almadia.v1.ReplicaAssignment;
+import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicServiceGrpc;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Answers CreateTopics and DeleteTopics through TopicService. */
+final class TopicHandlers {
+  /** Asks for the default number of partitions or replicas. */
+  private static final short DEFAULT = -1;
+
+  private static final long LEADERS_WAIT_MS = 5_000;
+  private static final long LEADERS_POLL_MS = 10;
+
+  private final ClusterView cluster;
+  private final BrokerConfig settings;
+  private final KafkaAdminGate gate;
+  private final TopicConfigMapping configs;
+
+  TopicHandlers(
+      ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate, TopicConfigMapping configs) {
+    this.cluster = cluster;
+    this.settings = settings;
+    this.gate = gate;
+    this.configs = configs;
+  }
+
+  boolean createsAutomatically() {
+    return settings.kafka().autoCreatePartitions() > 0;
+  }
+
+  CompletableFuture<?> createWithDefaults(RequestContext context, String name) {
+    return createOne(
+            context,
+            new CreatableTopic()
+                .setName(name)
+                .setNumPartitions(DEFAULT)
+                .setReplicationFactor(DEFAULT),
+            false)
+        .thenCompose(created -> awaitUsable(context, List.of(created), LEADERS_WAIT_MS));
+  }
+
+  CompletableFuture<CreateTopicsResponseData> create(
+      RequestContext context, CreateTopicsRequestData request) {
+    Set<String> duplicates = AdminRequests.duplicates(request.topics(), CreatableTopic::name);
+    return AdminRequests.eachPart(
+            context,
+            AdminRequests.distinct(request.topics(), CreatableTopic::name),
+            topic -> {
+              if (duplicates.contains(topic.name())) {
+                throw new InvalidRequestException("Duplicate topic name.");
+              }
+              return createOne(context, topic, request.validateOnly());
+            },
+            (topic, error) ->
+                new CreatableTopicResult()
+                    .setName(topic.name())
+                    .setErrorCode(error.error().code())
+                    .setErrorMessage(error.message()))
+        .thenCompose(
+            results -> {
+              var response = new CreateTopicsResponseData();
+              response.topics().addAll(results);
+              return awaitUsable(
+                      context, results, Math.min(request.timeoutMs() / 2, LEADERS_WAIT_MS))
+                  .thenApply(usable -> response);
+            });
+  }
+
+  private CompletableFuture<CreatableTopicResult> createOne(
+      RequestContext context, CreatableTopic wanted, boolean validateOnly) {
+    AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_MANAGE, wanted.name());
+    AdminRequests.requireValidName(wanted.name());
+    if (cluster.topic(wanted.name()) != null) {
+      throw new TopicExistsException("Topic '" + wanted.name() + "' already exists.");
+    }
+    Map<String, String> overrides = new HashMap<>();
+    wanted.configs().forEach(config -> overrides.put(config.name(), config.value()));
+    CreateTopicRequest.Builder request =
+        CreateTopicRequest.newBuilder()
+            .setValidateOnly(validateOnly)
+            .setTopic(
+                configs.withOverrides(
+                    Topic.newBuilder().setTopic(wanted.name()).build(), overrides));
+    if (wanted.assignments().isEmpty()) {
+      setCounts(request.getTopicBuilder(), wanted);
+    } else {
+      setAssignments(request, wanted);
+    }
+    return context
+        .invoke(TopicServiceGrpc.getCreateTopicMethod(), request.build())
+        .thenApply(created -> resultOf(created.getTopic()));
+  }
+
+  private void setCounts(Topic.Builder topic, CreatableTopic wanted) {
+    if (wanted.replicationFactor() < 1 && wanted.replicationFactor() != DEFAULT) {
+      throw new InvalidReplicationFactorException(
+          "The replication factor must be positive, or -1 for the default.");
+    }
+    topic
+        .setReplicationFactor(Math.max(0, wanted.replicationFactor()))
+        .setPartitions(
+            wanted.numPartitions() == DEFAULT
+                ? settings.kafka().defaultPartitions()
+                : wanted.numPartitions());
+  }
+
+  private void setAssignments(CreateTopicRequest.Builder request, CreatableTopic wanted) {
+    if (wanted.numPartitions() != DEFAULT || wanted.replicationFactor() != DEFAULT) {
+      throw new InvalidRequestException(
+          "With a replica assignment, partitions and replication factor must be -1.");
+    }
+    for (int partition = 0; partition < wanted.assignments().size(); partition++) {
+      CreatableReplicaAssignment replicas = wanted.assignments().find(partition);
+      if (replicas == null) {
+        throw new InvalidReplicaAssignmentException(
+            "Partitions must be numbered consecutively from 0.");
+      }
+      // The clients of a proxy know no real broker, so the cluster places the replicas.
+      if (!cluster.isProxy()) {
+        request.addAssignments(
+            ReplicaAssignment.newBuilder().addAllBrokerIds(replicas.brokerIds()));
+      }
+    }
+    request.getTopicBuilder().setPartitions(wanted.assignments().size());
+  }
+
+  private CreatableTopicResult resultOf(Topic topic) {
+    var result =
+        new CreatableTopicResult()
+            .setName(topic.getTopic())
+            .setErrorMessage(null)
+            .setTopicId(
+                topic.getTopicId() == 0 ? Uuid.ZERO_UUID : ClusterView.uuidOf(topic.getTopicId()))
+            .setNumPartitions(topic.getPartitions())
+            .setReplicationFactor((short) topic.getReplicationFactor());
+    for (ConfigRow row : configs.describe(topic)) {
+      result
+          .configs()
+          .add(
+              new CreatableTopicConfigs()
+                  .setName(row.name())
+                  .setValue(row.value())
+                  .setConfigSource(row.source().id()));
+    }
+    return result;
+  }
+
+  /**
+   * Kafka's topics have leaders from the start, and programs rely on that. A topic counts as
+   * created also if the wait ends first.
+   */
+  private CompletableFuture<?> awaitUsable(
+      RequestContext context, List<CreatableTopicResult> results, long waitMs) {
+    Queue<Uuid> created =
+        results.stream()
+            .map(CreatableTopicResult::topicId)
+            .collect(Collectors.toCollection(ArrayDeque::new));
+    CompletableFuture<Boolean> led = new CompletableFuture<>();
+    pollLeaders(context, created, waitMs, led);
+    return led.thenCompose(done -> gate.awaitPropagation());
+  }
+
+  private void pollLeaders(
+      RequestContext context, Queue<Uuid> topics, long waitMs, CompletableFuture<Boolean> led) {
+    while (!topics.isEmpty() && !lacksLeader(cluster.topic(topics.element()))) {
+      topics.remove();
+    }
+    if (topics.isEmpty() || waitMs <= 0) {
+      led.complete(topics.isEmpty());
+    } else {
+      var unused =
+          context
+              .executor()
+              .schedule(
+                  () -> pollLeaders(context, topics, waitMs - LEADERS_POLL_MS, led),
+                  LEADERS_POLL_MS,
+                  TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private boolean lacksLeader(@Nullable TopicImage topic) {
+    return topic != null
+        && topic.partitions().stream()
+            .anyMatch(
+                partition ->
+                    cluster.leader(topic, partition.partition()).error()
+                        == Errors.LEADER_NOT_AVAILABLE);
+  }
+
+  CompletableFuture<DeleteTopicsResponseData> delete(
+      RequestContext context, DeleteTopicsRequestData request) {
+    List<DeleteTopicState> targets = new ArrayList<>(request.topics());
+    request.topicNames().forEach(name -> targets.add(new DeleteTopicState().setName(name)));
+    Set<DeleteTopicState> duplicates = AdminRequests.duplicates(targets, target -> target);
+    return AdminRequests.eachPart(
+            context,
+            new LinkedHashSet<>(targets),
+            target -> {
+              if (duplicates.contains(target)) {
+                throw new InvalidRequestException("Duplicate topic name or id.");
+              }
+              return deleteOne(context, target);
+            },
+            (target, error) ->
+                new DeletableTopicResult()
+                    .setName(target.name())
+                    .setTopicId(target.topicId())
+                    .setErrorCode(error.error().code())
+                    .setErrorMessage(error.message()))
+        .thenCompose(
+            results -> {
+              var response = new DeleteTopicsResponseData();
+              response.responses().addAll(results);
+              return gate.awaitPropagation().thenApply(known -> response);
+            });
+  }
+
+  private CompletableFuture<DeletableTopicResult> deleteOne(
+      RequestContext context, DeleteTopicState target) {
+    boolean isById = !target.topicId().equals(Uuid.ZERO_UUID);
+    if (isById == (target.name() != null)) {
+      throw new InvalidRequestException("Give either the topic's name or its id.");
+    }
+    TopicImage topic = isById ? cluster.topic(target.topicId()) : cluster.topic(target.name());
+    DeleteTopicRequest.Builder request = DeleteTopicRequest.newBuilder();
+    if (!isById) {
+      request.setTopic(target.name());
+    } else if (topic == null) {
+      throw Errors.UNKNOWN_TOPIC_ID.exception();
+    } else {
+      // The etag protects a newer topic of the same name.
+      request.setTopic(topic.name()).setEtag(Topics.etag(topic));
+    }
+    AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_MANAGE, request.getTopic());
+    if (!TopicNames.isValid(request.getTopic())) {
+      throw Errors.UNKNOWN_TOPIC_OR_PARTITION.exception();
+    }
+    var result =
+        new DeletableTopicResult()
+            .setName(request.getTopic())
+            .setTopicId(topic == null ? Uuid.ZERO_UUID : ClusterView.uuidOf(topic.topicId()));
+    return context
+        .invoke(TopicServiceGrpc.getDeleteTopicMethod(), request.build())
+        .thenApply(deleted -> result);
+  }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka;
+
+import dev.almadia.broker.server.FreePorts;
+import dev.almadia.broker.server.TestCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+
+/** Real brokers with Kafka ports in this process. A broker keeps its Kafka port across restarts. */
+public final class KafkaCluster implements AutoCloseable {
+  private final TestCluster brokers;
+  private final List<Integer> ports;
+  private Admin admin;
+
+  public KafkaCluster(Path folder, int count) throws IOException {
+    brokers = new TestCluster(folder, count);
+    ports = FreePorts.choose(count);
+    for (int id = 1; id <= count; id++) {
+      brokers.with(id, "kafka-listen", "127.0.0.1:" + port(id));
+    }
+  }
+
+  /** All brokers get this setting when they start. */
+  public KafkaCluster with(String key, String value) {
+    brokers.with(key, value);
+    return this;
+  }
+
+  public KafkaCluster startAll() throws Exception {
+    brokers.startAll();
+    return this;
+  }
+
+  /** For gRPC channels, kills and restarts. */
+  public TestCluster brokers() {
+    return brokers;
+  }
+
+  public int port(int id) {
+    return ports.get(id - 1);
+  }
+
+  public String bootstrap() {
+    return ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
+  }
+
+  /** A new map with the settings that every client needs. */
+  public Map<String, Object> clientConfig() {
+    return new HashMap<>(
+        Map.of(
+            "bootstrap.servers",
+            bootstrap(),
+            "retry.backoff.ms",
+            20,
+            "reconnect.backoff.ms",
+            20,
+            "metric.reporters",
+            "",
+            "enable.metrics.push",
+            false));
+  }
+
+  /** A new connection, which the caller closes. */
+  public RawClient raw(int id) throws IOException {
+    return new RawClient(port(id));
+  }
+
+  /** One client, which is closed with the cluster. */
+  public synchronized Admin admin() {
+    if (admin == null) {
+      admin = Admin.create(clientConfig());
+    }
+    return admin;
+  }
+
+  @Override
+  public void close() {
+    if (admin != null) {
+      admin.close(Duration.ZERO);
+    }
+    brokers.close();
+  }
+}

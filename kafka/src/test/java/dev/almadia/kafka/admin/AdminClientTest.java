@@ -1,0 +1,298 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.almadia.kafka.KafkaCluster;
+import dev.almadia.kafka.RawClient;
+import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.GetTopicRequest;
+import dev.almadia.v1.TopicConfig;
+import dev.almadia.v1.TopicServiceGrpc;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicCollection;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.AlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Kafka's own admin client against three brokers. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class AdminClientTest {
+  private static KafkaCluster cluster;
+  private static Admin admin;
+
+  @BeforeAll
+  static void start(@TempDir Path folder) throws Exception {
+    cluster = new KafkaCluster(folder, 3).with("zone", "a");
+    cluster.brokers().with(2, "kafka-auto-create-partitions", "4");
+    admin = cluster.startAll().admin();
+    await().until(() -> admin.describeCluster().nodes().get().size() == 3);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  private static KafkaFuture<Void> create(NewTopic topic) {
+    return admin.createTopics(List.of(topic)).all();
+  }
+
+  private static NewTopic topic(String name) {
+    return new NewTopic(name, 1, (short) 3);
+  }
+
+  private static TopicDescription describe(String name) throws Exception {
+    return admin.describeTopics(List.of(name)).allTopicNames().get().get(name);
+  }
+
+  private static ConfigResource resource(String name) {
+    return new ConfigResource(ConfigResource.Type.TOPIC, name);
+  }
+
+  private static Map<String, String> overrides(ConfigResource resource) throws Exception {
+    return admin.describeConfigs(List.of(resource)).all().get().get(resource).entries().stream()
+        .filter(entry -> !entry.isDefault())
+        .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
+  }
+
+  private static KafkaFuture<Void> alter(
+      ConfigResource resource, OpType type, String key, String value) {
+    return admin
+        .incrementalAlterConfigs(
+            Map.of(resource, List.of(new AlterConfigOp(new ConfigEntry(key, value), type))))
+        .all();
+  }
+
+  private static TopicConfig settings(String name) {
+    return TopicServiceGrpc.newBlockingStub(cluster.brokers().channel(1))
+        .getTopic(GetTopicRequest.newBuilder().setTopic(name).build())
+        .getTopic()
+        .getConfig();
+  }
+
+  private static void assertFails(KafkaFuture<?> call, Errors error) {
+    assertThatThrownBy(call::get).cause().isExactlyInstanceOf(error.exception().getClass());
+  }
+
+  private static MetadataResponseData metadata(int broker, String name, int version)
+      throws IOException {
+    try (RawClient client = cluster.raw(broker)) {
+      return client.call(
+          new MetadataRequestData().setTopics(List.of(new MetadataRequestTopic().setName(name))),
+          version);
+    }
+  }
+
+  @Test
+  void describesTheClusterItsConfigsAndItsDisks() throws Exception {
+    create(topic("sized")).get();
+    assertThat(admin.describeCluster().nodes().get())
+        .contains(new Node(2, "127.0.0.1", cluster.port(2), "a"));
+    var broker = new ConfigResource(ConfigResource.Type.BROKER, "2");
+    assertThat(overrides(broker)).containsEntry("num.partitions", "4");
+    assertFails(alter(broker, OpType.SET, "num.partitions", "1"), Errors.INVALID_REQUEST);
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(
+                        admin.describeLogDirs(List.of(3)).allDescriptions().get().get(3).values())
+                    .singleElement()
+                    .satisfies(
+                        disk -> {
+                          assertThat(disk.replicaInfos())
+                              .containsKey(new TopicPartition("sized", 0));
+                          assertThat(disk.totalBytes().orElseThrow()).isPositive();
+                        }));
+    assertFails(admin.describeMetadataQuorum().quorumInfo(), Errors.UNSUPPORTED_VERSION);
+  }
+
+  @Test
+  void everyBrokerKnowsANewTopicInEveryVersion() throws Exception {
+    create(new NewTopic("known", 3, (short) 2)).get();
+    for (int version = 0; version <= ApiKeys.METADATA.latestVersion(); version++) {
+      assertThat(metadata(version % 3 + 1, "known", version).topics().find("known").partitions())
+          .hasSize(3)
+          .allMatch(partition -> partition.isrNodes().size() == 2);
+    }
+    assertFails(create(topic("known")), Errors.TOPIC_ALREADY_EXISTS);
+  }
+
+  @Test
+  void aTopicIdNeverMeansALaterTopicOfTheSameName() throws Exception {
+    create(topic("again")).get();
+    var first = TopicCollection.ofTopicIds(List.of(describe("again").topicId()));
+    assertThat(admin.describeTopics(first).allTopicIds().get()).hasSize(1);
+    admin.deleteTopics(first).all().get();
+    assertFails(admin.deleteTopics(List.of("again")).all(), Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    create(topic("again")).get();
+    assertFails(admin.deleteTopics(first).all(), Errors.UNKNOWN_TOPIC_ID);
+    admin.deleteTopics(List.of("again")).all().get();
+    assertThat(admin.listTopics().names().get()).doesNotContain("again");
+  }
+
+  @Test
+  void placesReplicasAsAssigned() throws Exception {
+    create(new NewTopic("placed", Map.of(0, List.of(3, 1), 1, List.of(3, 2)))).get();
+    assertThat(describe("placed").partitions())
+        .extracting(partition -> partition.replicas().stream().map(Node::id).toList())
+        .containsExactly(List.of(3, 1), List.of(3, 2));
+  }
+
+  @Test
+  void refusesInvalidTopicsWithKafkasCodes() throws Exception {
+    assertFails(create(topic("a b")), Errors.INVALID_TOPIC_EXCEPTION);
+    assertFails(create(topic(".groups")), Errors.INVALID_TOPIC_EXCEPTION);
+    assertFails(create(new NewTopic("bad", 0, (short) 1)), Errors.INVALID_PARTITIONS);
+    assertFails(create(new NewTopic("bad", 50_000, (short) 1)), Errors.POLICY_VIOLATION);
+    assertFails(create(new NewTopic("bad", 1, (short) 0)), Errors.INVALID_REPLICATION_FACTOR);
+    assertFails(create(new NewTopic("bad", 1, (short) 4)), Errors.INVALID_REPLICATION_FACTOR);
+    assertFails(create(topic("bad").configs(Map.of("retention", "1"))), Errors.INVALID_CONFIG);
+    assertFails(
+        create(topic("bad").configs(Map.of("retention.ms", "soon"))), Errors.INVALID_CONFIG);
+    var dryRun = new CreateTopicsOptions().validateOnly(true);
+    for (var wrong :
+        List.of(
+            Map.of(1, List.of(1)),
+            Map.of(0, List.of(1, 1)),
+            Map.of(0, List.of(9)),
+            Map.of(0, List.<Integer>of()),
+            Map.of(0, List.of(1), 1, List.of(1, 2)))) {
+      assertFails(
+          admin.createTopics(List.of(new NewTopic("bad", wrong)), dryRun).all(),
+          Errors.INVALID_REPLICA_ASSIGNMENT);
+    }
+    assertThat(admin.createTopics(List.of(topic("bad")), dryRun).replicationFactor("bad").get())
+        .isEqualTo(3);
+    assertThat(admin.listTopics().names().get()).doesNotContain("bad");
+  }
+
+  @Test
+  void createsAMissingTopicOnlyIfTheBrokerIsSetTo() throws IOException {
+    assertThat(metadata(1, "auto", 12).topics().find("auto").errorCode())
+        .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+    assertThat(metadata(2, "auto", 12).topics().find("auto").partitions()).hasSize(4);
+  }
+
+  @Test
+  void aCompactedTopicKeepsEverythingUntilItAlsoDeletes() throws Exception {
+    Map<String, String> configs =
+        Map.of("cleanup.policy", "compact", "retention.ms", "5", "segment.ms", "7");
+    create(topic("table").configs(configs)).get();
+    assertThat(overrides(resource("table"))).isEqualTo(configs);
+    assertThat(settings("table").getRetentionTimeMs()).isEqualTo(-1);
+    alter(resource("table"), OpType.APPEND, "cleanup.policy", "delete").get();
+    assertThat(settings("table").getRetentionTimeMs()).isEqualTo(1000);
+    alter(resource("table"), OpType.DELETE, "retention.ms", null).get();
+    alter(resource("table"), OpType.SUBTRACT, "cleanup.policy", "compact").get();
+    assertThat(overrides(resource("table")))
+        .isEqualTo(Map.of("cleanup.policy", "delete", "segment.ms", "7"));
+    assertFails(alter(resource("table"), OpType.APPEND, "segment.ms", "1"), Errors.INVALID_CONFIG);
+    assertFails(
+        alter(resource("none"), OpType.SET, "segment.ms", "1"), Errors.UNKNOWN_TOPIC_OR_PARTITION);
+  }
+
+  @Test
+  void replacingConfigsKeepsWhatOnlyGrpcKnows() throws Exception {
+    var topics = TopicServiceGrpc.newBlockingStub(cluster.brokers().channel(1));
+    var request = CreateTopicRequest.newBuilder();
+    request
+        .getTopicBuilder()
+        .setTopic("both")
+        .setPartitions(1)
+        .putLabels("team", "a")
+        .putLabels("kafka.retention.ms", "garbage")
+        .getConfigBuilder()
+        .setRetentionTimeMs(9000)
+        .setDedupWindowMs(2000);
+    topics.createTopic(request.build());
+    await()
+        .ignoreExceptions()
+        .until(() -> overrides(resource("both")).equals(Map.of("retention.ms", "9000")));
+    var change =
+        new AlterConfigsResource()
+            .setResourceType(ConfigResource.Type.TOPIC.id())
+            .setResourceName("both");
+    change.configs().add(new AlterableConfig().setName("max.message.bytes").setValue("99999999"));
+    var replace = new AlterConfigsRequestData();
+    replace.resources().add(change);
+    try (RawClient client = cluster.raw(1)) {
+      client.call(replace, 0);
+    }
+    var changed = topics.getTopic(GetTopicRequest.newBuilder().setTopic("both").build()).getTopic();
+    assertThat(changed.getLabelsMap()).containsOnlyKeys("team", "kafka.max.message.bytes");
+    assertThat(changed.getConfig())
+        .extracting(
+            TopicConfig::getRetentionTimeMs,
+            TopicConfig::getMaxBatchBytes,
+            TopicConfig::getDedupWindowMs)
+        .containsExactly(604_800_000L, 3L << 20, 2000L);
+  }
+
+  @Test
+  void concurrentChangesOfATopicAllApply() throws Exception {
+    create(topic("raced")).get();
+    List<String> keys = List.of("segment.ms", "flush.ms", "flush.messages");
+    for (var change :
+        keys.stream().map(key -> alter(resource("raced"), OpType.SET, key, "1")).toList()) {
+      change.get();
+    }
+    assertThat(overrides(resource("raced"))).containsOnlyKeys(keys);
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void aStoppedBrokerLeavesTheMetadataAndAProxyPosesAsTheCluster() throws Exception {
+    create(new NewTopic("moved", Map.of(0, List.of(3, 1, 2)))).get();
+    cluster.brokers().stop(3);
+    await()
+        .untilAsserted(
+            () -> {
+              MetadataResponseData seen = metadata(1, "moved", 12);
+              assertThat(seen.brokers()).hasSize(2);
+              assertThat(seen.topics().find("moved").partitions())
+                  .allMatch(
+                      partition ->
+                          partition.leaderId() > 0
+                              && partition.offlineReplicas().equals(List.of(3)));
+            });
+
+    cluster.brokers().with(3, "kafka-route", "proxy").start(3);
+    cluster.brokers().awaitReady();
+    MetadataResponseData proxied = metadata(3, "moved", 12);
+    assertThat(proxied.brokers())
+        .singleElement()
+        .matches(node -> node.nodeId() == 0 && node.port() == cluster.port(3));
+    assertThat(proxied.topics().find("moved").partitions())
+        .allMatch(partition -> partition.leaderId() == 0 && partition.leaderEpoch() == -1);
+  }
+}
