@@ -35,6 +35,7 @@
   acceptance/run.py console-login                   the console's login by token, certificate and OpenID Connect
   acceptance/run.py quotas                          rates hold, and other principals stay fast
   acceptance/run.py console-load                    response times and memory of the console under four loads
+  acceptance/run.py kafka [--quick] [--only a,b]    Kafka's clients, tools and test suites against the Kafka port
   acceptance/run.py all
 
 Each scenario ends with one line, `NAME: ok …` with its figures, or `NAME: FAILED …` and exit code 1.
@@ -61,6 +62,7 @@ from helm_chart import kubernetes
 from http_port import http_port
 from kafka_bounds import kafka_bounds
 from idempotent import idempotent
+from kafka_suites import kafka
 from locales import locales
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
 from quotas import quotas
@@ -335,7 +337,7 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login, "quotas": quotas,
              "idempotent": idempotent, "idempotence-cost": idempotence_cost, "retention": retention, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales, "transactions": transactions,
-             "kafka-bounds": kafka_bounds, "http": http_port}
+             "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka}
 
 
 def main():
@@ -348,7 +350,8 @@ def main():
     parser.add_argument("--partitions", type=int, default=200)
     parser.add_argument("--rate", type=int, default=2_000)
     parser.add_argument("--warm", type=int, default=15, help="seconds of load before the first change")
-    parser.add_argument("--quick", action="store_true", help="alerts without faults")
+    parser.add_argument("--quick", action="store_true", help="alerts without faults; the parts of kafka that CI runs")
+    parser.add_argument("--only", help="parts of kafka, separated by commas")
     parser.add_argument("--gib", type=float, default=1)
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")
     parser.add_argument("--write-rate", type=int, default=5_000, help="records/s of the idempotent producers together")
