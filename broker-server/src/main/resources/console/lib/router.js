@@ -55,8 +55,10 @@ export function setParams(changes) {
  */
 export function resourceHref(resource) {
   const [kind, name, tab] = resource.split('/');
+  // A group's name may contain slashes.
+  if (resource.startsWith('groups/')) return hrefOf([kind, resource.slice('groups/'.length)]);
   if (!name) return undefined;
   // Names with a leading dot are the brokers' own topics.
   if (kind === 'topics' && !name.startsWith('.')) return hrefOf(tab ? [kind, name, 'partitions'] : [kind, name]);
-  return ['groups', 'brokers', 'operations'].includes(kind) ? hrefOf([kind, name]) : undefined;
+  return ['brokers', 'operations'].includes(kind) ? hrefOf([kind, name]) : undefined;
 }

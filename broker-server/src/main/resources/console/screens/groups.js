@@ -15,7 +15,8 @@ import { h } from '../vendor/preact.js';
 const STATE_TONES = { stable: 'good', balancing: 'accent', paused: 'warn' };
 
 /** @param {{state?: Api.GroupState}} group */
-export const groupBadge = ({ state }) => badge(enumWords(state), STATE_TONES[enumWords(state)]);
+export const groupBadge = ({ state, kafkaProtocolType }) =>
+  badge(enumWords(state) + (kafkaProtocolType ? ' (Kafka)' : ''), STATE_TONES[enumWords(state)]);
 
 /** @param {Api.GroupSummary} group */
 function lagCell({ lag }) {

@@ -9,6 +9,7 @@ import dev.almadia.kafka.admin.AdminApis;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.data.DataApis;
+import dev.almadia.kafka.group.GroupApis;
 import dev.almadia.kafka.port.KafkaPort;
 import dev.almadia.kafka.port.PortLimits;
 import java.io.IOException;
@@ -47,6 +48,7 @@ public final class KafkaGateway implements KafkaModule {
     List<Api> apis = new ArrayList<>();
     apis.addAll(AdminApis.of(cluster, parts.config(), parts.services().kafkaAdmin()));
     apis.addAll(DataApis.of(cluster, parts.services().kafkaData()));
+    apis.addAll(GroupApis.of(cluster, parts.services().kafkaGroups(cluster.isProxy())));
     return apis;
   }
 }

@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.coordinator.core.GroupMachine;
 import dev.almadia.broker.coordinator.core.GroupReconciler;
+import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
@@ -17,6 +18,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The unreplicated state of a coordinator's leader: waiting watches, the members' last reports, and
@@ -46,7 +49,11 @@ final class ActiveCoordinator {
   /** Whether a reconciliation was requested since the last turn. */
   private boolean isReconcileDue;
 
-  ActiveCoordinator(long groupId, long term) {
+  private final LongSupplier clockMs;
+  private @Nullable KafkaCoordinator kafka;
+
+  ActiveCoordinator(long groupId, long term, LongSupplier clockMs) {
+    this.clockMs = clockMs;
     this.groupId = groupId;
     this.term = term;
   }
@@ -57,6 +64,24 @@ final class ActiveCoordinator {
 
   long term() {
     return term;
+  }
+
+  /**
+   * The Kafka groups. The first call resumes them, so it must come from a proposal or a read, which
+   * see all entries of earlier leaders.
+   */
+  KafkaCoordinator kafka(GroupMachine machine) {
+    if (kafka == null) {
+      kafka = new KafkaCoordinator(machine, clockMs);
+    }
+    return kafka;
+  }
+
+  /** Answers the waiting Kafka members with NOT_COORDINATOR. */
+  void dismissKafkaMembers() {
+    if (kafka != null) {
+      kafka.close();
+    }
   }
 
   /** Marks a reconciliation as due. Returns true if the caller has to schedule it. */
@@ -128,11 +153,11 @@ final class ActiveCoordinator {
     if (request.getGroupsCount() == 0) {
       long topicId = request.getTopicId();
       return answer
-          .addAllGroups(topicId == 0 ? machine.summaries() : machine.summariesOf(topicId))
+          .addAllGroups(KafkaDescriptions.summaries(machine, kafka(machine), topicId))
           .build();
     }
     for (String name : request.getGroupsList()) {
-      GroupRecord group = machine.group(name);
+      GroupRecord group = KafkaDescriptions.current(name, machine.group(name), kafka(machine));
       if (group == null) {
         continue;
       }
@@ -154,5 +179,6 @@ final class ActiveCoordinator {
         .values()
         .forEach(waiting -> waiting.forEach(watch -> watch.answer().completeExceptionally(why)));
     watches.clear();
+    dismissKafkaMembers();
   }
 }

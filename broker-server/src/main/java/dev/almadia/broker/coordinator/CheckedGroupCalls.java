@@ -4,8 +4,8 @@ package dev.almadia.broker.coordinator;
 import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.NearNames;
-import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.security.Visibility;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupCommand;
@@ -43,7 +43,7 @@ final class CheckedGroupCalls {
     return visible.seesTopic(topic);
   }
 
-  private ReadGroupsResponse withVisibleTopics(ReadGroupsResponse read) {
+  ReadGroupsResponse withVisibleTopics(ReadGroupsResponse read) {
     if (visible.seesAllTopics()) {
       return read;
     }
@@ -65,7 +65,7 @@ final class CheckedGroupCalls {
 
   /** Refuses what cannot be a group's name. */
   static void checkName(String field, String group) {
-    TopicNames.check(field, group).require();
+    GroupNames.check(field, group).require();
   }
 
   /** A group; fails with GROUP_NOT_FOUND if there is none. */

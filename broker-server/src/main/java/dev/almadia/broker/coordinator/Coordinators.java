@@ -6,6 +6,8 @@ import dev.almadia.broker.cluster.CoordinatorTopic;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.routing.BrokerContext;
@@ -20,30 +22,39 @@ import dev.almadia.internal.v1.ChangeGroupRequest;
 import dev.almadia.internal.v1.ChangeGroupResponse;
 import dev.almadia.internal.v1.CoordinatorServiceGrpc;
 import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.internal.v1.WatchMemberRequest;
 import dev.almadia.internal.v1.WatchMemberResponse;
+import dev.almadia.v1.ErrorReason;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** {@link GroupCalls} of this broker: each call goes to the leader, here or on another broker. */
-final class Coordinators implements GroupCalls {
+final class Coordinators implements GroupCalls, KafkaGroupCalls {
   /** How long a call looks for a leader if its caller set no deadline. */
   private static final long BUDGET_MS = 5_000;
 
   /** Time that a watch may take beyond its wait. */
   private static final long WATCH_MARGIN_MS = 1_000;
 
+  /** Longest wait of a forwarded join or sync of a Kafka client, which then sends it again. */
+  private static final long REBALANCE_MS_MAX = 1_800_000;
+
   private final BrokerContext broker;
+  private final Hop hop;
   private final Router router;
   private final Forwarder forwarder;
   private final LocalCoordinators local;
@@ -54,9 +65,15 @@ final class Coordinators implements GroupCalls {
    * Calls of this broker.
    *
    * @param topic whose partitions the coordinators are
+   * @param hop PROXY forwards calls; DIRECT fails those that another broker must serve
    */
   Coordinators(
-      ControlParts parts, LocalCoordinators local, LagWatch lagWatch, CoordinatorTopic topic) {
+      ControlParts parts,
+      LocalCoordinators local,
+      LagWatch lagWatch,
+      CoordinatorTopic topic,
+      Hop hop) {
+    this.hop = hop;
     this.broker = parts.context();
     this.router = parts.router();
     this.forwarder = parts.forwarder();
@@ -153,8 +170,9 @@ final class Coordinators implements GroupCalls {
     for (int number = 0; number < count; number++) {
       calls.add(
           read(
-              ReadGroupsRequest.newBuilder().setCoordinator(number).setTopicId(topicId).build(),
-              deadline));
+                  ReadGroupsRequest.newBuilder().setCoordinator(number).setTopicId(topicId).build(),
+                  deadline)
+              .exceptionallyCompose(this::skipIfLedElsewhere));
     }
     return Later.all(calls);
   }
@@ -168,6 +186,73 @@ final class Coordinators implements GroupCalls {
         Forwarder.Effect.READ,
         lagWatch::read,
         deadline);
+  }
+
+  private CompletableFuture<ReadGroupsResponse> skipIfLedElsewhere(Throwable thrown) {
+    return hop == Hop.DIRECT && isLedElsewhere(Later.errorOf(thrown))
+        ? CompletableFuture.completedFuture(ReadGroupsResponse.getDefaultInstance())
+        : CompletableFuture.failedFuture(thrown);
+  }
+
+  private static boolean isLedElsewhere(BrokerError error) {
+    return error.reason() == ErrorReason.ERROR_REASON_NOT_LEADER;
+  }
+
+  @Override
+  public CompletableFuture<Integer> findCoordinator(String group) {
+    return ensureTopic()
+        .thenCompose(there -> awaitCoordinator(group, RetryBudget.of(broker, null, BUDGET_MS)));
+  }
+
+  private CompletableFuture<Integer> awaitCoordinator(String group, RetryBudget budget) {
+    int brokerId = coordinatorOf(group);
+    if (brokerId != 0 && broker.isReachable(brokerId)) {
+      return CompletableFuture.completedFuture(brokerId);
+    }
+    long pauseMs = budget.nextPauseMs();
+    return pauseMs < 0
+        ? Later.refused(noCoordinator(numberOf(group)))
+        : Later.pause(broker, pauseMs).thenCompose(over -> awaitCoordinator(group, budget));
+  }
+
+  @Override
+  public CompletableFuture<KafkaGroupResponse> send(KafkaGroupRequest request) {
+    return Later.ifAccepted(
+        Features.check(Feature.KAFKA, broker.image()),
+        enabled -> ensureTopic().thenCompose(there -> sendKafka(request)));
+  }
+
+  private CompletableFuture<KafkaGroupResponse> sendKafka(KafkaGroupRequest request) {
+    if (!hasTopic()) {
+      return Later.refused(noCoordinator(0));
+    }
+    int number = numberOf(request.getGroup());
+    return call(
+        number,
+        CoordinatorServiceGrpc.getKafkaGroupMethod(),
+        request.toBuilder().setCoordinator(number).build(),
+        Forwarder.Effect.WRITE,
+        local::kafka,
+        request.hasJoin() || request.hasSync() ? broker.deadlineAfter(REBALANCE_MS_MAX) : null);
+  }
+
+  @Override
+  public CompletableFuture<Optional<GroupRecord>> describe(String group) {
+    return read(group, null)
+        .thenApply(read -> read.getGroupsList().stream().findAny().map(this::withoutDeletedTopics));
+  }
+
+  private GroupRecord withoutDeletedTopics(GroupRecord group) {
+    return group.toBuilder()
+        .clearPartitions()
+        .addAllPartitions(GroupDescriptions.partitionsOf(group, broker.image()))
+        .build();
+  }
+
+  @Override
+  public CompletableFuture<List<GroupRecord>> list() {
+    return readAll(0, null)
+        .thenApply(all -> all.stream().flatMap(one -> one.getGroupsList().stream()).toList());
   }
 
   private <Q, R> CompletableFuture<R> call(
@@ -251,9 +336,11 @@ final class Coordinators implements GroupCalls {
 
     @Override
     public Route route() {
-      Route route = router.route(TopicNames.GROUPS, number, Hop.PROXY);
+      Route route = router.route(TopicNames.GROUPS, number, hop);
       // The local metadata may catch up in a moment.
-      return route instanceof Route.Refused ? new Route.NoLeader(noCoordinator(number)) : route;
+      return route instanceof Route.Refused refused && !isLedElsewhere(refused.error())
+          ? new Route.NoLeader(noCoordinator(number))
+          : route;
     }
 
     @Override

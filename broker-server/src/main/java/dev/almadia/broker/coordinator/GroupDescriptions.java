@@ -47,6 +47,7 @@ public final class GroupDescriptions {
         .setMembers(group.getMemberCount())
         .setPartitions(group.getPartitionCount())
         .setCoordinatorBrokerId(coordinator)
+        .setKafkaProtocolType(KafkaDescriptions.protocolTypeOf(group))
         .build();
   }
 
@@ -101,6 +102,7 @@ public final class GroupDescriptions {
         Group.newBuilder()
             .setGroup(group.getGroup())
             .setState(stateOf(group, group.getMembersCount(), nowMs))
+            .setKafkaProtocolType(KafkaDescriptions.protocolTypeOf(group))
             .setCreateTime(Topics.timestamp(group.getCreateTimeMs()));
     if (group.getPausedUntilMs() > nowMs && group.getPausedUntilMs() <= TIMESTAMP_MS_MAX) {
       answer.setPausedUntil(Topics.timestamp(group.getPausedUntilMs()));

@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.PageRules;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.read.OffsetLookup;
@@ -93,7 +94,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
   public void listGroups(ListGroupsRequest request, StreamObserver<ListGroupsResponse> out) {
     int size = request.getPageSize();
     PageBytes.checkSize(size);
-    if (!request.getPageToken().isEmpty() && !TopicNames.isValid(request.getPageToken())) {
+    if (!request.getPageToken().isEmpty() && !GroupNames.isValid(request.getPageToken())) {
       throw new BrokerException(PageRules.badToken(request.getPageToken()));
     }
     if (request.getFilter().length() > TopicNames.CHARS_MAX) {
@@ -139,12 +140,14 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
   public void getGroup(GetGroupRequest request, StreamObserver<GetGroupResponse> out) {
     CheckedGroupCalls.checkName("group", request.getGroup());
     GroupPaging paging = GroupPaging.of(request);
+    CheckedGroupCalls groups = groups();
     Context call = Context.current();
     Answers.sendWhenDone(
         out,
-        groups()
+        groups
             .read(request.getGroup(), call.getDeadline())
-            .thenCompose(read -> topicsKnown(read).thenApply(done -> read))
+            .thenCompose(read -> topicsKnown(read).thenApply(done -> withKafkaMembers(read)))
+            .thenApply(groups::withVisibleTopics)
             .thenCompose(read -> described(read, request.getIncludeLag(), paging, call))
             .thenApply(part -> paging.page(part, broker.maxSendBytes()))
             .thenApply(page -> request.getPageSize() == 0 ? fitting(page) : page));
@@ -161,6 +164,12 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
     GetGroupResponse.Builder smaller = answer.toBuilder();
     smaller.getGroupBuilder().getPartitionsBuilderList().forEach(GroupPartition.Builder::clearNote);
     return smaller.build();
+  }
+
+  private ReadGroupsResponse withKafkaMembers(ReadGroupsResponse read) {
+    return read.toBuilder()
+        .setGroups(0, KafkaDescriptions.asSessions(read.getGroups(0), broker.image()))
+        .build();
   }
 
   /** A coordinator may have heard of a topic before this broker has. */

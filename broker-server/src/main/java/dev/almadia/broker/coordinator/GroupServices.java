@@ -4,10 +4,13 @@ package dev.almadia.broker.coordinator;
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.CoordinatorTopic;
 import dev.almadia.broker.partition.read.OffsetLookup;
+import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.internal.v1.ChangeGroupRequest;
 import dev.almadia.internal.v1.ChangeGroupResponse;
 import dev.almadia.internal.v1.CoordinatorServiceGrpc;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.internal.v1.WatchMemberRequest;
@@ -19,14 +22,16 @@ import io.grpc.stub.StreamObserver;
 public final class GroupServices {
   private final LocalCoordinators local;
   private final LagWatch lagWatch;
-  private final GroupCalls calls;
+  private final Coordinators calls;
+  private final Coordinators localCalls;
 
   /** Begins to look after the groups whose coordinators this broker will lead. */
   public GroupServices(
       ControlParts parts, GroupMachines machines, CoordinatorTopic topic, OffsetLookup offsets) {
     local = new LocalCoordinators(parts.context(), machines);
     lagWatch = new LagWatch(parts.context(), local, new GroupLags(offsets), parts.load());
-    calls = new Coordinators(parts, local, lagWatch, topic);
+    calls = new Coordinators(parts, local, lagWatch, topic, Hop.PROXY);
+    localCalls = new Coordinators(parts, local, lagWatch, topic, Hop.DIRECT);
     local.start();
     lagWatch.start();
   }
@@ -34,6 +39,11 @@ public final class GroupServices {
   /** The way to coordinators. */
   public GroupCalls calls() {
     return calls;
+  }
+
+  /** The calls of Kafka clients. Only a proxy forwards them. */
+  public KafkaGroupCalls kafkaCalls(boolean isProxy) {
+    return isProxy ? calls : localCalls;
   }
 
   /** For brokers: internal port only. */
@@ -53,6 +63,11 @@ public final class GroupServices {
     @Override
     public void watchMember(WatchMemberRequest request, StreamObserver<WatchMemberResponse> out) {
       Answers.sendWhenDone(out, local.watch(request));
+    }
+
+    @Override
+    public void kafkaGroup(KafkaGroupRequest request, StreamObserver<KafkaGroupResponse> out) {
+      Answers.sendWhenDone(out, local.kafka(request));
     }
 
     @Override

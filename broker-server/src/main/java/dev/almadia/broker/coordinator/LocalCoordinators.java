@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
+import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.coordinator.core.GroupMachine;
 import dev.almadia.broker.coordinator.core.GroupReconciler;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerContext;
@@ -14,6 +16,10 @@ import dev.almadia.internal.v1.ChangeGroupRequest;
 import dev.almadia.internal.v1.ChangeGroupResponse;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.internal.v1.KafkaGroupResponse;
+import dev.almadia.internal.v1.KafkaIdentity;
+import dev.almadia.internal.v1.KafkaLeave;
 import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.internal.v1.WatchMemberRequest;
@@ -25,6 +31,7 @@ import dev.almadia.raft.shard.Proposal;
 import dev.almadia.raft.shard.ProposalFailure;
 import dev.almadia.raft.shard.ReadCallback;
 import dev.almadia.raft.shard.StateMachine;
+import dev.almadia.v1.ErrorReason;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -54,7 +61,7 @@ final class LocalCoordinators implements GroupMachines.Events {
   private static final long LOG_ENTRIES_MAX = 50_000;
 
   private static final long LOG_ENTRIES_KEPT = 5_000;
-  private static final int OVERHEAD_BYTES = 64;
+  static final int OVERHEAD_BYTES = 64;
 
   private final BrokerContext broker;
   private final GroupMachines machines;
@@ -103,7 +110,7 @@ final class LocalCoordinators implements GroupMachines.Events {
       present = null;
     }
     if (leads && present == null) {
-      active.put(view.groupId(), new ActiveCoordinator(view.groupId(), view.term()));
+      active.put(view.groupId(), new ActiveCoordinator(view.groupId(), view.term(), this::nowMs));
     }
   }
 
@@ -145,6 +152,9 @@ final class LocalCoordinators implements GroupMachines.Events {
               @Override
               public void onFailed(ProposalFailure failure) {
                 // The next reconciliation, or the next leader, sees the same state.
+                if (failure == ProposalFailure.NO_SUCH_GROUP) {
+                  coordinator.dismissKafkaMembers();
+                }
               }
             });
   }
@@ -153,6 +163,12 @@ final class LocalCoordinators implements GroupMachines.Events {
     for (GroupCommand command : coordinator.turn(machine, broker.image(), now)) {
       // A refused command lost to another change, which triggers a new reconciliation.
       var unused = append(coordinator.groupId(), command);
+    }
+    for (KafkaGroupRequest timeout : coordinator.kafka(machine).timeouts()) {
+      var unused = KafkaProposal.submit(broker, coordinator, timeout);
+    }
+    if (broker.isShuttingDown()) {
+      coordinator.dismissKafkaMembers();
     }
     GroupView view = broker.groups().view(coordinator.groupId());
     if (view != null && view.appliedIndex() - view.firstIndex() > LOG_ENTRIES_MAX) {
@@ -163,7 +179,51 @@ final class LocalCoordinators implements GroupMachines.Events {
   /** Proposes a command, and answers with its result once it is applied. */
   CompletableFuture<ChangeGroupResponse> change(ChangeGroupRequest request) {
     return append(groupIdOf(request.getCoordinator()), request.getCommand())
+        .thenCompose(
+            result ->
+                request.getCommand().hasRemove() && isOfKafkaGroup(result)
+                    ? removeKafkaMember(request)
+                    : CompletableFuture.completedFuture(result))
         .thenApply(result -> ChangeGroupResponse.newBuilder().setResult(result).build());
+  }
+
+  private static boolean isOfKafkaGroup(GroupResult result) {
+    return result.hasFailure()
+        && Failures.errorOf(result.getFailure()).reason() == ErrorReason.ERROR_REASON_GROUP_KIND;
+  }
+
+  /** A Kafka member is removed by a leave in its name, which starts the rebalance. */
+  private CompletableFuture<GroupResult> removeKafkaMember(ChangeGroupRequest request) {
+    String group = request.getCommand().getGroup();
+    String memberId = request.getCommand().getRemove().getMemberId();
+    KafkaGroupRequest leave =
+        KafkaGroupRequest.newBuilder()
+            .setCoordinator(request.getCoordinator())
+            .setGroup(group)
+            .setLeave(
+                KafkaLeave.newBuilder()
+                    .addMembers(KafkaIdentity.newBuilder().setMemberId(memberId)))
+            .build();
+    return kafka(leave)
+        .thenApply(
+            left -> {
+              if (left.getError() != 0) {
+                throw noLeader(groupIdOf(request.getCoordinator()));
+              }
+              if (left.getItemErrors(0) != 0) {
+                throw new BrokerException(GroupErrors.memberNotFound(group, memberId));
+              }
+              return GroupResult.getDefaultInstance();
+            });
+  }
+
+  /** Serves a Kafka client's request. */
+  CompletableFuture<KafkaGroupResponse> kafka(KafkaGroupRequest request) {
+    long groupId = groupIdOf(request.getCoordinator());
+    ActiveCoordinator present = active.get(groupId);
+    return present == null
+        ? CompletableFuture.failedFuture(noLeader(groupId))
+        : KafkaProposal.submit(broker, present, request);
   }
 
   private CompletableFuture<GroupResult> append(long coordinator, GroupCommand command) {

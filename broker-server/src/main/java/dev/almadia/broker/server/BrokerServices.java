@@ -12,6 +12,7 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Version;
 import dev.almadia.broker.coordinator.GroupServiceImpl;
 import dev.almadia.broker.coordinator.GroupServices;
+import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.partition.DataServices;
@@ -37,6 +38,7 @@ import java.util.List;
 public final class BrokerServices implements AutoCloseable {
   private final DataServices data;
   private final ConsumeSessions consuming;
+  private final GroupServices groups;
   private final CatchUpCheck catchUp;
   private final KafkaAdminGate kafkaAdmin;
   private final AccessGate gate;
@@ -60,8 +62,7 @@ public final class BrokerServices implements AutoCloseable {
     catchUp = new CatchUpCheck(parts, config.timing().electionTimeoutMs());
     kafkaAdmin = new KafkaAdminGate(parts);
     CoordinatorTopic coordinators = new CoordinatorTopic(parts);
-    GroupServices groups =
-        new GroupServices(parts, running.groupMachines(), coordinators, data.offsetLookup());
+    groups = new GroupServices(parts, running.groupMachines(), coordinators, data.offsetLookup());
     TransactionServices transactions =
         new TransactionServices(
             leaders,
@@ -140,6 +141,11 @@ public final class BrokerServices implements AutoCloseable {
   /** Writes and reads for the Kafka port. */
   public KafkaData kafkaData() {
     return data.kafka();
+  }
+
+  /** The coordinators for the Kafka port. Only a proxy forwards its calls. */
+  public KafkaGroupCalls kafkaGroups(boolean isProxy) {
+    return groups.kafkaCalls(isProxy);
   }
 
   /** The services of the public port. */

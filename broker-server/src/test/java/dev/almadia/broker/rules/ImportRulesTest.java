@@ -120,7 +120,8 @@ class ImportRulesTest {
     String name = file.getFileName().toString();
     return (file.getParent().endsWith(Path.of("metadata", "core")) && name.endsWith(".java"))
         || file.getParent().endsWith("frozen")
-        || Set.of("GroupMachine.java", "GroupTable.java", "ConsumerGroup.java").contains(name)
+        || Set.of("GroupMachine.java", "GroupTable.java", "KafkaChange.java", "ConsumerGroup.java")
+            .contains(name)
         || Set.of("TransactionTable.java", "Outcomes.java", "StagedTable.java").contains(name)
         || Set.of("PartitionMachine.java", "ProducerTable.java", "RecordIdIndex.java")
             .contains(name);

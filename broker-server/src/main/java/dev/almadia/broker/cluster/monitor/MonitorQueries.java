@@ -9,7 +9,7 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerImage;
-import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.core.Hop;
@@ -59,7 +59,7 @@ public final class MonitorQueries {
   /** Returns the subject's history, merged from the brokers that answer. */
   public CompletableFuture<GetHistoryResponse> history(GetHistoryRequest request) {
     if (request.hasGroup()) {
-      TopicNames.check("group", request.getGroup()).require();
+      GroupNames.check("group", request.getGroup()).require();
     }
     int brokerId = request.getBrokerId();
     if (isForwarded() || (request.hasBrokerId() && isSelf(brokerId))) {

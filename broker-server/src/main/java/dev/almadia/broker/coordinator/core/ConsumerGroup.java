@@ -8,6 +8,7 @@ import dev.almadia.internal.v1.DoneReset;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.JoinGroup;
+import dev.almadia.internal.v1.KafkaGroupRecord;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.PartitionRecord;
@@ -61,6 +62,9 @@ final class ConsumerGroup {
   /** Request ids of recent resets, oldest first; bounded by count and age. */
   private final Deque<DoneReset> resets = new ArrayDeque<>();
 
+  /** The last generation of Kafka members. Either it or {@link #members} is empty. */
+  private KafkaGroupRecord kafka = KafkaGroupRecord.getDefaultInstance();
+
   /** Number of partitions whose next owner differs from their owner. */
   private int revokingCount;
 
@@ -112,6 +116,7 @@ final class ConsumerGroup {
     membersRevision = kept.getMembersRevision();
     assignedMetadataRevision = kept.getAssignedMetadataRevision();
     pausedUntilMs = kept.getPausedUntilMs();
+    kafka = kept.getKafka();
     departed.addAll(kept.getDepartedList());
     resets.addAll(kept.getResetsList());
     kept.getMembersList().forEach(member -> members.put(member.getJoin().getMemberId(), member));
@@ -145,11 +150,38 @@ final class ConsumerGroup {
   }
 
   boolean isEmpty() {
-    return members.isEmpty() && partitions.isEmpty();
+    return memberCount() == 0 && partitions.isEmpty();
   }
 
+  /** Members of either kind. */
   int memberCount() {
-    return members.size();
+    return members.size() + kafka.getMembersCount();
+  }
+
+  KafkaGroupRecord kafka() {
+    return kafka;
+  }
+
+  boolean hasKafkaMembers() {
+    return kafka.getMembersCount() > 0;
+  }
+
+  /** Whether Kafka members have used it, and neither members nor offsets are left. */
+  boolean isAbandoned() {
+    return kafka.getGeneration() > 0 && isEmpty() && pausedUntilMs == 0;
+  }
+
+  void store(KafkaGroupRecord generation, long index) {
+    kafka = generation;
+    revision = index;
+  }
+
+  /** Replaces the offset of a free partition. A record without an offset deletes it. */
+  void replaceOffset(PartitionRecord partition, long index) {
+    put(partition);
+    if (!partition.hasCommittedOffset()) {
+      revision = index;
+    }
   }
 
   int partitionCount() {
@@ -399,6 +431,7 @@ final class ConsumerGroup {
         .setCommittedOffset(offset.getOffset())
         .setNote(offset.getKeepsNote() ? partition.getNote() : offset.getNote())
         .setCommitTimeMs(timeMs)
+        .clearLeaderEpoch()
         .build();
   }
 
@@ -485,7 +518,7 @@ final class ConsumerGroup {
 
   /** Numbers of members and partitions, without their records. */
   GroupRecord summary() {
-    return head().setMemberCount(members.size()).setPartitionCount(partitions.size()).build();
+    return head().setMemberCount(memberCount()).setPartitionCount(partitions.size()).build();
   }
 
   /** The complete state, as stored in a checkpoint. */
@@ -501,8 +534,11 @@ final class ConsumerGroup {
   }
 
   private GroupRecord.Builder head() {
-    return GroupRecord.newBuilder()
-        .setGroup(name)
+    GroupRecord.Builder head = GroupRecord.newBuilder();
+    if (kafka.getGeneration() > 0) {
+      head.setKafka(kafka);
+    }
+    return head.setGroup(name)
         .setRevision(revision)
         .setCreateTimeMs(createTimeMs)
         .setMetadataRevision(metadataRevision)

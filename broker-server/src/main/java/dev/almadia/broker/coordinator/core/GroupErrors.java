@@ -36,6 +36,16 @@ public final class GroupErrors {
         members);
   }
 
+  /** The request is impossible while Kafka clients are the group's members. */
+  static BrokerError groupKind(String group) {
+    String shown = SafeText.of(group);
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_GROUP_KIND,
+        "The members of group '" + shown + "' are Kafka clients; stop them first",
+        "group",
+        shown);
+  }
+
   /** The group has no such member. */
   public static BrokerError memberNotFound(String group, String memberId) {
     String shown = SafeText.of(memberId);

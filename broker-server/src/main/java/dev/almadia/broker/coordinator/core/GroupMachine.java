@@ -2,6 +2,8 @@
 package dev.almadia.broker.coordinator.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.coordinator.core.kafka.GroupCode;
+import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
@@ -10,6 +12,8 @@ import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.GroupsState;
+import dev.almadia.internal.v1.KafkaGroupChange;
+import dev.almadia.internal.v1.KafkaGroupRecord;
 import dev.almadia.internal.v1.MemberPartition;
 import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.internal.v1.TransactionsState;
@@ -33,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The leader appends commands unchecked. Every replica validates them when it applies them, with
  * the same result. So many commands can be in flight without waiting for each other.
  */
-public final class GroupMachine implements StateMachine {
+public final class GroupMachine implements StateMachine, KafkaCoordinator.StoredGroups {
   /**
    * Number of results kept. A shard has fewer proposals in flight, so no result is dropped before
    * its proposer fetches it.
@@ -140,6 +144,26 @@ public final class GroupMachine implements StateMachine {
     return known == null ? 0 : known.revision();
   }
 
+  @Override
+  public KafkaGroupRecord generationOf(String group) {
+    ConsumerGroup known = table.find(group);
+    return known == null ? KafkaGroupRecord.getDefaultInstance() : known.kafka();
+  }
+
+  @Override
+  public List<String> withMembers() {
+    return table.all().stream()
+        .filter(ConsumerGroup::hasKafkaMembers)
+        .map(ConsumerGroup::name)
+        .toList();
+  }
+
+  @Override
+  public GroupCode checkJoin(String group) {
+    ConsumerGroup known = table.find(group);
+    return known == null ? GroupCode.NONE : KafkaChange.checkJoin(known);
+  }
+
   /** Number of groups. */
   public int groupCount() {
     return table.size();
@@ -197,6 +221,8 @@ public final class GroupMachine implements StateMachine {
       GroupCommand command = GroupCommand.parseFrom(payload);
       if (command.getCommandCase() == GroupCommand.CommandCase.COMMAND_NOT_SET) {
         NewerFields.checkCommand(command);
+      } else if (command.getKafka().getChangeCase() == KafkaGroupChange.ChangeCase.CHANGE_NOT_SET) {
+        NewerFields.checkCommand(command.getKafka());
       }
       return command;
     } catch (InvalidProtocolBufferException e) {
@@ -206,12 +232,16 @@ public final class GroupMachine implements StateMachine {
 
   private void keep(long index, GroupResult result) {
     results.put(index, result);
-    offsetsKept += result.getOffsetsCount();
+    offsetsKept += offsetsIn(result);
     Iterator<GroupResult> oldest = results.values().iterator();
     while (results.size() > RESULTS_KEPT || offsetsKept > OFFSETS_KEPT) {
-      offsetsKept -= oldest.next().getOffsetsCount();
+      offsetsKept -= offsetsIn(oldest.next());
       oldest.remove();
     }
+  }
+
+  private static int offsetsIn(GroupResult result) {
+    return result.getOffsetsCount() + result.getKafka().getItemErrorsCount();
   }
 
   @Override

@@ -106,7 +106,12 @@ final class GroupTable {
       return refused(Errors.invalid("group", "", "must be named"));
     }
     ConsumerGroup group = groups.get(name);
+    if (group != null && group.hasKafkaMembers() && disturbsKafkaMembers(command)) {
+      return refused(GroupErrors.groupKind(name));
+    }
     return switch (command.getCommandCase()) {
+      case KAFKA ->
+          GroupResult.newBuilder().setKafka(new KafkaChange(this, index, command).apply()).build();
       case JOIN -> join(index, command);
       case COMMIT -> commit(index, command);
       case RESET -> reset(index, command);
@@ -126,6 +131,13 @@ final class GroupTable {
       case COMMAND_NOT_SET, COMMIT_TRANSACTION, CLOSE, DELIVERED, TAKE_OVER ->
           refused(Errors.invalid("command", "", "must be one that this version knows"));
     };
+  }
+
+  private static boolean disturbsKafkaMembers(GroupCommand command) {
+    return command.hasJoin()
+        || command.hasReset()
+        || command.getPause().getUntilMs() != 0
+        || (command.hasRemove() && command.getRemove().getMemberEpoch() == 0);
   }
 
   /** Applies one of the commands that are ignored when they arrive too late. */
@@ -180,8 +192,7 @@ final class GroupTable {
   }
 
   /** Returns the group, or a new one that is not stored yet; null at the limit of groups. */
-  private @Nullable ConsumerGroup findOrCreate(
-      long index, GroupCommand command, long metadataRevision) {
+  @Nullable ConsumerGroup findOrCreate(long index, GroupCommand command, long metadataRevision) {
     ConsumerGroup known = groups.get(command.getGroup());
     if (known != null || groups.size() >= FrozenLimits.GROUPS_OF_COORDINATOR_MAX) {
       return known;
@@ -234,6 +245,9 @@ final class GroupTable {
       }
     }
     ConsumerGroup group = findOrCreate(index, command, commit.getMetadataRevision());
+    if (group != null && group.hasKafkaMembers()) {
+      return Decision.refuse(GroupErrors.groupKind(group.name()));
+    }
     return group == null
         ? Decision.refuse(
             GroupErrors.limit(
@@ -333,7 +347,15 @@ final class GroupTable {
     return result.build();
   }
 
-  private void keepUnlessEmpty(ConsumerGroup group) {
+  void keep(ConsumerGroup group) {
+    groups.put(group.name(), group);
+  }
+
+  void delete(ConsumerGroup group) {
+    groups.remove(group.name());
+  }
+
+  void keepUnlessEmpty(ConsumerGroup group) {
     if (!group.isEmpty()) {
       groups.put(group.name(), group);
     }

@@ -7,6 +7,7 @@ import dev.almadia.internal.v1.AssignPartitions;
 import dev.almadia.internal.v1.ForgetTopics;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupSource;
+import dev.almadia.internal.v1.KafkaGroupChange;
 import dev.almadia.internal.v1.MemberAway;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.PartitionRecord;
@@ -26,6 +27,9 @@ import java.util.TreeSet;
  */
 final class GroupTimers {
 
+  /** How long an abandoned group stays. Kafka's console tools leave one behind with each run. */
+  static final long ABANDONED_MS = 600_000;
+
   /** Lease state by member id. */
   private final Map<String, Presence> presences = new HashMap<>();
 
@@ -37,6 +41,9 @@ final class GroupTimers {
 
   /** Earliest deadline, monotonic time; Long.MAX_VALUE if there is none. */
   private long dueMs;
+
+  /** When the abandoned group is deleted; Long.MAX_VALUE while it is in use. */
+  private long deleteAtMs = Long.MAX_VALUE;
 
   /** Group revision at which the assignment was last found up to date. */
   private long plannedRevision;
@@ -86,6 +93,7 @@ final class GroupTimers {
     checkMembers(group, now.monotonicMs(), wanted);
     checkRevocations(group, now.monotonicMs(), wanted);
     checkPause(group, now, wanted);
+    checkAbandoned(group, now.monotonicMs(), wanted);
     if (!isPlanned(group, topics)) {
       if (image.revision() < group.assignedMetadataRevision()) {
         // The local metadata lags, so an unknown topic may still exist.
@@ -185,6 +193,13 @@ final class GroupTimers {
     revokingSinceMs.clear();
     revokingSinceMs.putAll(sinceMs);
     late.values().forEach(release -> wanted.add(command(group).setRelease(release).build()));
+  }
+
+  private void checkAbandoned(ConsumerGroup group, long nowMs, List<GroupCommand> wanted) {
+    deleteAtMs = group.isAbandoned() ? Math.min(deleteAtMs, nowMs + ABANDONED_MS) : Long.MAX_VALUE;
+    if (isOver(deleteAtMs, nowMs)) {
+      wanted.add(command(group).setKafka(KafkaGroupChange.newBuilder().setExpire(true)).build());
+    }
   }
 
   private void checkPause(ConsumerGroup group, GroupReconciler.Now now, List<GroupCommand> wanted) {

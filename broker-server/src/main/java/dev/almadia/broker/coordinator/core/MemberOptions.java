@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator.core;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.internal.v1.JoinGroup;
@@ -68,7 +69,7 @@ public final class MemberOptions {
   }
 
   private static Decision<Ok> check(ConsumeOpen open) {
-    Decision<Ok> name = TopicNames.check("open.group", open.getGroup());
+    Decision<Ok> name = GroupNames.check("open.group", open.getGroup());
     if (name.isRefused()) {
       return name;
     }

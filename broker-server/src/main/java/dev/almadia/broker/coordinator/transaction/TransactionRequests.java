@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.transaction.DecisionParts;
 import dev.almadia.broker.partition.core.transaction.Handles;
@@ -42,7 +43,7 @@ public final class TransactionRequests {
     }
     Decision<Decision.Ok> name =
         hasGroup
-            ? TopicNames.check("group", request.getGroup())
+            ? GroupNames.check("group", request.getGroup())
             : hasProducer
                 ? TopicNames.check("producer_id", request.getProducerId())
                 : Decision.ok();

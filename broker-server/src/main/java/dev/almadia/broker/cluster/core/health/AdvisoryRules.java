@@ -4,6 +4,7 @@ package dev.almadia.broker.cluster.core.health;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.codec.text.Quantities;
+import dev.almadia.codec.text.ShellWords;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.internal.v1.LatencyReport;
 import dev.almadia.internal.v1.LoadReport;
@@ -119,7 +120,7 @@ public final class AdvisoryRules {
         "GROUP_LAGGING",
         "groups/" + group,
         "group '" + group + "' is " + behind + " behind, and the lag is rising",
-        "almadia groups describe " + group);
+        "almadia groups describe " + ShellWords.quote(group));
   }
 
   private static void checkBroker(FindingList found, int id, BrokerReading reading) {

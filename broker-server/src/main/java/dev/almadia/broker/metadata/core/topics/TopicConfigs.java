@@ -167,7 +167,7 @@ public final class TopicConfigs {
               "must be at least 1, or -1 for no limit"));
     }
     String group = config.getRetentionGroup();
-    if (!group.isEmpty() && !TopicNames.isValid(group)) {
+    if (!group.isEmpty() && !GroupNames.isValid(group)) {
       return Decision.refuse(
           Errors.invalid(
               "topic.config.retention_group", group, "is not a valid consumer group name"));

@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
 /** The handle of a transaction as clients hold it: the serialized message and its CRC32C. */
 public final class Handles {
   /** No handle is longer: it has an id, a secret, one name and two numbers. */
-  public static final int BYTES_MAX = 300;
+  public static final int BYTES_MAX = 355;
 
   /** Length of a handle's secret. */
   public static final int SECRET_BYTES = 12;

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator;
+
+import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.kafka.GroupCode;
+import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.KafkaGroupChange;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.internal.v1.KafkaGroupResponse;
+import dev.almadia.raft.core.EntryDraft;
+import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.shard.Proposal;
+import dev.almadia.raft.shard.ProposalFailure;
+import dev.almadia.raft.shard.StateMachine;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes a Kafka client's request through the coordinator's log. The request is decided while its
+ * entry is drafted, so decisions and entries have the same order. Most requests append nothing and
+ * only wait for earlier entries.
+ */
+final class KafkaProposal implements Proposal {
+  private final BrokerContext broker;
+  private final ActiveCoordinator coordinator;
+  private final KafkaGroupRequest request;
+  private final CompletableFuture<KafkaGroupResponse> answer = new CompletableFuture<>();
+
+  private @Nullable GroupMachine machine;
+  private KafkaCoordinator.@Nullable Step step;
+
+  private KafkaProposal(
+      BrokerContext broker, ActiveCoordinator coordinator, KafkaGroupRequest request) {
+    this.broker = broker;
+    this.coordinator = coordinator;
+    this.request = request;
+  }
+
+  /** Any thread. The future completes on the shard's thread and never fails. */
+  static CompletableFuture<KafkaGroupResponse> submit(
+      BrokerContext broker, ActiveCoordinator coordinator, KafkaGroupRequest request) {
+    KafkaProposal proposal = new KafkaProposal(broker, coordinator, request);
+    broker.groups().propose(coordinator.groupId(), proposal);
+    return proposal.answer;
+  }
+
+  @Override
+  public int costBytes() {
+    return request.getSerializedSize() + LocalCoordinators.OVERHEAD_BYTES;
+  }
+
+  @Override
+  public @Nullable EntryDraft draft(Place place, StateMachine state) {
+    if (place.term() != coordinator.term()) {
+      return null;
+    }
+    machine = (GroupMachine) state;
+    step = coordinator.kafka(machine).handle(withJoinTime(place.nowMs()), answer::complete);
+    KafkaGroupChange change = step.change();
+    if (change == null) {
+      return null;
+    }
+    GroupCommand command =
+        GroupCommand.newBuilder()
+            .setGroup(request.getGroup())
+            .setTimeMs(place.nowMs())
+            .setKafka(change.toBuilder().setMetadataRevision(broker.image().revision()))
+            .build();
+    return new EntryDraft(
+        EntryKind.CONTROL, place.nextOffset(), place.lastMaxTimestampMs(), command.toByteArray());
+  }
+
+  private KafkaGroupRequest withJoinTime(long nowMs) {
+    if (!request.hasJoin()) {
+      return request;
+    }
+    KafkaGroupRequest.Builder stamped = request.toBuilder();
+    stamped.getJoinBuilder().getMemberBuilder().setJoinTimeMs(nowMs);
+    return stamped.build();
+  }
+
+  @Override
+  public void onSettled() {
+    end(GroupCode.NONE.response());
+  }
+
+  @Override
+  public void onCommitted(long index, long term) {
+    end(Objects.requireNonNull(machine).resultOf(index).getKafka());
+  }
+
+  @Override
+  public void onFailed(ProposalFailure failure) {
+    end(GroupCode.NOT_COORDINATOR.response());
+  }
+
+  private void end(KafkaGroupResponse result) {
+    if (step == null) {
+      answer.complete(GroupCode.NOT_COORDINATOR.response());
+    } else {
+      step.end(result);
+    }
+  }
+}

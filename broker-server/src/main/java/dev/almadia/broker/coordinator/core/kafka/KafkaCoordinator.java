@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.core.kafka;
+
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.internal.v1.KafkaGroupChange;
+import dev.almadia.internal.v1.KafkaGroupRecord;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.internal.v1.KafkaGroupResponse;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The Kafka groups of a coordinator's leader. One instance per leadership. Shard thread only.
+ *
+ * <p>Each request is a {@link Step} with a position in the log. It appends at most one change, and
+ * its replies leave when the log is applied up to that position. So the groups here run ahead of
+ * the replicated state, but no client sees that.
+ *
+ * <p>If a generation is not stored, because the append failed or the state machine refused it, the
+ * group is closed. Its waiting requests fail. After its last step it resumes from the replicated
+ * state, as after a failover.
+ */
+public final class KafkaCoordinator {
+  /**
+   * Most bytes of the members of all groups, because a checkpoint travels in one message of 16 MiB.
+   * Further joins and syncs are refused with a retriable error.
+   */
+  static final long BYTES_MAX = 12L << 20;
+
+  /** The replicated state of the coordinator. */
+  public interface StoredGroups {
+    /** A group's stored generation; the default instance if it has none. */
+    KafkaGroupRecord generationOf(String group);
+
+    /** The groups whose stored generation has members. */
+    List<String> withMembers();
+
+    /** Whether the group can take Kafka members now. */
+    GroupCode checkJoin(String group);
+  }
+
+  private record Reply(Consumer<KafkaGroupResponse> to, KafkaGroupResponse response) {}
+
+  /** A group with members, timeouts or unfinished steps. */
+  private static final class Loaded {
+    private final KafkaGroup group;
+    private int steps;
+    private long bytes;
+    private long dueMs;
+    private GroupCode closedBy = GroupCode.NONE;
+
+    Loaded(KafkaGroup group) {
+      this.group = group;
+    }
+  }
+
+  private final StoredGroups stored;
+  private final LongSupplier clockMs;
+  private final NavigableMap<String, Loaded> groups = new TreeMap<>();
+
+  /** The replies that the running call has caused. */
+  private final List<Reply> outbox = new ArrayList<>();
+
+  private long bytes;
+
+  /**
+   * Resumes the stored groups. The state must include all entries of earlier leaders, and the clock
+   * must be monotonic.
+   */
+  public KafkaCoordinator(StoredGroups stored, LongSupplier clockMs) {
+    this.stored = stored;
+    this.clockMs = clockMs;
+    stored.withMembers().forEach(this::load);
+  }
+
+  private Loaded load(String name) {
+    Loaded loaded = groups.get(name);
+    if (loaded == null) {
+      loaded = new Loaded(new KafkaGroup(stored.generationOf(name), clockMs.getAsLong()));
+      groups.put(name, loaded);
+      measure(loaded);
+    }
+    return loaded;
+  }
+
+  private void measure(Loaded loaded) {
+    bytes -= loaded.bytes;
+    loaded.bytes = loaded.group.bytes();
+    bytes += loaded.bytes;
+    loaded.dueMs = loaded.group.dueMs();
+  }
+
+  /**
+   * Decides a request. The caller appends the step's change as the next entry, and ends the step
+   * once. The reply may come with a later step.
+   */
+  public Step handle(KafkaGroupRequest request, Consumer<KafkaGroupResponse> reply) {
+    Loaded loaded = load(request.getGroup());
+    loaded.steps++;
+    Consumer<KafkaGroupResponse> held = response -> outbox.add(new Reply(reply, response));
+    GroupCode error =
+        loaded.closedBy == GroupCode.NONE
+            ? admit(request, loaded.group)
+            : GroupCode.NOT_COORDINATOR;
+    KafkaGroupChange change = null;
+    if (error == GroupCode.NONE) {
+      change = decide(request, loaded.group, held);
+      measure(loaded);
+    } else {
+      held.accept(error.response(request.getSender().getMemberId()));
+    }
+    return new Step(request.getGroup(), loaded, change, reply);
+  }
+
+  private GroupCode admit(KafkaGroupRequest request, KafkaGroup group) {
+    boolean hasRoom =
+        bytes + request.getSerializedSize() <= BYTES_MAX
+            && (!group.isEmpty() || groups.size() <= FrozenLimits.GROUPS_OF_COORDINATOR_MAX);
+    return switch (request.getApiCase()) {
+      case JOIN ->
+          hasRoom ? stored.checkJoin(request.getGroup()) : GroupCode.COORDINATOR_NOT_AVAILABLE;
+      case SYNC -> hasRoom ? GroupCode.NONE : GroupCode.COORDINATOR_NOT_AVAILABLE;
+      // Without members, the state machine decides alone: it knows whether the group exists.
+      case COMMIT ->
+          group.isEmpty() ? GroupCode.NONE : group.admitCommit(request, clockMs.getAsLong());
+      case DELETE_GROUP -> group.isEmpty() ? GroupCode.NONE : GroupCode.NON_EMPTY_GROUP;
+      case HEARTBEAT, LEAVE, DELETE_OFFSETS, API_NOT_SET -> GroupCode.NONE;
+    };
+  }
+
+  private @Nullable KafkaGroupChange decide(
+      KafkaGroupRequest request, KafkaGroup group, Consumer<KafkaGroupResponse> reply) {
+    long nowMs = clockMs.getAsLong();
+    KafkaGroupChange.Builder change = KafkaGroupChange.newBuilder();
+    switch (request.getApiCase()) {
+      case JOIN -> group.join(request, reply, nowMs);
+      case SYNC -> group.sync(request, reply, nowMs);
+      case HEARTBEAT -> reply.accept(group.heartbeat(request, nowMs).response());
+      case LEAVE -> reply.accept(group.leave(request.getLeave(), nowMs));
+      case COMMIT ->
+          change
+              .setCommit(request.getCommit())
+              .setMemberId(request.getSender().getMemberId())
+              .setGeneration(request.getGeneration());
+      case DELETE_OFFSETS -> change.setDeleteOffsets(request.getDeleteOffsets());
+      case DELETE_GROUP -> change.setDeleteGroup(true);
+      case API_NOT_SET -> {
+        group.expire(nowMs);
+        reply.accept(GroupCode.NONE.response());
+      }
+    }
+    KafkaGroupRecord generation = group.takeUnstored();
+    if (generation != null) {
+      change.setStore(generation);
+    }
+    return change.getChangeCase() == KafkaGroupChange.ChangeCase.CHANGE_NOT_SET
+        ? null
+        : change.build();
+  }
+
+  /** The time of the next timeout; Long.MAX_VALUE if there is none. */
+  public long dueMs() {
+    return groups.values().stream()
+        .mapToLong(loaded -> loaded.dueMs)
+        .reduce(Long.MAX_VALUE, Math::min);
+  }
+
+  /** The requests that apply the expired timeouts, one per group. */
+  public List<KafkaGroupRequest> timeouts() {
+    long nowMs = clockMs.getAsLong();
+    return groups.entrySet().stream()
+        .filter(one -> one.getValue().dueMs <= nowMs)
+        .map(one -> KafkaGroupRequest.newBuilder().setGroup(one.getKey()).build())
+        .toList();
+  }
+
+  /** The groups for which {@link #describe} may know more than the replicated state. */
+  public Set<String> names() {
+    return Collections.unmodifiableSet(groups.keySet());
+  }
+
+  /** A group's current generation, including members that are joining; null if it is empty. */
+  public @Nullable KafkaGroupRecord describe(String name) {
+    Loaded loaded = groups.get(name);
+    return loaded == null || loaded.group.isEmpty() ? null : loaded.group.record();
+  }
+
+  /** Sends all waiting members to the next leader. */
+  public void close() {
+    groups.values().forEach(loaded -> close(loaded, GroupCode.NOT_COORDINATOR));
+  }
+
+  private void close(Loaded loaded, GroupCode error) {
+    loaded.closedBy = error;
+    loaded.group.close(error);
+    takeReplies().forEach(reply -> reply.to().accept(reply.response()));
+  }
+
+  private List<Reply> takeReplies() {
+    List<Reply> taken = List.copyOf(outbox);
+    outbox.clear();
+    return taken;
+  }
+
+  /** A decided request that waits for the log. */
+  public final class Step {
+    private final String name;
+    private final Loaded loaded;
+    private final @Nullable KafkaGroupChange change;
+    private final Consumer<KafkaGroupResponse> sender;
+    private final List<Reply> replies = takeReplies();
+
+    private Step(
+        String name,
+        Loaded loaded,
+        @Nullable KafkaGroupChange change,
+        Consumer<KafkaGroupResponse> sender) {
+      this.name = name;
+      this.loaded = loaded;
+      this.change = change;
+      this.sender = sender;
+    }
+
+    /** The change to append; null if the step only waits for the earlier entries. */
+    public @Nullable KafkaGroupChange change() {
+      return change;
+    }
+
+    /**
+     * Sends the replies.
+     *
+     * @param result the state machine's result; NONE if there was no change; NOT_COORDINATOR if the
+     *     proposal failed
+     */
+    public void end(KafkaGroupResponse result) {
+      GroupCode error = GroupCode.of(result.getError());
+      if (change != null && !change.hasStore()) {
+        sender.accept(result);
+      } else if (change != null && error != GroupCode.NONE) {
+        close(loaded, error);
+      }
+      // These replies may depend on the generation that was not stored.
+      GroupCode instead =
+          error == GroupCode.NONE && loaded.closedBy != GroupCode.NONE
+              ? GroupCode.NOT_COORDINATOR
+              : error;
+      replies.forEach(
+          reply ->
+              reply.to().accept(instead == GroupCode.NONE ? reply.response() : instead.response()));
+      if (--loaded.steps == 0) {
+        unloadIfOver();
+      }
+    }
+
+    private void unloadIfOver() {
+      if (loaded.closedBy != GroupCode.NONE
+          || (loaded.group.isEmpty() && loaded.dueMs == Long.MAX_VALUE)) {
+        groups.remove(name);
+        bytes -= loaded.bytes;
+        if (stored.generationOf(name).getMembersCount() > 0) {
+          load(name);
+        }
+      }
+    }
+  }
+}

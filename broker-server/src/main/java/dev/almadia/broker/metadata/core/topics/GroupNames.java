@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.metadata.core.topics;
+
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Errors;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The rule for names of consumer groups. It is wider than that for topics, because Kafka's clients
+ * use any text.
+ */
+public final class GroupNames {
+  /** Longest name, in bytes of UTF-8. */
+  public static final int BYTES_MAX = 255;
+
+  private GroupNames() {}
+
+  /** Validates a group name. */
+  public static Decision<Ok> check(String field, String name) {
+    return isValid(name)
+        ? Decision.ok()
+        : Decision.refuse(
+            Errors.invalid(
+                field,
+                name,
+                "must be 1 to " + BYTES_MAX + " bytes of text without control characters"));
+  }
+
+  /** Whether a group may have this name. Control characters would reach terminals and logs. */
+  public static boolean isValid(String name) {
+    return !name.isEmpty()
+        && name.length() <= BYTES_MAX
+        && name.getBytes(StandardCharsets.UTF_8).length <= BYTES_MAX
+        && name.chars().noneMatch(Character::isISOControl);
+  }
+}

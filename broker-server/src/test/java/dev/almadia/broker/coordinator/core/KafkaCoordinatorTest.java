@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.core;
+
+import static dev.almadia.broker.coordinator.core.ToyCoordinator.GROUP;
+import static dev.almadia.broker.coordinator.core.ToyCoordinator.command;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.coordinator.core.kafka.GroupCode;
+import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
+import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.internal.v1.CommitGroupOffsets;
+import dev.almadia.internal.v1.DropGroup;
+import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.KafkaAssignment;
+import dev.almadia.internal.v1.KafkaGroupChange;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.internal.v1.KafkaGroupResponse;
+import dev.almadia.internal.v1.KafkaIdentity;
+import dev.almadia.internal.v1.KafkaJoin;
+import dev.almadia.internal.v1.KafkaMemberRecord;
+import dev.almadia.internal.v1.KafkaOffset;
+import dev.almadia.internal.v1.KafkaOffsets;
+import dev.almadia.internal.v1.KafkaProtocol;
+import dev.almadia.internal.v1.KafkaSync;
+import dev.almadia.internal.v1.OffsetToCommit;
+import dev.almadia.internal.v1.PauseDeliveries;
+import dev.almadia.internal.v1.ResetGroupOffsets;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * The rules that Kafka's own coordinator cannot vouch for: the log, gRPC members and limits. Module
+ * kafka compares the rest with it.
+ */
+class KafkaCoordinatorTest {
+  private final ToyCoordinator replica = new ToyCoordinator();
+  private final Deque<KafkaCoordinator.Step> uncommitted = new ArrayDeque<>();
+  private long nowMs;
+  private KafkaCoordinator leader = new KafkaCoordinator(replica.machine, () -> nowMs);
+
+  @Test
+  void anAssignmentLeavesOnlyAfterItIsStored() {
+    startGeneration("a", "b");
+    var ofLeader = send(sync("a"));
+    var ofFollower = send(sync("b"));
+    assertThat(List.of(ofLeader, ofFollower)).noneMatch(CompletableFuture::isDone);
+
+    commitLog();
+
+    assertThat(List.of(codeOf(ofLeader), codeOf(ofFollower))).containsOnly(GroupCode.NONE);
+  }
+
+  @Test
+  void aFailedAppendFailsLaterRepliesAndRestartsTheRebalance() {
+    startGeneration("a", "b");
+    var ofLeader = send(sync("a"));
+    var ofFollower = send(sync("b"));
+
+    uncommitted.remove().end(GroupCode.NOT_COORDINATOR.response());
+    commitLog();
+
+    assertThat(List.of(codeOf(ofLeader), codeOf(ofFollower)))
+        .containsOnly(GroupCode.NOT_COORDINATOR);
+    assertThat(call(from("b").setHeartbeat(true))).isEqualTo(GroupCode.REBALANCE_IN_PROGRESS);
+  }
+
+  @Test
+  void aFailoverDuringARebalanceNeverReusesTheGeneration() {
+    startGeneration("a", "b");
+    var waiting = send(sync("b"));
+    commitLog();
+
+    leader.close();
+    leader = new KafkaCoordinator(replica.machine, () -> nowMs);
+    var again = send(join("b").setSender(identity("b")));
+    pass(6_000);
+
+    assertThat(codeOf(waiting)).isEqualTo(GroupCode.NOT_COORDINATOR);
+    assertThat(again.getNow(null).getGroup().getGeneration()).isEqualTo(2);
+    assertThat(applyCommit("b", 1)).isEqualTo(GroupCode.ILLEGAL_GENERATION);
+    assertThat(applyCommit("a", 2)).isEqualTo(GroupCode.UNKNOWN_MEMBER_ID);
+    assertThat(applyCommit("", -1)).isEqualTo(GroupCode.UNKNOWN_MEMBER_ID);
+    assertThat(applyCommit("b", 2)).isEqualTo(GroupCode.NONE);
+  }
+
+  @Test
+  void aSessionThatIsStoredFirstKeepsTheGroup() {
+    var early = send(join("a"));
+    replica.join("session");
+    pass(KafkaGroup.GATHER_MS);
+
+    assertThat(List.of(codeOf(early), call(join("b"))))
+        .containsOnly(GroupCode.INCONSISTENT_GROUP_PROTOCOL);
+    assertThat(applyCommit("", -1)).isEqualTo(GroupCode.UNKNOWN_MEMBER_ID);
+    assertThat(leader.names()).isEmpty();
+  }
+
+  @Test
+  void kafkaMembersExcludeSessionsCommitsResetsAndPauses() {
+    startGeneration("a");
+    OffsetToCommit offset = ToyCoordinator.offset(0, 0, 7);
+
+    assertThat(
+            List.of(
+                command().setJoin(ToyCoordinator.reader("session", "orders")),
+                command().setCommit(CommitGroupOffsets.newBuilder().addOffsets(offset)),
+                command().setReset(ResetGroupOffsets.newBuilder().addOffsets(offset)),
+                pause(Long.MAX_VALUE)))
+        .extracting(one -> replica.apply(one.build()).getFailure().getReason())
+        .containsOnly("GROUP_KIND");
+    assertThat(
+            replica
+                .apply(command().setDrop(DropGroup.getDefaultInstance()).build())
+                .getFailure()
+                .getReason())
+        .isEqualTo("GROUP_NOT_EMPTY");
+  }
+
+  @Test
+  void aPausedGroupMakesKafkaMembersRetry() {
+    applyCommit("", -1);
+    replica.apply(pause(Long.MAX_VALUE).build());
+
+    assertThat(call(join("a"))).isEqualTo(GroupCode.COORDINATOR_LOAD_IN_PROGRESS);
+  }
+
+  @Test
+  void anotherCommitDropsTheLeaderEpoch() {
+    applyCommit("", -1);
+    assertThat(replica.partition(0).getLeaderEpoch()).isEqualTo(3);
+
+    replica.commit("", 0, ToyCoordinator.offset(0, 0, 9));
+
+    assertThat(replica.partition(0).hasLeaderEpoch()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anAbandonedGroupIsDeletedUnlessAnOffsetComesFirst(boolean commits) {
+    startGeneration("a");
+    pass(6_000);
+    GroupReconciler reconciler = new GroupReconciler();
+    assertThat(reconciler.turn(replica.machine, MetadataImage.EMPTY, new GroupReconciler.Now(0, 0)))
+        .isEmpty();
+
+    var due =
+        reconciler.turn(
+            replica.machine,
+            MetadataImage.EMPTY,
+            new GroupReconciler.Now(GroupTimers.ABANDONED_MS, 0));
+    if (commits) {
+      applyCommit("", -1);
+    }
+    due.forEach(replica::apply);
+
+    assertThat(replica.machine.groupCount()).isEqualTo(commits ? 1 : 0);
+  }
+
+  @Test
+  void offeredIdsCountAsMembersUntilTheyExpire() {
+    for (int i = 0; i <= FrozenLimits.MEMBERS_OF_GROUP_MAX; i++) {
+      var join = join("m" + i);
+      join.getJoinBuilder().setCanRejoinWithId(true);
+      assertThat(call(join))
+          .isEqualTo(
+              i < FrozenLimits.MEMBERS_OF_GROUP_MAX
+                  ? GroupCode.MEMBER_ID_REQUIRED
+                  : GroupCode.GROUP_MAX_SIZE_REACHED);
+    }
+    pass(6_000);
+
+    assertThat(leader.names()).isEmpty();
+  }
+
+  @Test
+  void theBytesOfAGroupAndOfACoordinatorAreBounded() {
+    startGeneration("a");
+    ByteString bytes = ByteString.copyFrom(new byte[KafkaGroup.BYTES_MAX]);
+    var huge =
+        KafkaSync.newBuilder()
+            .putAssignments("a", KafkaAssignment.newBuilder().setData(bytes).build());
+    assertThat(call(from("a").setSync(huge))).isEqualTo(GroupCode.GROUP_MAX_SIZE_REACHED);
+
+    var large = join("b");
+    large
+        .getJoinBuilder()
+        .getMemberBuilder()
+        .getProtocolsBuilder(0)
+        .setMetadata(bytes.substring(1_000));
+    send(large.setGroup("one"));
+    assertThat(call(large)).isEqualTo(GroupCode.GROUP_MAX_SIZE_REACHED);
+    send(large.setGroup("two"));
+    send(large.setGroup("three"));
+    assertThat(call(large.setGroup("four"))).isEqualTo(GroupCode.COORDINATOR_NOT_AVAILABLE);
+  }
+
+  private void startGeneration(String... memberIds) {
+    Arrays.stream(memberIds).forEach(id -> send(join(id)));
+    pass(KafkaGroup.GATHER_MS);
+    pass(KafkaGroup.GATHER_MS);
+  }
+
+  private void pass(long millis) {
+    nowMs += millis;
+    leader.timeouts().forEach(request -> send(request.toBuilder()));
+    commitLog();
+  }
+
+  private CompletableFuture<KafkaGroupResponse> send(KafkaGroupRequest.Builder request) {
+    var answer = new CompletableFuture<KafkaGroupResponse>();
+    uncommitted.add(leader.handle(request.build(), answer::complete));
+    return answer;
+  }
+
+  private GroupCode call(KafkaGroupRequest.Builder request) {
+    var answer = send(request);
+    commitLog();
+    return codeOf(answer);
+  }
+
+  private void commitLog() {
+    for (var step = uncommitted.poll(); step != null; step = uncommitted.poll()) {
+      step.end(
+          step.change() == null
+              ? GroupCode.NONE.response()
+              : replica.apply(command().setKafka(step.change()).build()).getKafka());
+    }
+  }
+
+  /** Applies a commit that no leader has checked. */
+  private GroupCode applyCommit(String memberId, int generation) {
+    var offset =
+        KafkaOffset.newBuilder()
+            .setTopicId(ToyCoordinator.ORDERS)
+            .setTopic("orders")
+            .setOffset(7)
+            .setLeaderEpoch(3);
+    var change =
+        KafkaGroupChange.newBuilder()
+            .setMemberId(memberId)
+            .setGeneration(generation)
+            .setCommit(KafkaOffsets.newBuilder().addOffsets(offset));
+    return GroupCode.of(replica.apply(command().setKafka(change).build()).getKafka().getError());
+  }
+
+  private static GroupCode codeOf(CompletableFuture<KafkaGroupResponse> answer) {
+    return GroupCode.of(answer.getNow(null).getError());
+  }
+
+  private static GroupCommand.Builder pause(long untilMs) {
+    return command().setPause(PauseDeliveries.newBuilder().setUntilMs(untilMs));
+  }
+
+  private static KafkaIdentity identity(String memberId) {
+    return KafkaIdentity.newBuilder().setMemberId(memberId).build();
+  }
+
+  private static KafkaGroupRequest.Builder from(String memberId) {
+    return KafkaGroupRequest.newBuilder()
+        .setGroup(GROUP)
+        .setSender(identity(memberId))
+        .setGeneration(1);
+  }
+
+  private static KafkaGroupRequest.Builder sync(String memberId) {
+    return from(memberId).setSync(KafkaSync.getDefaultInstance());
+  }
+
+  private static KafkaGroupRequest.Builder join(String newId) {
+    var member =
+        KafkaMemberRecord.newBuilder()
+            .setIdentity(identity(newId))
+            .setSessionTimeoutMs(6_000)
+            .setRebalanceTimeoutMs(60_000)
+            .addProtocols(KafkaProtocol.newBuilder().setName("range"));
+    return from("")
+        .setJoin(KafkaJoin.newBuilder().setProtocolType(KafkaGroup.CONSUMER).setMember(member));
+  }
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.group;
+
+import static dev.almadia.v1.Permission.PERMISSION_GROUP_DESCRIBE;
+import static dev.almadia.v1.Permission.PERMISSION_GROUP_MANAGE;
+import static dev.almadia.v1.Permission.PERMISSION_GROUP_USE;
+import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
+import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
+
+import dev.almadia.broker.coordinator.KafkaGroupCalls;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.kafka.api.Api;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.RequestContext;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.HeartbeatResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.LeaveGroupResponseData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupResponseData;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The table of the group APIs, and the handlers that only pass a request to the coordinator. */
+public final class GroupApis {
+  private static final int FIND_HAS_KEYS = 4;
+  private static final byte KEY_IS_GROUP = 0;
+
+  private final ClusterView cluster;
+  private final KafkaGroupCalls calls;
+  private final GroupGate gate;
+
+  private GroupApis(ClusterView cluster, KafkaGroupCalls calls) {
+    this.cluster = cluster;
+    this.calls = calls;
+    this.gate = new GroupGate(calls);
+  }
+
+  /** The APIs, with the permissions that they check. */
+  public static List<Api> of(ClusterView cluster, KafkaGroupCalls calls) {
+    GroupApis groups = new GroupApis(cluster, calls);
+    GroupQueries queries = new GroupQueries(calls, groups.gate);
+    OffsetWrites writes = new OffsetWrites(cluster, groups.gate);
+    OffsetReads reads = new OffsetReads(cluster, groups.gate);
+    return List.of(
+        Api.of(
+            FindCoordinatorRequestData.class, groups::findCoordinator, PERMISSION_GROUP_DESCRIBE),
+        Api.of(JoinGroupRequestData.class, groups::join, PERMISSION_GROUP_USE),
+        Api.of(SyncGroupRequestData.class, groups::sync, PERMISSION_GROUP_USE),
+        Api.of(HeartbeatRequestData.class, groups::heartbeat, PERMISSION_GROUP_USE),
+        Api.of(LeaveGroupRequestData.class, groups::leave, PERMISSION_GROUP_USE),
+        Api.of(DeleteGroupsRequestData.class, groups::delete, PERMISSION_GROUP_MANAGE),
+        Api.of(ListGroupsRequestData.class, queries::list, PERMISSION_GROUP_DESCRIBE),
+        Api.of(
+            DescribeGroupsRequestData.class,
+            queries::describe,
+            PERMISSION_GROUP_DESCRIBE,
+            PERMISSION_GROUP_USE,
+            PERMISSION_GROUP_MANAGE,
+            PERMISSION_TOPIC_DESCRIBE),
+        Api.of(
+            OffsetCommitRequestData.class,
+            writes::commit,
+            PERMISSION_GROUP_USE,
+            PERMISSION_TOPIC_READ),
+        Api.of(
+            OffsetDeleteRequestData.class,
+            writes::delete,
+            PERMISSION_GROUP_MANAGE,
+            PERMISSION_TOPIC_READ),
+        Api.of(
+            OffsetFetchRequestData.class,
+            reads::fetch,
+            PERMISSION_GROUP_DESCRIBE,
+            PERMISSION_TOPIC_DESCRIBE));
+  }
+
+  private CompletableFuture<FindCoordinatorResponseData> findCoordinator(
+      RequestContext context, FindCoordinatorRequestData request) {
+    var response = new FindCoordinatorResponseData();
+    if (context.version() >= FIND_HAS_KEYS) {
+      return GroupGate.forEach(
+              context, request.coordinatorKeys(), key -> find(context, request.keyType(), key))
+          .thenApply(response::setCoordinators);
+    }
+    return find(context, request.keyType(), request.key())
+        .thenApply(
+            found ->
+                response
+                    .setErrorCode(found.errorCode())
+                    .setErrorMessage(found.errorMessage())
+                    .setNodeId(found.nodeId())
+                    .setHost(found.host())
+                    .setPort(found.port()));
+  }
+
+  private CompletableFuture<Coordinator> find(RequestContext context, byte keyType, String key) {
+    if (keyType != KEY_IS_GROUP) {
+      return CompletableFuture.completedFuture(
+          none(key, Errors.UNSUPPORTED_VERSION)
+              .setErrorMessage(
+                  "Almadia's Kafka port supports neither transactions nor share groups"));
+    }
+    if (!context.allows(PERMISSION_GROUP_DESCRIBE, key)) {
+      return CompletableFuture.completedFuture(none(key, Errors.GROUP_AUTHORIZATION_FAILED));
+    }
+    return calls
+        .findCoordinator(key)
+        .thenApply(
+            brokerId -> {
+              Node node = cluster.node(brokerId);
+              return node == null
+                  ? none(key, Errors.COORDINATOR_NOT_AVAILABLE)
+                      .setErrorMessage(
+                          "Broker " + brokerId + " is unreachable or has no Kafka port")
+                  : at(key, node);
+            })
+        .exceptionally(
+            thrown -> none(key, GroupGate.errorOf(thrown, Errors.COORDINATOR_NOT_AVAILABLE)));
+  }
+
+  private static Coordinator at(String key, Node node) {
+    return new Coordinator()
+        .setKey(key)
+        .setNodeId(node.id())
+        .setHost(node.host())
+        .setPort(node.port());
+  }
+
+  private static Coordinator none(String key, Errors error) {
+    return at(key, Node.noNode()).setErrorCode(error.code()).setErrorMessage(error.message());
+  }
+
+  private CompletableFuture<JoinGroupResponseData> join(
+      RequestContext context, JoinGroupRequestData request) {
+    var client =
+        new MemberMessages.Client(context.clientId(), context.clientHost(), UUID.randomUUID());
+    return gate.send(
+            context, PERMISSION_GROUP_USE, MemberMessages.join(request, context.version(), client))
+        .thenApplyAsync(
+            response -> MemberMessages.joined(response, context.version()), context.executor());
+  }
+
+  private CompletableFuture<SyncGroupResponseData> sync(
+      RequestContext context, SyncGroupRequestData request) {
+    return gate.send(context, PERMISSION_GROUP_USE, MemberMessages.sync(request, context.version()))
+        .thenApply(MemberMessages::synced);
+  }
+
+  private CompletableFuture<HeartbeatResponseData> heartbeat(
+      RequestContext context, HeartbeatRequestData request) {
+    return gate.send(context, PERMISSION_GROUP_USE, MemberMessages.heartbeat(request))
+        .thenApply(
+            response -> new HeartbeatResponseData().setErrorCode((short) response.getError()));
+  }
+
+  private CompletableFuture<LeaveGroupResponseData> leave(
+      RequestContext context, LeaveGroupRequestData request) {
+    return gate.send(
+            context, PERMISSION_GROUP_USE, MemberMessages.leave(request, context.version()))
+        .thenApply(response -> MemberMessages.left(request, response, context.version()));
+  }
+
+  private CompletableFuture<DeleteGroupsResponseData> delete(
+      RequestContext context, DeleteGroupsRequestData request) {
+    return GroupGate.forEach(context, request.groupsNames(), group -> deleteOne(context, group))
+        .thenApply(
+            results -> {
+              var response = new DeleteGroupsResponseData();
+              response.results().addAll(results);
+              return response;
+            });
+  }
+
+  private CompletableFuture<DeletableGroupResult> deleteOne(RequestContext context, String group) {
+    return gate.send(
+            context,
+            PERMISSION_GROUP_MANAGE,
+            KafkaGroupRequest.newBuilder().setGroup(group).setDeleteGroup(true).build())
+        .thenApply(
+            response -> {
+              if (response.getError() == 0) {
+                context.auditChange("groups/" + group);
+              }
+              return new DeletableGroupResult()
+                  .setGroupId(group)
+                  .setErrorCode((short) response.getError());
+            });
+  }
+}

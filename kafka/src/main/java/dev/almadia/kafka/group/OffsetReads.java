@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.group;
+
+import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
+
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.internal.v1.GroupRecord;
+import dev.almadia.internal.v1.GroupSource;
+import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.RequestContext;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles OffsetFetch. An unknown group, topic name or partition has no offset, which is no error.
+ */
+final class OffsetReads {
+  private static final int HAS_GROUP_ERROR = 2;
+  private static final int HAS_GROUPS = 8;
+  private static final int HAS_TOPIC_IDS = 10;
+  private static final int ABSENT = -1;
+
+  private final ClusterView cluster;
+  private final GroupGate gate;
+
+  OffsetReads(ClusterView cluster, GroupGate gate) {
+    this.cluster = cluster;
+    this.gate = gate;
+  }
+
+  CompletableFuture<OffsetFetchResponseData> fetch(
+      RequestContext context, OffsetFetchRequestData request) {
+    if (context.version() < HAS_GROUPS) {
+      List<OffsetFetchRequestTopics> topics =
+          request.topics() == null
+              ? null
+              : request.topics().stream()
+                  .map(
+                      topic ->
+                          new OffsetFetchRequestTopics()
+                              .setName(topic.name())
+                              .setPartitionIndexes(topic.partitionIndexes()))
+                  .toList();
+      return fetch(context, request.groupId(), topics)
+          .thenApply(group -> single(group, context.version()));
+    }
+    Map<String, @Nullable List<OffsetFetchRequestTopics>> wanted = new LinkedHashMap<>();
+    request.groups().forEach(group -> wanted.put(group.groupId(), group.topics()));
+    return GroupGate.forEach(
+            context, wanted.keySet(), group -> fetch(context, group, wanted.get(group)))
+        .thenApply(new OffsetFetchResponseData()::setGroups);
+  }
+
+  /** Null asks for all topics that the caller may see. */
+  private CompletableFuture<OffsetFetchResponseGroup> fetch(
+      RequestContext context, String group, @Nullable List<OffsetFetchRequestTopics> topics) {
+    return gate.read(context, group)
+        .thenApplyAsync(
+            found -> {
+              var response = new OffsetFetchResponseGroup().setGroupId(group);
+              if (found.error() != Errors.NONE && found.error() != Errors.GROUP_ID_NOT_FOUND) {
+                return response.setErrorCode(found.error().code());
+              }
+              Committed committed = new Committed(context, found.group());
+              return response.setTopics(
+                  topics == null ? committed.all() : topics.stream().map(committed::of).toList());
+            },
+            context.executor());
+  }
+
+  /** The offsets of one group, for one response. */
+  private final class Committed {
+    private final RequestContext context;
+    private final Map<String, NavigableMap<Integer, PartitionRecord>> byTopic = new TreeMap<>();
+
+    /**
+     * Each offset is sent once. Otherwise a small request could repeat a long note without limit.
+     */
+    private final Set<GroupSource> sent = new HashSet<>();
+
+    Committed(RequestContext context, GroupRecord group) {
+      this.context = context;
+      for (PartitionRecord one : group.getPartitionsList()) {
+        if (one.hasCommittedOffset()) {
+          byTopic
+              .computeIfAbsent(one.getSource().getTopic(), name -> new TreeMap<>())
+              .put(one.getSource().getPartition(), one);
+        }
+      }
+    }
+
+    List<OffsetFetchResponseTopics> all() {
+      List<OffsetFetchResponseTopics> topics = new ArrayList<>();
+      byTopic.forEach(
+          (name, offsets) -> {
+            if (context.shows(PERMISSION_TOPIC_DESCRIBE, name)) {
+              topics.add(
+                  new OffsetFetchResponseTopics()
+                      .setName(name)
+                      .setTopicId(
+                          ClusterView.uuidOf(
+                              offsets.firstEntry().getValue().getSource().getTopicId()))
+                      .setPartitions(offsets.values().stream().map(OffsetReads::present).toList()));
+            }
+          });
+      return topics;
+    }
+
+    OffsetFetchResponseTopics of(OffsetFetchRequestTopics wanted) {
+      String name = nameOf(wanted);
+      Errors error =
+          name == null
+              ? Errors.UNKNOWN_TOPIC_ID
+              : context.allows(PERMISSION_TOPIC_DESCRIBE, name)
+                  ? Errors.NONE
+                  : Errors.TOPIC_AUTHORIZATION_FAILED;
+      Map<Integer, PartitionRecord> offsets = error == Errors.NONE ? byTopic.get(name) : null;
+      var topic =
+          new OffsetFetchResponseTopics().setName(wanted.name()).setTopicId(wanted.topicId());
+      for (int number : wanted.partitionIndexes()) {
+        PartitionRecord offset = offsets == null ? null : offsets.get(number);
+        if (offset == null) {
+          topic
+              .partitions()
+              .add(
+                  new OffsetFetchResponsePartitions()
+                      .setPartitionIndex(number)
+                      .setCommittedOffset(ABSENT)
+                      .setErrorCode(error.code()));
+        } else if (sent.add(offset.getSource())) {
+          topic.partitions().add(present(offset));
+        }
+      }
+      return topic;
+    }
+
+    private @Nullable String nameOf(OffsetFetchRequestTopics wanted) {
+      if (context.version() < HAS_TOPIC_IDS) {
+        return wanted.name();
+      }
+      TopicImage topic = cluster.topic(wanted.topicId());
+      return topic == null ? null : topic.name();
+    }
+  }
+
+  private static OffsetFetchResponsePartitions present(PartitionRecord offset) {
+    return new OffsetFetchResponsePartitions()
+        .setPartitionIndex(offset.getSource().getPartition())
+        .setCommittedOffset(offset.getCommittedOffset())
+        .setCommittedLeaderEpoch(offset.hasLeaderEpoch() ? offset.getLeaderEpoch() : ABSENT)
+        .setMetadata(offset.getNote());
+  }
+
+  /** The response of the versions that name one group. */
+  private static OffsetFetchResponseData single(OffsetFetchResponseGroup group, int version) {
+    if (group.errorCode() != 0 && version < HAS_GROUP_ERROR) {
+      // The port repeats the error for each partition.
+      throw Errors.forCode(group.errorCode()).exception();
+    }
+    var response = new OffsetFetchResponseData().setErrorCode(group.errorCode());
+    for (var topic : group.topics()) {
+      var results = new OffsetFetchResponseTopic().setName(topic.name());
+      response.topics().add(results);
+      for (var one : topic.partitions()) {
+        results
+            .partitions()
+            .add(
+                new OffsetFetchResponsePartition()
+                    .setPartitionIndex(one.partitionIndex())
+                    .setCommittedOffset(one.committedOffset())
+                    .setCommittedLeaderEpoch(one.committedLeaderEpoch())
+                    .setMetadata(one.metadata())
+                    .setErrorCode(one.errorCode()));
+      }
+    }
+    return response;
+  }
+}

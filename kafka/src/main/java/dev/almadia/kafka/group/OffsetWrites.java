@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.group;
+
+import static dev.almadia.v1.Permission.PERMISSION_GROUP_MANAGE;
+import static dev.almadia.v1.Permission.PERMISSION_GROUP_USE;
+import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
+
+import dev.almadia.broker.coordinator.core.kafka.GroupCode;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.internal.v1.KafkaGroupResponse;
+import dev.almadia.internal.v1.KafkaOffset;
+import dev.almadia.internal.v1.KafkaOffsets;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.RequestContext;
+import dev.almadia.v1.Permission;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
+import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Handles OffsetCommit and OffsetDelete. Each partition has its own result. */
+final class OffsetWrites {
+  private static final int COMMIT_REPORTS_NOT_FOUND = 9;
+  private static final int COMMIT_HAS_TOPIC_IDS = 10;
+
+  /** Kafka's default of offset.metadata.max.bytes, which counts characters. */
+  private static final int NOTE_CHARS_MAX = 4_096;
+
+  private final ClusterView cluster;
+  private final GroupGate gate;
+
+  OffsetWrites(ClusterView cluster, GroupGate gate) {
+    this.cluster = cluster;
+    this.gate = gate;
+  }
+
+  /** A topic of a request, or the reason why its offsets cannot be changed. */
+  private record Target(@Nullable TopicImage topic, Errors error) {}
+
+  /** The offsets that go to the coordinator, and the places for their results. */
+  private static final class Batch {
+    private final KafkaOffsets.Builder offsets = KafkaOffsets.newBuilder();
+    private final List<Consumer<Short>> results = new ArrayList<>();
+
+    /** Adds the offset, or sets its error at once. */
+    void add(Target target, KafkaOffset.Builder offset, Consumer<Short> result) {
+      TopicImage topic = target.topic();
+      if (topic == null) {
+        result.accept(target.error().code());
+      } else if (offset.getPartition() < 0 || offset.getPartition() >= topic.partitions().size()) {
+        result.accept(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+      } else if (offset.getNote().length() > NOTE_CHARS_MAX) {
+        result.accept(Errors.OFFSET_METADATA_TOO_LARGE.code());
+      } else {
+        offsets.addOffsets(offset.setTopicId(topic.topicId()).setTopic(topic.name()));
+        results.add(result);
+      }
+    }
+
+    void complete(KafkaGroupResponse answer) {
+      for (int i = 0; i < results.size(); i++) {
+        results.get(i).accept(MemberMessages.errorAt(answer, i));
+      }
+    }
+  }
+
+  CompletableFuture<OffsetCommitResponseData> commit(
+      RequestContext context, OffsetCommitRequestData request) {
+    require(context, PERMISSION_GROUP_USE, request.groupId());
+    var response = new OffsetCommitResponseData();
+    Batch batch = new Batch();
+    for (var topic : request.topics()) {
+      Target target =
+          context.version() >= COMMIT_HAS_TOPIC_IDS
+              ? target(context, topic.topicId())
+              : target(context, topic.name());
+      var results =
+          new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
+      response.topics().add(results);
+      for (var partition : topic.partitions()) {
+        var result =
+            new OffsetCommitResponsePartition().setPartitionIndex(partition.partitionIndex());
+        results.partitions().add(result);
+        batch.add(target, offsetOf(partition), result::setErrorCode);
+      }
+    }
+    if (batch.results.isEmpty()) {
+      return CompletableFuture.completedFuture(response);
+    }
+    var commit =
+        MemberMessages.from(
+            request.groupId(),
+            request.generationIdOrMemberEpoch(),
+            request.memberId(),
+            request.groupInstanceId());
+    return gate.sendAllowed(commit.setCommit(batch.offsets).build())
+        .thenApply(
+            answer -> {
+              boolean isUnknownCode =
+                  answer.getError() == Errors.GROUP_ID_NOT_FOUND.code()
+                      && context.version() < COMMIT_REPORTS_NOT_FOUND;
+              batch.complete(isUnknownCode ? GroupCode.ILLEGAL_GENERATION.response() : answer);
+              return response;
+            });
+  }
+
+  private static KafkaOffset.Builder offsetOf(OffsetCommitRequestPartition partition) {
+    KafkaOffset.Builder offset =
+        KafkaOffset.newBuilder()
+            .setPartition(partition.partitionIndex())
+            .setOffset(partition.committedOffset())
+            .setNote(Objects.requireNonNullElse(partition.committedMetadata(), ""));
+    return partition.committedLeaderEpoch() < 0
+        ? offset
+        : offset.setLeaderEpoch(partition.committedLeaderEpoch());
+  }
+
+  CompletableFuture<OffsetDeleteResponseData> delete(
+      RequestContext context, OffsetDeleteRequestData request) {
+    require(context, PERMISSION_GROUP_MANAGE, request.groupId());
+    var response = new OffsetDeleteResponseData();
+    Batch batch = new Batch();
+    for (var topic : request.topics()) {
+      Target target = target(context, topic.name());
+      var results = new OffsetDeleteResponseTopic().setName(topic.name());
+      response.topics().add(results);
+      topic.partitions().stream()
+          .map(OffsetDeleteRequestPartition::partitionIndex)
+          .distinct()
+          .forEach(
+              number -> {
+                var result = new OffsetDeleteResponsePartition().setPartitionIndex(number);
+                results.partitions().add(result);
+                batch.add(
+                    target, KafkaOffset.newBuilder().setPartition(number), result::setErrorCode);
+              });
+    }
+    return gate.sendAllowed(
+            KafkaGroupRequest.newBuilder()
+                .setGroup(request.groupId())
+                .setDeleteOffsets(batch.offsets)
+                .build())
+        .thenApply(
+            answer -> {
+              if (answer.getError() != 0) {
+                return new OffsetDeleteResponseData().setErrorCode((short) answer.getError());
+              }
+              context.auditChange("groups/" + request.groupId());
+              batch.complete(answer);
+              return response;
+            });
+  }
+
+  private static void require(RequestContext context, Permission permission, String group) {
+    if (!context.allows(permission, group)) {
+      throw Errors.GROUP_AUTHORIZATION_FAILED.exception();
+    }
+  }
+
+  private Target target(RequestContext context, Uuid id) {
+    TopicImage topic = cluster.topic(id);
+    return topic == null
+        ? new Target(null, Errors.UNKNOWN_TOPIC_ID)
+        : ifReadable(context, topic.name(), topic);
+  }
+
+  private Target target(RequestContext context, String name) {
+    return ifReadable(context, name, cluster.topic(name));
+  }
+
+  private static Target ifReadable(
+      RequestContext context, String name, @Nullable TopicImage topic) {
+    return context.allows(PERMISSION_TOPIC_READ, name)
+        ? new Target(topic, topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.NONE)
+        : new Target(null, Errors.TOPIC_AUTHORIZATION_FAILED);
+  }
+}
