@@ -16,6 +16,8 @@ import java.util.List;
  *     otherwise they are lost only with their connection, as on TCP
  * @param linkMillisMean approximate network latency; 0 for an idle local network
  * @param clockDriftPpmMax clocks run fast or slow by up to this
+ * @param spares machines on which a broker may join later
+ * @param secure whether the brokers have certificates, so that the cluster begins enforced
  */
 public record ClusterOptions(
     int brokers,
@@ -26,7 +28,8 @@ public record ClusterOptions(
     boolean datagrams,
     int linkMillisMean,
     int clockDriftPpmMax,
-    int spares) {
+    int spares,
+    boolean secure) {
   private static final int[] SIZES = {3, 3, 3, 3, 3, 5, 5, 5, 1, 2, 4, 7};
 
   /** Without spare machines. */
@@ -48,7 +51,8 @@ public record ClusterOptions(
         datagrams,
         linkMillisMean,
         clockDriftPpmMax,
-        0);
+        0,
+        false);
   }
 
   /** The same with so many machines on which a broker may join later. */
@@ -62,7 +66,23 @@ public record ClusterOptions(
         datagrams,
         linkMillisMean,
         clockDriftPpmMax,
-        count);
+        count,
+        secure);
+  }
+
+  /** The same with certificates. */
+  public ClusterOptions secured() {
+    return new ClusterOptions(
+        brokers,
+        shards,
+        limits,
+        syncMicrosMax,
+        turnMicrosMax,
+        datagrams,
+        linkMillisMean,
+        clockDriftPpmMax,
+        spares,
+        true);
   }
 
   /** Machines in all. */
@@ -116,6 +136,7 @@ public record ClusterOptions(
         + "ms drift<="
         + clockDriftPpmMax
         + "ppm"
-        + (spares == 0 ? "" : " spares=" + spares);
+        + (spares == 0 ? "" : " spares=" + spares)
+        + (secure ? " secure" : "");
   }
 }

@@ -12,7 +12,6 @@ import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
-import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.server.BrokerServices;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.broker.transport.grpc.GrpcServers;
@@ -36,11 +35,9 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -202,7 +199,7 @@ public final class SimBroker implements BrokerWatch {
     RunningBroker running =
         new RunningBroker(
             config(),
-            new RunningBroker.Base(new Identity(), store, meters, platform),
+            new RunningBroker.Base(new DiskIdentity(disk), store, meters, platform),
             this::agentFailed,
             this::beginAnew);
     running.metadata().addListener(new ImageWatcher());
@@ -232,6 +229,11 @@ public final class SimBroker implements BrokerWatch {
                     internal
                         ? marked(ports.forBrokers(service))
                         : ServerInterceptors.intercept(service, ports.interceptors(false)))
+            .map(
+                service ->
+                    world.options().secure()
+                        ? ServerInterceptors.intercept(service, new SimCertificates(internal))
+                        : service)
             .toList();
     SimServer server = new SimServer(world.network(), process, port, guarded);
     var unused = server.start();
@@ -275,7 +277,7 @@ public final class SimBroker implements BrokerWatch {
             TRANSACTION_MILLIS_MAX,
             0,
             0),
-        SecurityConfig.NONE,
+        world.options().secure() ? SimCertificates.CONFIG : SecurityConfig.NONE,
         List.of());
   }
 
@@ -556,54 +558,6 @@ public final class SimBroker implements BrokerWatch {
 
     @Override
     public void viewChanged(GroupView view) {}
-  }
-
-  private final class Identity implements BrokerIdentity {
-    @Override
-    public String incarnation() {
-      return disk.incarnation();
-    }
-
-    @Override
-    public String clusterId() {
-      return disk.clusterId();
-    }
-
-    @Override
-    public void setClusterId(String clusterId) {
-      disk.setClusterId(clusterId);
-    }
-
-    @Override
-    public SortedMap<Integer, String> formedWith() {
-      return disk.formedWith();
-    }
-
-    @Override
-    public void setFormedWith(SortedMap<Integer, String> incarnations) {
-      disk.setFormedWith(incarnations);
-    }
-
-    @Override
-    public long securedRevision() {
-      byte[] note = disk.note("secured");
-      return note == null ? 0 : ByteBuffer.wrap(note).getLong();
-    }
-
-    @Override
-    public void setSecuredRevision(long revision) {
-      disk.keepNote("secured", ByteBuffer.allocate(Long.BYTES).putLong(revision).array());
-    }
-
-    @Override
-    public byte @Nullable [] note(String name) {
-      return disk.note(name);
-    }
-
-    @Override
-    public void keepNote(String name, byte[] content) {
-      disk.keepNote(name, content);
-    }
   }
 
   /** How often it has started. */

@@ -29,6 +29,7 @@ public final class Guarantees {
     all.put("G11", new Named("availability", "a partition with a connected majority serves"));
     all.put("G12", new Named("bounds", "every queue has a limit, every input a clear answer"));
     all.put("G13", new Named("integrity", "corrupt data is detected and never served"));
+    all.put("G14", new Named("access", "a call needs a right; a revoked right allows nothing"));
     return Collections.unmodifiableMap(all);
   }
 

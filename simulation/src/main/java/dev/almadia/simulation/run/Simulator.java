@@ -62,14 +62,15 @@ public final class Simulator implements SeedRunner {
     private final @Nullable TransactionOptions transactions;
     private final boolean minorityStaysBroken;
     private final boolean members;
+    private final boolean isShort;
     private final String options;
 
     Run(RunSpec spec, @Nullable Consumer<String> traceReader) {
       this.spec = spec;
       SimRandom random = new SimRandom(spec.seed()).split(spec.scenario());
       Scenario scenario = Scenarios.named(spec.scenario()).variant(random.split("variant"));
-      transactions =
-          scenario.hasTransactions() ? TransactionOptions.draw(random.split("transactions")) : null;
+      transactions = scenario.transactions(random.split("transactions"));
+      isShort = scenario.isShort();
       ClusterOptions made = scenario.cluster(random);
       members = scenario.hints().members();
       minorityStaysBroken = scenario.ending().breaksMinority(random.split("ending"));
@@ -77,7 +78,7 @@ public final class Simulator implements SeedRunner {
       // Where brokers may be lost for good, each group has to be able to do without them.
       boolean mayLose = minorityStaysBroken || random.split("victims").chance(0.5);
       WorkloadOptions drawn =
-          transactions != null
+          isShort
               ? TransactionOptions.plainLoad(random.split("load"), scenario.faultMillis())
               : WorkloadOptions.draw(
                   random.split("load"), 0, scenario.faultMillis() + SETTLE_MILLIS + QUIET_MILLIS);
@@ -143,6 +144,9 @@ public final class Simulator implements SeedRunner {
       List<Integer> all = cluster.deployed();
       Convergence formed = Convergence.atRest(cluster, all);
       if (!converges(formed, "a cluster forms", FORM_MILLIS_MAX)) {
+        return;
+      }
+      if (cluster.world().options().secure() && !workload.startSecurity()) {
         return;
       }
       if (transactions != null) {
@@ -216,7 +220,7 @@ public final class Simulator implements SeedRunner {
     private void staysQuiet(List<Integer> healthy) {
       // Else leaders would move to where they are meant to be.
       boolean unused = cluster.runUntil(REST_MILLIS_MAX, cluster::pauseBalancing);
-      if (transactions != null) {
+      if (isShort) {
         // The quiet period would double the cost of this short run; the other scenarios check it.
         // The clients only go on if the faults have left them too little time.
         cluster.runUntil(

@@ -10,6 +10,9 @@ final class Traffic {
   /** The probe after healing commits one by itself. */
   static final int TRANSACTIONS_MIN = 5;
 
+  /** For runs that revoke rights. */
+  private static final long REVOCATIONS_MIN = 3;
+
   private Traffic() {}
 
   /** All of them. */
@@ -36,7 +39,10 @@ final class Traffic {
 
   static boolean isTooLittle(SortedMap<String, Long> operations, long operationsMin) {
     long all = all(operations);
-    return all < operationsMin || 2 * succeeded(operations) < all || lacksTransactions(operations);
+    return all < operationsMin
+        || 2 * succeeded(operations) < all
+        || lacksTransactions(operations)
+        || operations.getOrDefault("revocation ok", REVOCATIONS_MIN) < REVOCATIONS_MIN;
   }
 
   /** Whether a run had transactional clients, and they committed too little. */

@@ -10,8 +10,10 @@ import dev.almadia.simulation.fault.kinds.FaultKinds;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
+import dev.almadia.simulation.workload.TransactionOptions;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The faults, cluster and clients of a simulation. Immutable. Add new ones to {@link Scenarios}.
@@ -170,19 +172,41 @@ public record Scenario(
         millis);
   }
 
-  /** Whether transactional clients run. */
+  /** Whether transactional clients run with every seed. */
   public boolean hasTransactions() {
     return name.equals(TransactionScenario.NAME);
   }
 
-  /** The variant that a seed runs. Only the scenario with transactions has several. */
+  /** The transactional clients of a seed; null if it has none. */
+  public @Nullable TransactionOptions transactions(SimRandom random) {
+    return hasTransactions() || (isSecure() && random.chance(SecureScenario.WITH_TRANSACTIONS))
+        ? TransactionOptions.draw(random)
+        : null;
+  }
+
+  /** Whether runs are short: they have a light plain load, and no quiet period. */
+  public boolean isShort() {
+    return hasTransactions() || isSecure();
+  }
+
+  /** Whether the cluster enforces security. */
+  private boolean isSecure() {
+    return name.equals(SecureScenario.NAME);
+  }
+
+  /**
+   * The variant that a seed runs. Only the scenarios with transactions or security have several.
+   */
   public Scenario variant(SimRandom random) {
+    if (isSecure()) {
+      return SecureScenario.draw(this, random);
+    }
     return hasTransactions() ? TransactionScenario.draw(this, random) : this;
   }
 
   /** Its cluster for a seed. */
   public ClusterOptions cluster(SimRandom random) {
-    return hints.draw(random);
+    return isSecure() ? hints.draw(random).secured() : hints.draw(random);
   }
 
   /**

@@ -175,7 +175,11 @@ public final class Scenarios {
           Scenario.of(
               TransactionScenario.NAME,
               "transactions, a bank and an exactly-once pipeline under all kinds of fault",
-              FaultKinds.all()),
+              FaultKinds.forTransactions()),
+          Scenario.of(
+              SecureScenario.NAME,
+              "security is enforced; API keys and roles are granted and revoked under faults",
+              kinds("metadata-cut")),
           Scenario.of("tiny", "the mix with tiny limits everywhere", MIX)
               .with(new ClusterHints(List.of(), true, 0, false, false)));
 

@@ -134,6 +134,11 @@ record CallError(
     return reason.isEmpty();
   }
 
+  /** Whether the caller's credentials or rights were refused. */
+  boolean isDenial() {
+    return code == Status.Code.UNAUTHENTICATED || code == Status.Code.PERMISSION_DENIED;
+  }
+
   /** Whether it is this reason. */
   boolean is(String name) {
     return reason.equals(name);

@@ -4,6 +4,7 @@ package dev.almadia.simulation.workload;
 import dev.almadia.simulation.kernel.EventLoop;
 import dev.almadia.simulation.kernel.SimProcess;
 import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.v1.AccessServiceGrpc;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -17,6 +18,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.AbstractStub;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.util.SortedMap;
@@ -111,7 +113,11 @@ final class Caller {
       // gRPC pauses for up to two minutes; a good client has a back-off of its own.
       known.resetConnectBackoff();
     }
-    return ClientInterceptors.intercept(known, pieces);
+    Metadata credentials = world.credentials();
+    return credentials == null
+        ? ClientInterceptors.intercept(known, pieces)
+        : ClientInterceptors.intercept(
+            known, pieces, MetadataUtils.newAttachHeadersInterceptor(credentials));
   }
 
   /** In words, for reports. */
@@ -143,6 +149,24 @@ final class Caller {
       ready = ready.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
     invoke.accept(ready, new Answer<>(ask, sent, got, failed));
+  }
+
+  /** A unary call of a method, for callers that treat several methods alike. */
+  <Q, R> void call(
+      MethodDescriptor<Q, R> method,
+      Q request,
+      Ask ask,
+      Consumer<R> got,
+      Consumer<CallError> failed) {
+    // Any stub will do: it only carries the channel and the deadline.
+    this.<AccessServiceGrpc.AccessServiceStub, R>call(
+        ask,
+        AccessServiceGrpc::newStub,
+        (stub, out) ->
+            ClientCalls.asyncUnaryCall(
+                stub.getChannel().newCall(method, stub.getCallOptions()), request, out),
+        got,
+        failed);
   }
 
   /** Waits for the one answer of a unary call. */

@@ -3,8 +3,10 @@ package dev.almadia.simulation.workload;
 
 import dev.almadia.history.PartitionId;
 import dev.almadia.history.Recorder;
+import io.grpc.Metadata;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** State shared by the clients of one run. */
 final class ClientWorld {
@@ -14,6 +16,7 @@ final class ClientWorld {
   private final OperationCounts counts = new OperationCounts();
   private final ResponseChecks responseChecks;
   private final SortedMap<PartitionId, Long> acknowledgedEnds = new TreeMap<>();
+  private @Nullable Metadata credentials;
   private long sessions;
   private boolean stopping;
 
@@ -46,6 +49,16 @@ final class ClientWorld {
 
   ResponseChecks responseChecks() {
     return responseChecks;
+  }
+
+  /** The headers that authenticate these clients; null if they need none. */
+  @Nullable Metadata credentials() {
+    return credentials;
+  }
+
+  /** Sets the credentials of later calls. */
+  void logIn(Metadata headers) {
+    credentials = headers;
   }
 
   /** How many brokers may be given new replicas; at least 1. */

@@ -31,9 +31,15 @@ final class ResponseChecks {
   }
 
   private final Judge judge;
+  private boolean forbidsDenials;
 
   ResponseChecks(Judge judge) {
     this.judge = judge;
+  }
+
+  /** From now on the clients have all the rights that they need, so a denial is a violation. */
+  void forbidDenials() {
+    forbidsDenials = true;
   }
 
   /** Reports a violated guarantee. */
@@ -62,6 +68,8 @@ final class ResponseChecks {
       wrong("reasons are those of errors.proto", where + ": " + problem);
     } else if (expected != problem.code()) {
       wrong("a reason has its code", where + ": " + problem + ", should be " + expected);
+    } else if (forbidsDenials && problem.isDenial()) {
+      broken("G14", "a granted right is honoured", where + ": " + problem);
     } else if (problem.is("INTERNAL") && !isOfDisk(problem)) {
       wrong("no broker breaks", where + ": " + problem);
     } else if ((problem.is("INVALID_ARGUMENT") && !isOfPlaces(problem))

@@ -35,6 +35,7 @@ public final class Workload {
   private final List<GroupSpec> groups = new ArrayList<>();
   private @Nullable ClusterAdminClient orders;
   private @Nullable TransactionWorkload transactions;
+  private @Nullable AccessWorkload access;
 
   /** Clients of a simulated cluster that have not begun. */
   public Workload(SimCluster cluster, WorkloadOptions options) {
@@ -169,6 +170,17 @@ public final class Workload {
     clients.forEach(WorkloadClient::start);
   }
 
+  /**
+   * Gives the clients of a secure simulated cluster an API key, and starts to grant and revoke the
+   * rights of others.
+   *
+   * @return false after a violation
+   */
+  public boolean startSecurity() {
+    access = new AccessWorkload(Objects.requireNonNull(cluster), world);
+    return access.start();
+  }
+
   /** Adds transactional clients to a simulated cluster without faults, and starts them. */
   public void startTransactions(TransactionOptions wanted) {
     transactions =
@@ -273,6 +285,9 @@ public final class Workload {
     stop();
     if (!environment.runUntil(IDLE_MILLIS_MAX, this::isIdle)) {
       broken("G12", "every call ends", "after " + IDLE_MILLIS_MAX + " ms a client still waits");
+      return history();
+    }
+    if (access != null && !access.settle(healthy)) {
       return history();
     }
     if (transactions != null && !transactions.settle(healthy)) {

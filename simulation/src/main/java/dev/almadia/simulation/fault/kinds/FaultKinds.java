@@ -21,13 +21,18 @@ public final class FaultKinds {
           .toList();
 
   private static final List<FaultKind> ALL =
-      Stream.concat(GENERAL.stream(), TransactionFaults.all().stream()).toList();
+      Stream.concat(forTransactions().stream(), AccessFaults.all().stream()).toList();
 
   private FaultKinds() {}
 
-  /** All but those that need transactional clients. */
+  /** All but those that aim at transactions or at access. */
   public static List<FaultKind> general() {
     return GENERAL;
+  }
+
+  /** The general kinds and those that aim at transactions. */
+  public static List<FaultKind> forTransactions() {
+    return Stream.concat(GENERAL.stream(), TransactionFaults.all().stream()).toList();
   }
 
   /** All, in the order in which people should read them. */
