@@ -43,7 +43,7 @@ def produce(cluster: Cluster, *flags: str) -> Run:
 
 
 def median(runs: list[Run]) -> Run:
-    return Run(*map(statistics.median, zip(*runs)))
+    return Run(*(statistics.median(values) for values in zip(*runs)))
 
 
 def compare(without: Callable[[], Run], with_feature: Callable[[], Run], pairs: int) -> Comparison:
