@@ -11,6 +11,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.KafkaErrors;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Permission;
@@ -29,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -88,25 +90,28 @@ final class ConfigHandlers {
   /** A repeated resource is described once, so the response is bounded by the number of topics. */
   CompletableFuture<DescribeConfigsResponseData> describe(
       RequestContext context, DescribeConfigsRequestData request) {
-    return AdminRequests.eachPart(
-            context,
-            AdminRequests.distinct(
-                request.resources(),
-                asked -> new Resource(asked.resourceType(), asked.resourceName())),
-            asked -> {
-              List<String> keys = asked.configurationKeys();
-              return CompletableFuture.completedFuture(
-                  resultOf(asked, ApiError.NONE)
-                      .setConfigs(
-                          rowsOf(context, asked).stream()
-                              .filter(
-                                  row ->
-                                      keys == null || keys.isEmpty() || keys.contains(row.name()))
-                              .map(row -> entryOf(row, asked, request))
-                              .toList()));
-            },
-            ConfigHandlers::resultOf)
-        .thenApply(results -> new DescribeConfigsResponseData().setResults(results));
+    var response = new DescribeConfigsResponseData();
+    for (DescribeConfigsResource asked :
+        AdminRequests.distinct(
+            request.resources(), one -> new Resource(one.resourceType(), one.resourceName()))) {
+      response.results().add(describeOne(context, asked, request));
+    }
+    return CompletableFuture.completedFuture(response);
+  }
+
+  private DescribeConfigsResult describeOne(
+      RequestContext context, DescribeConfigsResource asked, DescribeConfigsRequestData request) {
+    List<String> keys = asked.configurationKeys();
+    try {
+      return resultOf(asked, ApiError.NONE)
+          .setConfigs(
+              rowsOf(context, asked).stream()
+                  .filter(row -> keys == null || keys.isEmpty() || keys.contains(row.name()))
+                  .map(row -> entryOf(row, asked, request))
+                  .toList());
+    } catch (ApiException e) {
+      return resultOf(asked, KafkaErrors.of(e));
+    }
   }
 
   private List<ConfigRow> rowsOf(RequestContext context, DescribeConfigsResource asked) {

@@ -167,17 +167,6 @@ public final class ClusterView {
     return isProxy() ? UNKNOWN : KafkaBatches.leaderEpoch(topic.topicId(), term);
   }
 
-  /**
-   * Compares the epoch in a request with the leader's term; NONE if they agree or none was sent.
-   */
-  public Errors checkEpoch(TopicImage topic, long term, int sentEpoch) {
-    int epoch = epoch(topic, term);
-    if (sentEpoch == UNKNOWN || sentEpoch == epoch || isProxy()) {
-      return Errors.NONE;
-    }
-    return sentEpoch < epoch ? Errors.FENCED_LEADER_EPOCH : Errors.UNKNOWN_LEADER_EPOCH;
-  }
-
   /** The UUID of a topic id. */
   public static Uuid uuidOf(long topicId) {
     return new Uuid(UUID_PREFIX, topicId);

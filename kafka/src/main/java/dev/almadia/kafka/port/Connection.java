@@ -303,8 +303,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
     } catch (RuntimeException e) {
       response = CompletableFuture.failedFuture(e);
     }
-    var unused =
-        response.whenComplete((body, thrown) -> execute(() -> answer(exchange, body, thrown)));
+    if (response.isDone() && !response.isCompletedExceptionally()) {
+      // Encoded at once, so that the objects of large responses do not pile up uncounted.
+      answer(exchange, response.join(), null);
+      advanceLater();
+    } else {
+      var unused =
+          response.whenComplete((body, thrown) -> execute(() -> answer(exchange, body, thrown)));
+    }
   }
 
   private void admit(ApiKeys api, boolean isHandshake) {
