@@ -24,6 +24,12 @@ console:
   # More host names that reach the HTTP port, such as that of an Ingress.
   hosts: []
 
+# Port 9092 for clients that speak Kafka's protocol. They connect to each broker by its name in Kubernetes.
+kafka:
+  enabled: false
+  # HOST:PORT of externalService or of a port-forward. All Kafka clients then use this address alone, and brokers forward.
+  proxyAddress: ""
+
 # TLS on all ports. A new cluster then enforces security; an existing one stays open until `almadia security enforce`.
 tls:
   enabled: false
@@ -113,7 +119,7 @@ externalService:
 # Opens the internal port to the brokers only.
 networkPolicy:
   enabled: false
-  # NetworkPolicy peers that may use the gRPC port and the HTTP port. An empty list admits everyone.
+  # NetworkPolicy peers that may use the gRPC and Kafka ports, and the HTTP port. An empty list admits everyone.
   grpcFrom: []
   httpFrom: []
 

@@ -56,6 +56,11 @@ internal-advertise: $(POD_NAME).{{ include "almadia.brokerDomain" . }}:9401
 initial-brokers: {{ include "almadia.initialBrokers" . }}
 http-api: {{ .Values.console.access | quote }}
 http-hosts: {{ concat $hosts .Values.console.hosts | join "," | quote }}
+{{- if (.Values.kafka).enabled }}
+kafka-listen: "{{ .Values.listenAddress }}:9092"
+kafka-advertise: {{ default (printf "$(POD_NAME).%s:9092" (include "almadia.brokerDomain" .)) .Values.kafka.proxyAddress | quote }}
+kafka-route: {{ empty .Values.kafka.proxyAddress | ternary "leaders" "proxy" }}
+{{- end }}
 {{- if (.Values.tls).enabled }}
 certs: /etc/almadia/broker
 {{- end }}

@@ -25,4 +25,8 @@ spec:
       from: {{- toYaml .Values.networkPolicy.grpcFrom | nindent 8 }}
     - ports: [{port: 9402}]
       from: {{- toYaml .Values.networkPolicy.httpFrom | nindent 8 }}
+    {{- if (.Values.kafka).enabled }}
+    - ports: [{port: 9092}]
+      from: {{- toYaml .Values.networkPolicy.grpcFrom | nindent 8 }}
+    {{- end }}
 {{- end }}

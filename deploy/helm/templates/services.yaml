@@ -11,6 +11,9 @@ spec:
   ports:
     - {name: grpc, port: 9400, targetPort: grpc}
     - {name: http, port: 9402, targetPort: http}
+    {{- if (.Values.kafka).enabled }}
+    - {name: kafka, port: 9092, targetPort: kafka}
+    {{- end }}
 ---
 apiVersion: v1
 kind: Service
@@ -29,6 +32,9 @@ spec:
     - {name: grpc, port: 9400, targetPort: grpc}
     - {name: internal, port: 9401, targetPort: internal}
     - {name: http, port: 9402, targetPort: http}
+    {{- if (.Values.kafka).enabled }}
+    - {name: kafka, port: 9092, targetPort: kafka}
+    {{- end }}
 {{- if .Values.externalService.enabled }}
 ---
 apiVersion: v1
@@ -47,4 +53,7 @@ spec:
   selector: {{- include "almadia.brokerSelector" . | nindent 4 }}
   ports:
     - {name: grpc, port: 9400, targetPort: grpc}
+    {{- if and (.Values.kafka).enabled (.Values.kafka).proxyAddress }}
+    - {name: kafka, port: 9092, targetPort: kafka}
+    {{- end }}
 {{- end }}

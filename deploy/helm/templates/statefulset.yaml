@@ -1,8 +1,8 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- $own := include "almadia.ownSettings" . | fromYaml }}
 {{- range keys .Values.settings }}
-{{- if or (hasKey $own .) (has . (list "join" "certs")) }}
-{{- fail (printf "settings.%s is managed by the chart; see console, listenAddress, replicas and tls in values.yaml" .) }}
+{{- if or (hasKey $own .) (has . (list "join" "certs" "kafka-listen")) }}
+{{- fail (printf "settings.%s is managed by the chart; see console, kafka, listenAddress, replicas and tls in values.yaml" .) }}
 {{- end }}
 {{- end }}
 apiVersion: apps/v1
@@ -95,6 +95,9 @@ spec:
             - {name: grpc, containerPort: 9400}
             - {name: internal, containerPort: 9401}
             - {name: http, containerPort: 9402}
+            {{- if (.Values.kafka).enabled }}
+            - {name: kafka, containerPort: 9092}
+            {{- end }}
           # The port opens after the store has recovered, which may take minutes after a crash.
           startupProbe:
             httpGet: {path: /health/live, port: http}

@@ -31,6 +31,12 @@ import org.apache.kafka.common.protocol.Errors;
 public final class TestPort implements PortHost {
   public final Queue<Refusal.Reason> refusals = new ConcurrentLinkedQueue<>();
 
+  /** Set to refuse every resource. */
+  public volatile boolean isRevoked;
+
+  /** What the quotas say about every request. */
+  public volatile Charge charge = Charge.FREE;
+
   public static KafkaPort start(List<Api> apis) throws IOException {
     return new TestPort().start(apis, PortLimits.of(64 << 20));
   }
@@ -69,7 +75,7 @@ public final class TestPort implements PortHost {
     refusals.add(reason);
   }
 
-  private static final class OpenSession implements Session {
+  private final class OpenSession implements Session {
     private final Context.CancellableContext context = Context.ROOT.withCancellation();
 
     @Override
@@ -104,7 +110,7 @@ public final class TestPort implements PortHost {
 
     @Override
     public boolean shows(Permission permission, String resource) {
-      return !resource.startsWith("denied");
+      return !isRevoked && !resource.startsWith("denied");
     }
 
     @Override
@@ -117,7 +123,7 @@ public final class TestPort implements PortHost {
 
     @Override
     public Charge beginCharge(ApiKeys api) {
-      return Charge.FREE;
+      return charge;
     }
 
     @Override

@@ -69,7 +69,7 @@ class ConfigLoaderTest {
   @Test
   void aKeyOfANewerVersionIsToldAndPassedOver() throws Exception {
     Path file = folder.resolve("almadia.yaml");
-    Files.writeString(file, "zone: a\nkafka-listen: 127.0.0.1:9092\nsecurity:\n  users: x\n");
+    Files.writeString(file, "zone: a\nmqtt-listen: 127.0.0.1:9092\nsecurity:\n  users: x\n");
     List<String> warnings = new ArrayList<>();
 
     BrokerConfig config = ConfigLoader.load(file, LEAST, warnings::add);
@@ -77,10 +77,10 @@ class ConfigLoaderTest {
     assertThat(config.zone()).isEqualTo("a");
     assertThat(warnings)
         .containsExactly(
-            "key kafka-listen in " + file + " is ignored: this version does not know it",
+            "key mqtt-listen in " + file + " is ignored: this version does not know it",
             "key security.users in " + file + " is ignored: this version does not know it");
-    assertThatThrownBy(() -> ConfigLoader.load(null, with("kafka-listen", "x"), Map.of()))
-        .hasMessageStartingWith("unknown key kafka-listen in command line");
+    assertThatThrownBy(() -> ConfigLoader.load(null, with("mqtt-listen", "x"), Map.of()))
+        .hasMessageStartingWith("unknown key mqtt-listen in command line");
   }
 
   /** Without this rule an older version would take a newer setting for a typo, and not start. */
@@ -385,5 +385,17 @@ class ConfigLoaderTest {
               assertThatThrownBy(() -> ConfigLoader.load(null, settings, Map.of()))
                   .hasMessageContaining(message);
             });
+  }
+
+  @Test
+  void theKafkaPortIsOffByDefaultAndNeedsAnAddressThatClientsCanReach() throws Exception {
+    assertThat(ConfigLoader.load(null, LEAST, Map.of()).kafka()).isEqualTo(KafkaConfig.OFF);
+    assertThat(ConfigLoader.load(null, with("kafka-listen", "a:0"), Map.of()).kafka().advertised(7))
+        .isEqualTo(new Endpoint("a", 7));
+    assertThatThrownBy(
+            () -> ConfigLoader.load(null, with("kafka-listen", "0.0.0.0:9092"), Map.of()))
+        .hasMessageContaining("set kafka-advertise");
+    assertThatThrownBy(() -> ConfigLoader.load(null, with("kafka-route", "any"), Map.of()))
+        .hasMessageContaining("neither leaders nor proxy");
   }
 }

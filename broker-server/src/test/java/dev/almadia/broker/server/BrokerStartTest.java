@@ -366,4 +366,13 @@ class BrokerStartTest {
     ask.onCompleted();
     return found;
   }
+
+  @Test
+  void aKafkaPortNeedsItsModule() throws Exception {
+    try (TestCluster cluster = new TestCluster(folder, 1).with("kafka-listen", "127.0.0.1:0")) {
+      assertThatThrownBy(() -> cluster.start(1))
+          .isInstanceOf(StartupException.class)
+          .hasMessageContainingAll("setting kafka-listen", "lacks almadia-kafka");
+    }
+  }
 }

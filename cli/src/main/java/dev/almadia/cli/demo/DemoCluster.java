@@ -36,12 +36,14 @@ public final class DemoCluster {
   private static final int PORT_END = 20_000;
   private static final int PORT_STEP = 10;
   private static final int PORTS_EACH = 3;
+  private static final int KAFKA_PORT_FIRST = 9092;
 
   /** First ports of clusters in this process: one that begins has not opened its own yet. */
   private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
 
   private final Path directory;
   private boolean isSecure;
+  private boolean hasKafkaPorts;
   private final Map<Integer, List<Integer>> ports = new TreeMap<>();
   private final Map<Integer, Broker> brokers = new ConcurrentHashMap<>();
   private final AtomicReference<Throwable> fatal = new AtomicReference<>();
@@ -65,6 +67,25 @@ public final class DemoCluster {
     }
     Path unused = authority.issueClient("admin", CertificateAuthority.VALID_DEFAULT);
     isSecure = true;
+  }
+
+  /** Gives the brokers Kafka's usual ports if all three are free. Call it before they start. */
+  void useKafkaPortsIfFree() {
+    try {
+      for (int i = 0; i < BROKERS; i++) {
+        bind(KAFKA_PORT_FIRST + i).close();
+      }
+      hasKafkaPorts = GIVEN.add(KAFKA_PORT_FIRST);
+    } catch (IOException taken) {
+      hasKafkaPorts = false;
+    }
+  }
+
+  /** The address of a broker's Kafka port; empty if it has none. */
+  Optional<String> kafkaEndpoint(int id) {
+    return hasKafkaPorts
+        ? Optional.of("127.0.0.1:" + (KAFKA_PORT_FIRST + id - 1))
+        : Optional.empty();
   }
 
   boolean isSecure() {
@@ -140,6 +161,7 @@ public final class DemoCluster {
     settings.put("listen", address(id, 0));
     settings.put("internal-listen", address(id, 1));
     settings.put("http-listen", address(id, 2));
+    settings.put("kafka-listen", kafkaEndpoint(id).orElse("off"));
     List<String> initial = new ArrayList<>();
     ports.keySet().forEach(other -> initial.add(other + "=" + address(other, 1)));
     settings.put("initial-brokers", String.join(",", initial));

@@ -89,6 +89,9 @@ public final class DemoCommand implements Callable<Integer> {
     Path data = wanted == null ? Files.createTempDirectory("almadia-demo-") : prepare(wanted);
     logTo(data);
     DemoCluster cluster = new DemoCluster(data);
+    if (!once) {
+      cluster.useKafkaPortsIfFree();
+    }
     // Ctrl-C must not leave half a directory or a port behind.
     Thread cleaner =
         new Thread(

@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -205,6 +206,8 @@ final class DemoRun {
       say("  " + example);
     }
     say("");
+    inviteKafkaClients();
+    say("");
     say(
         "Topic '"
             + DemoTraffic.TOPIC
@@ -223,6 +226,17 @@ final class DemoRun {
   private static String shellWord(Path file) {
     String name = file.toString();
     return name.matches("[\\w./-]+") ? name : "'" + name.replace("'", "'\\''") + "'";
+  }
+
+  private void inviteKafkaClients() {
+    Optional<String> address = cluster.kafkaEndpoint(1);
+    if (address.isEmpty()) {
+      say("The Kafka ports are off, because one of 9092 to 9094 is in use.");
+    } else if (cluster.isSecure()) {
+      say("Kafka's clients connect to " + address.get() + " with the same certificates.");
+    } else {
+      say("Kafka's clients work too: kcat -b " + address.get() + " -C -t orders -c 5");
+    }
   }
 
   private void createTopic(Admin admin) throws InterruptedException {

@@ -23,6 +23,8 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicCollection;
@@ -36,6 +38,7 @@ import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -273,7 +276,7 @@ class AdminClientTest {
   @Order(Integer.MAX_VALUE)
   void aStoppedBrokerLeavesTheMetadataAndAProxyPosesAsTheCluster() throws Exception {
     create(new NewTopic("moved", Map.of(0, List.of(3, 1, 2)))).get();
-    cluster.brokers().stop(3);
+    stopUnderWrites(3, "moved");
     await()
         .untilAsserted(
             () -> {
@@ -294,5 +297,21 @@ class AdminClientTest {
         .matches(node -> node.nodeId() == 0 && node.port() == cluster.port(3));
     assertThat(proxied.topics().find("moved").partitions())
         .allMatch(partition -> partition.leaderId() == 0 && partition.leaderEpoch() == -1);
+  }
+
+  /** Without idempotence, a write that the stop cut off would be stored twice. */
+  private static void stopUnderWrites(int broker, String topic) throws Exception {
+    Map<String, Object> config = cluster.clientConfig();
+    config.putAll(Map.of("enable.idempotence", false, "linger.ms", 0));
+    try (var producer =
+        new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+      var record = new ProducerRecord<String, String>(topic, "x");
+      long offset = producer.send(record).get().offset();
+      Thread stop = new Thread(() -> cluster.brokers().stop(broker));
+      stop.start();
+      while (stop.isAlive()) {
+        assertThat(producer.send(record).get().offset()).isEqualTo(++offset);
+      }
+    }
   }
 }

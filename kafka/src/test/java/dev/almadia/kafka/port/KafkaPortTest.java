@@ -14,6 +14,7 @@ import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.SharedRecords;
 import dev.almadia.kafka.port.Refusal.Reason;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.Permission;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -420,5 +421,48 @@ class KafkaPortTest {
     client.call(new SaslHandshakeRequestData().setMechanism("PLAIN"));
     client.send(new HeartbeatRequestData(), 0);
     assertThat(client.isClosedByBroker()).isTrue();
+  }
+
+  @Test
+  void sendsNoRecordsIfAccessEndedDuringTheRequest() throws IOException {
+    Api fetch =
+        Api.of(
+            FetchRequestData.class,
+            (context, request) -> {
+              host.isRevoked = context.allows(Permission.PERMISSION_TOPIC_READ, "t");
+              return CompletableFuture.completedFuture(new FetchResponseData());
+            },
+            Permission.PERMISSION_TOPIC_READ);
+    port = host.start(List.of(fetch), PortLimits.of(MIB));
+    RawClient client = connect();
+    client.send(new FetchRequestData(), 12);
+    assertThat(client.isClosedByBroker()).isTrue();
+    assertThat(host.refusals).containsExactly(Reason.UNAUTHENTICATED);
+  }
+
+  @Test
+  void aWriteBeyondTheQuotaIsAnsweredAndTheNextOneWaits() throws Exception {
+    AtomicInteger debtMs = new AtomicInteger();
+    host.charge =
+        new Charge() {
+          @Override
+          public long waitMs() {
+            return debtMs.get();
+          }
+
+          @Override
+          public void onRequest(int bytes) {
+            debtMs.set(7000);
+          }
+        };
+    start();
+    RawClient client = connect();
+    RequestHeader first = client.send(produce(1, 1), 9);
+    client.send(produce(1, 1), 9);
+    nextWrite().complete(new ProduceResponseData());
+    assertThat(client.<ProduceResponseData>receive(first).throttleTimeMs()).isEqualTo(7000);
+    assertThat(writes).isEmpty();
+    debtMs.set(0);
+    nextWrite().complete(new ProduceResponseData());
   }
 }
