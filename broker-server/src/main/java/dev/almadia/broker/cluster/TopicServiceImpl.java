@@ -116,6 +116,9 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   @Override
   public void updateTopic(UpdateTopicRequest request, StreamObserver<UpdateTopicResponse> out) {
     refuseUnknownSettings(request.getTopic());
+    if (TopicCommands.changesPartitions(request)) {
+      Features.check(Feature.TOPIC_GROWTH, image()).require();
+    }
     CompletableFuture<UpdateTopicResponse> answer =
         changes.start(
             new MetadataChange<>(
@@ -125,7 +128,12 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
                 request.getValidateOnly(),
                 request.getEtag().isEmpty(),
                 (image, command, index) ->
-                    UpdateTopicResponse.newBuilder().setTopic(updated(image, command)).build(),
+                    UpdateTopicResponse.newBuilder()
+                        .setTopic(
+                            command.hasAddPartitions()
+                                ? grown(image, request.getTopic())
+                                : updated(image, command))
+                        .build(),
                 (image, changed) -> shows(image, changed.getTopic())));
     boolean isAsked = request.getValidateOnly() && TopicCommands.changesRetention(request);
     // Once, by the broker that took the call from the client.
@@ -284,14 +292,17 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
       int brokers = Math.max(1, image.brokers().size());
       complete.getTopicBuilder().setReplicationFactor(Math.min(factor, brokers));
     }
-    return TopicCommands.create(
-        image,
-        complete.build(),
-        new TopicCommands.CreateLimits(server.maxPartitions(), context::isReachable),
-        now());
+    return TopicCommands.create(image, complete.build(), limits(), now());
+  }
+
+  private TopicCommands.CreateLimits limits() {
+    return new TopicCommands.CreateLimits(server.maxPartitions(), context::isReachable);
   }
 
   private Decision<MetadataCommand> update(MetadataImage image, UpdateTopicRequest request) {
+    if (TopicCommands.changesPartitions(request)) {
+      return TopicCommands.grow(image, request, limits(), now());
+    }
     return checkBatchLimit(request.getTopic().getConfig())
         .then(ok -> TopicCommands.update(image, request, now()));
   }
@@ -334,6 +345,14 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   private static Topic topicOr(MetadataImage image, String name, Topic planned) {
     TopicImage topic = image.topic(name);
     return topic == null ? planned : Topics.toProto(topic);
+  }
+
+  private static Topic grown(MetadataImage image, Topic wanted) {
+    Topic now =
+        topicOr(image, wanted.getTopic(), Topic.newBuilder().setTopic(wanted.getTopic()).build());
+    return now.toBuilder()
+        .setPartitions(Math.max(now.getPartitions(), wanted.getPartitions()))
+        .build();
   }
 
   private static Topic updated(MetadataImage image, MetadataCommand command) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
@@ -28,6 +29,12 @@ public record Leaders(BrokerContext broker, Router router, Forwarder forwarder, 
    */
   public Route route(TopicImage topic, int partition, Hop hop) {
     TopicImage now = broker.image().topic(topic.name());
+    if (now != null && partition >= topic.partitions().size()) {
+      // The topic may have grown since, but the caller's image lacks the partition.
+      return new Route.Refused(
+          Errors.partitionNotFound(topic.name(), partition, topic.partitions().size()));
+    }
+
     return now != null && now.topicId() != topic.topicId()
         ? new Route.Refused(TopicNames.notFound(broker.image(), topic.name()))
         : router.route(topic.name(), partition, hop);

@@ -13,6 +13,8 @@ import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -53,6 +55,44 @@ public final class TopicLookup {
     CompletableFuture<TopicImage> found = new CompletableFuture<>();
     findLater(name, RetryBudget.of(broker, call.deadline(), WAIT_MS), found);
     return found;
+  }
+
+  /**
+   * Like {@link #find(String, CallContext)}, but also waits briefly for a partition that may just
+   * have been added. The topic that it returns may still lack the partition.
+   */
+  public CompletableFuture<TopicImage> find(String name, int partition, CallContext call) {
+    return find(name, call).thenCompose(topic -> withPartition(topic, partition, call));
+  }
+
+  /** The same for several partitions. */
+  public CompletableFuture<TopicImage> find(
+      String name, List<Integer> partitions, CallContext call) {
+    return find(name, partitions.isEmpty() ? 0 : Collections.max(partitions), call);
+  }
+
+  /** The topic after a brief wait for the partition, if it lacks it. */
+  public CompletableFuture<TopicImage> withPartition(
+      TopicImage topic, int partition, CallContext call) {
+    return partition < topic.partitions().size() || call.hop() == Hop.FORWARDED || leadsMetadata()
+        ? CompletableFuture.completedFuture(topic)
+        : awaitPartition(topic, partition, RetryBudget.of(broker, call.deadline(), WAIT_MS));
+  }
+
+  private CompletableFuture<TopicImage> awaitPartition(
+      TopicImage topic, int partition, RetryBudget budget) {
+    TopicImage now = broker.image().newest(topic);
+    if (partition < now.partitions().size()) {
+      return CompletableFuture.completedFuture(now);
+    }
+    long pauseMs = budget.nextPauseMs();
+    if (pauseMs >= 0) {
+      return Later.pause(broker, pauseMs)
+          .thenCompose(unused -> awaitPartition(now, partition, budget));
+    }
+    return broker.isCutOff()
+        ? Later.refused(Errors.noLeader(Router.METADATA, 0))
+        : CompletableFuture.completedFuture(now);
   }
 
   private void findLater(String name, RetryBudget budget, CompletableFuture<TopicImage> found) {

@@ -264,7 +264,9 @@ final class PartitionManager implements MetadataListener {
    */
   private void open(TopicImage topic, PartitionImage partition, int replicaId) {
     boolean isFirst = ReplicaId.life(replicaId) == 0 && partition.createdWith().contains(replicaId);
-    MemberTarget first = new MemberTarget(topic.topicId(), partition.createdWith(), List.of());
+    MemberTarget first =
+        new MemberTarget(
+            topic.createdRevision(partition.partition()), partition.createdWith(), List.of());
     running.put(partition.groupId(), replicaId);
     groups.open(
         new GroupSpec(

@@ -44,7 +44,8 @@ class OffsetChangesTest {
             7,
             7,
             0,
-            ""),
+            "",
+            List.of()),
         partition);
   }
 

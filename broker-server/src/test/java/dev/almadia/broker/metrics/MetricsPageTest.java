@@ -61,7 +61,8 @@ class MetricsPageTest {
             0,
             0,
             0,
-            ""));
+            "",
+            List.of()));
     return topics.get(name);
   }
 

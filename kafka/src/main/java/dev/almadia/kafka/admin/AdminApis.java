@@ -11,6 +11,7 @@ import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
 import java.util.List;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -42,6 +43,7 @@ public final class AdminApis {
             brokers::describeLogDirs,
             PERMISSION_CLUSTER_DESCRIBE),
         Api.of(CreateTopicsRequestData.class, topics::create, PERMISSION_TOPIC_MANAGE),
+        Api.of(CreatePartitionsRequestData.class, topics::grow, PERMISSION_TOPIC_MANAGE),
         Api.of(DeleteTopicsRequestData.class, topics::delete, PERMISSION_TOPIC_MANAGE),
         Api.of(
             DescribeConfigsRequestData.class,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.admin;
 
+import com.google.protobuf.FieldMask;
 import dev.almadia.broker.cluster.KafkaAdminGate;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -14,6 +15,8 @@ import dev.almadia.v1.Permission;
 import dev.almadia.v1.ReplicaAssignment;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
+import dev.almadia.v1.UpdateTopicRequest;
+import dev.almadia.v1.UpdateTopicResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,13 +26,19 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
+import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
@@ -43,7 +52,7 @@ import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicRe
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Answers CreateTopics and DeleteTopics through TopicService. */
+/** Answers CreateTopics, CreatePartitions and DeleteTopics through TopicService. */
 final class TopicHandlers {
   /** Asks for the default number of partitions or replicas. */
   private static final short DEFAULT = -1;
@@ -195,8 +204,13 @@ final class TopicHandlers {
         results.stream()
             .map(CreatableTopicResult::topicId)
             .collect(Collectors.toCollection(ArrayDeque::new));
+    return awaitLeaders(context, created, waitMs);
+  }
+
+  private CompletableFuture<?> awaitLeaders(
+      RequestContext context, Queue<Uuid> topics, long waitMs) {
     CompletableFuture<Boolean> led = new CompletableFuture<>();
-    pollLeaders(context, created, waitMs, led);
+    pollLeaders(context, topics, waitMs, led);
     return led.thenCompose(done -> gate.awaitPropagation());
   }
 
@@ -225,6 +239,66 @@ final class TopicHandlers {
                 partition ->
                     cluster.leader(topic, partition.partition()).error()
                         == Errors.LEADER_NOT_AVAILABLE);
+  }
+
+  CompletableFuture<CreatePartitionsResponseData> grow(
+      RequestContext context, CreatePartitionsRequestData request) {
+    Set<String> duplicates =
+        AdminRequests.duplicates(request.topics(), CreatePartitionsTopic::name);
+    Queue<Uuid> grown = new ConcurrentLinkedQueue<>();
+    return AdminRequests.eachPart(
+            context,
+            AdminRequests.distinct(request.topics(), CreatePartitionsTopic::name),
+            topic -> {
+              if (duplicates.contains(topic.name())) {
+                throw new InvalidRequestException("Duplicate topic name.");
+              }
+              return growOne(context, topic, request.validateOnly())
+                  .thenApply(
+                      updated -> {
+                        grown.add(ClusterView.uuidOf(updated.getTopic().getTopicId()));
+                        return new CreatePartitionsTopicResult().setName(topic.name());
+                      });
+            },
+            (topic, error) ->
+                new CreatePartitionsTopicResult()
+                    .setName(topic.name())
+                    .setErrorCode(error.error().code())
+                    .setErrorMessage(error.message()))
+        .thenCompose(
+            results ->
+                awaitLeaders(context, grown, Math.min(request.timeoutMs() / 2, LEADERS_WAIT_MS))
+                    .thenApply(usable -> new CreatePartitionsResponseData().setResults(results)));
+  }
+
+  private CompletableFuture<UpdateTopicResponse> growOne(
+      RequestContext context, CreatePartitionsTopic wanted, boolean validateOnly) {
+    AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_MANAGE, wanted.name());
+    TopicImage topic = cluster.topic(wanted.name());
+    if (topic == null) {
+      throw Errors.UNKNOWN_TOPIC_OR_PARTITION.exception();
+    }
+    int present = topic.partitions().size();
+    if (wanted.count() <= present) {
+      throw new InvalidPartitionsException("Topic already has " + present + " partition(s).");
+    }
+    UpdateTopicRequest.Builder request =
+        UpdateTopicRequest.newBuilder()
+            .setTopic(Topic.newBuilder().setTopic(wanted.name()).setPartitions(wanted.count()))
+            .setUpdateMask(FieldMask.newBuilder().addPaths("partitions"))
+            .setValidateOnly(validateOnly);
+    if (wanted.assignments() != null) {
+      if (wanted.assignments().size() != wanted.count() - present) {
+        throw new InvalidReplicaAssignmentException("Give one assignment for each new partition.");
+      }
+      if (!cluster.isProxy()) {
+        wanted
+            .assignments()
+            .forEach(
+                replicas -> request.addAssignmentsBuilder().addAllBrokerIds(replicas.brokerIds()));
+      }
+    }
+    return context.invoke(TopicServiceGrpc.getUpdateTopicMethod(), request.build());
   }
 
   CompletableFuture<DeleteTopicsResponseData> delete(

@@ -20,7 +20,9 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.CreatePartitionsOptions;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -313,5 +315,34 @@ class AdminClientTest {
         assertThat(producer.send(record).get().offset()).isEqualTo(++offset);
       }
     }
+  }
+
+  @Test
+  void addsPartitionsAndNeverRemovesAny() throws Exception {
+    create(topic("growing")).get();
+    admin
+        .createPartitions(
+            Map.of("growing", NewPartitions.increaseTo(9)),
+            new CreatePartitionsOptions().validateOnly(true))
+        .all()
+        .get();
+
+    grow("growing", NewPartitions.increaseTo(2)).get();
+    grow("growing", NewPartitions.increaseTo(3, List.of(List.of(3, 1, 2)))).get();
+
+    assertThat(describe("growing").partitions()).hasSize(3);
+    assertThat(describe("growing").partitions().get(2).replicas())
+        .extracting(Node::id)
+        .containsExactly(3, 1, 2);
+    assertFails(grow("growing", NewPartitions.increaseTo(3)), Errors.INVALID_PARTITIONS);
+    assertFails(grow("growing", NewPartitions.increaseTo(50_000)), Errors.POLICY_VIOLATION);
+    assertFails(
+        grow("growing", NewPartitions.increaseTo(4, List.of(List.of(1)))),
+        Errors.INVALID_REPLICA_ASSIGNMENT);
+    assertFails(grow(".groups", NewPartitions.increaseTo(17)), Errors.UNKNOWN_TOPIC_OR_PARTITION);
+  }
+
+  private static KafkaFuture<Void> grow(String name, NewPartitions wanted) {
+    return admin.createPartitions(Map.of(name, wanted)).all();
   }
 }

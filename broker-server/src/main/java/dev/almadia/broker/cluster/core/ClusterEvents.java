@@ -149,10 +149,18 @@ public final class ClusterEvents {
 
   private void changed(TopicImage known, TopicImage topic) {
     if (known.revision() != topic.revision()) {
-      add("TOPIC_CHANGED", "topics/" + topic.name(), "topic '" + topic.name() + "' was changed");
+      String how =
+          known.generation() == topic.generation()
+              ? "was changed"
+              : "grew from "
+                  + known.partitions().size()
+                  + " to "
+                  + topic.partitions().size()
+                  + " partitions";
+      add("TOPIC_CHANGED", "topics/" + topic.name(), "topic '" + topic.name() + "' " + how);
     }
-    for (PartitionImage partition : topic.partitions()) {
-      PartitionImage was = known.partitions().get(partition.partition());
+    for (PartitionImage was : known.partitions()) {
+      PartitionImage partition = topic.partitions().get(was.partition());
       String resource = new PartitionOfTopic(topic, partition).resource();
       if (was.targetRevision() != partition.targetRevision()) {
         add(

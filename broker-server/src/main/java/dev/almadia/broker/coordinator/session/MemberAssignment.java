@@ -136,10 +136,21 @@ final class MemberAssignment {
     }
   }
 
-  /** Nothing is committed. A topic that is younger than the group is read from its beginning. */
+  /**
+   * Nothing is committed. A partition that is younger than the group is read from its beginning.
+   */
   private void findStart(OwnedPartition partition) {
+    GroupSource source = partition.source();
+    TopicImage topic = broker.image().topic(source.getTopic());
+    if (topic == null
+        || topic.topicId() != source.getTopicId()
+        || source.getPartition() >= topic.partitions().size()) {
+      // The coordinator's metadata differs from this broker's.
+      findStartAgain(partition);
+      return;
+    }
     Position position =
-        partition.source().getTopicId() > joined.getGroupRevision()
+        topic.createdRevision(source.getPartition()) > joined.getGroupRevision()
             ? Position.newBuilder().setEarliest(Earliest.getDefaultInstance()).build()
             : context.options().getInitialPosition();
     finder.find(

@@ -137,7 +137,7 @@ final class ImageEdit {
     old.partitions().forEach(partition -> groups().remove(partition.groupId()));
   }
 
-  /** Adds a topic, or replaces it by one with the same groups. */
+  /** Adds a topic, or replaces it by one that has all its Raft groups. */
   void putTopic(TopicImage topic) {
     topics().put(topic.name(), topic);
     for (PartitionImage partition : topic.partitions()) {

@@ -122,6 +122,7 @@ public final class ImageHash {
     add(topic.revision()).add(topic.changeRevision()).add(topic.createTimeMs());
     add(topic.labels().size());
     new TreeMap<>(topic.labels()).forEach((key, value) -> add(key).add(value));
+    topic.growths().forEach(growth -> add(growth.partitionsBefore()).add(growth.revision()));
     add(topic.partitions().size());
     for (PartitionImage partition : topic.partitions()) {
       add(partition.partition()).add(partition.groupId()).add(partition.targetRevision());

@@ -139,4 +139,10 @@ public record MetadataImage(
         && groupId < nextGroupId
         && partitionOf(groupId) == null;
   }
+
+  /** This image's version of a topic; the given one if the topic was deleted. */
+  public TopicImage newest(TopicImage known) {
+    TopicImage now = topic(known.name());
+    return now != null && now.topicId() == known.topicId() ? now : known;
+  }
 }

@@ -35,6 +35,7 @@ public final class MetadataImages {
       case REMOVE_BROKER -> BrokerChanges.remove(edit, command.getRemoveBroker().getBrokerId());
       case CREATE_TOPIC -> TopicChanges.create(edit, command.getCreateTopic());
       case UPDATE_TOPIC -> TopicChanges.update(edit, command.getUpdateTopic());
+      case ADD_PARTITIONS -> TopicChanges.grow(edit, command.getAddPartitions());
       case DELETE_TOPIC -> TopicChanges.delete(edit, command.getDeleteTopic());
       case SET_TARGETS -> TargetChanges.set(edit, command.getSetTargets().getTargetsList());
       case SETTLE_GROUPS -> TargetChanges.settle(edit, command.getSettleGroups().getGroupsList());

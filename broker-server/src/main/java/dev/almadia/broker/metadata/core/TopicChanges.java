@@ -10,15 +10,16 @@ import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.frozen.FrozenTopics;
+import dev.almadia.internal.v1.AddPartitions;
 import dev.almadia.internal.v1.Assignment;
 import dev.almadia.internal.v1.CreateTopic;
 import dev.almadia.internal.v1.DeleteTopic;
 import dev.almadia.internal.v1.UpdateTopic;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Topic;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** Applies the metadata commands about topics. */
 final class TopicChanges {
@@ -35,18 +36,15 @@ final class TopicChanges {
       return checked;
     }
     Topic topic = create.getTopic();
-    List<PartitionImage> partitions = new ArrayList<>(create.getAssignmentsCount());
+
     // Coordinators have ids of their own: a broker that starts must know what a group on its disk
     // is before it has any metadata. Their topic is never deleted, so these are not used twice
     // either.
     boolean isInternal = FrozenTopics.isInternal(topic.getTopic());
     long groupId = isInternal ? MetadataImage.FIRST_COORDINATOR_GROUP : image.nextGroupId();
-    for (Assignment assignment : create.getAssignmentsList()) {
-      partitions.add(
-          PartitionImage.created(
-              partitions.size(), groupId++, assignment.getBrokerIdsList(), edit.index()));
-    }
-    edit.setNextGroupId(isInternal ? image.nextGroupId() : groupId);
+    List<PartitionImage> partitions =
+        created(create.getAssignmentsList(), 0, groupId, edit.index());
+    edit.setNextGroupId(isInternal ? image.nextGroupId() : groupId + partitions.size());
     edit.putTopic(
         new TopicImage(
             topic.getTopic(),
@@ -58,8 +56,43 @@ final class TopicChanges {
             edit.index(),
             edit.index(),
             edit.timeMs(),
-            create.getCreatedBy()));
+            create.getCreatedBy(),
+            List.of()));
     return Decision.ok();
+  }
+
+  private static List<PartitionImage> created(
+      List<Assignment> assignments, int firstNumber, long firstGroupId, long index) {
+    return IntStream.range(0, assignments.size())
+        .mapToObj(
+            i ->
+                PartitionImage.created(
+                    firstNumber + i,
+                    firstGroupId + i,
+                    assignments.get(i).getBrokerIdsList(),
+                    index))
+        .toList();
+  }
+
+  static Decision<Ok> grow(ImageEdit edit, AddPartitions command) {
+    MetadataImage image = edit.before();
+    TopicImage old = image.topic(command.getTopic());
+    List<Assignment> added = command.getAssignmentsList();
+    Decision<Ok> checked = check(image, command.getTopic(), command.getExpectedRevision());
+    if (old == null || checked.isRefused() || added.isEmpty()) {
+      return checked;
+    }
+    checked =
+        GrowthRules.check(image, old, added.size())
+            .then(ok -> checkNew(image, added, old.replicationFactor()));
+    if (!checked.isRefused()) {
+      edit.putTopic(
+          old.withAdded(
+              created(added, old.partitions().size(), image.nextGroupId(), edit.index()),
+              edit.index()));
+      edit.setNextGroupId(image.nextGroupId() + added.size());
+    }
+    return checked;
   }
 
   private static Decision<Ok> check(MetadataImage image, CreateTopic create) {
@@ -85,18 +118,25 @@ final class TopicChanges {
               String.valueOf(count),
               "must be at most " + COORDINATORS_MAX + " for this topic"));
     }
+    return checkNew(image, create.getAssignmentsList(), topic.getReplicationFactor())
+        .then(ok -> TopicQuotas.check(image, create.getCreatedBy(), 1, count));
+  }
+
+  private static Decision<Ok> checkNew(
+      MetadataImage image, List<Assignment> assignments, int replicationFactor) {
+    int count = assignments.size();
     int current = image.partitionsByGroup().size();
     if (count > FrozenLimits.PARTITIONS_OF_CLUSTER_MAX - current) {
       return Decision.refuse(
           TopicErrors.partitionLimit(count, current, FrozenLimits.PARTITIONS_OF_CLUSTER_MAX));
     }
-    for (Assignment assignment : create.getAssignmentsList()) {
-      Decision<Ok> checked = check(image, assignment, topic.getReplicationFactor());
+    for (Assignment assignment : assignments) {
+      Decision<Ok> checked = check(image, assignment, replicationFactor);
       if (checked.isRefused()) {
         return checked;
       }
     }
-    return TopicQuotas.check(image, create.getCreatedBy(), 1, count);
+    return Decision.ok();
   }
 
   private static Decision<Ok> check(
@@ -138,7 +178,8 @@ final class TopicChanges {
             edit.index(),
             edit.index(),
             old.createTimeMs(),
-            old.createdBy()));
+            old.createdBy(),
+            old.growths()));
     return Decision.ok();
   }
 

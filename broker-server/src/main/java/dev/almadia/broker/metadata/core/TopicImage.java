@@ -2,6 +2,7 @@
 package dev.almadia.broker.metadata.core;
 
 import dev.almadia.v1.TopicConfig;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -18,6 +19,7 @@ import java.util.Map;
  * @param changeRevision metadata index of its last change of any kind, moves of replicas included
  * @param createTimeMs when it was created, milliseconds since 1970
  * @param createdBy the principal whose quota it counts for; empty if none
+ * @param growths each time that partitions were added, oldest first
  */
 public record TopicImage(
     String name,
@@ -29,11 +31,64 @@ public record TopicImage(
     long revision,
     long changeRevision,
     long createTimeMs,
-    String createdBy) {
+    String createdBy,
+    List<Growth> growths) {
+  /**
+   * One addition of partitions.
+   *
+   * @param partitionsBefore the number of the first partition that it added
+   * @param revision its metadata index
+   */
+  public record Growth(int partitionsBefore, long revision) {}
+
   /** Copies the collections. */
   public TopicImage {
     labels = Map.copyOf(labels);
     partitions = List.copyOf(partitions);
+    growths = List.copyOf(growths);
+  }
+
+  /** How often the topic has grown. */
+  public int generation() {
+    return growths.size();
+  }
+
+  /** The number of partitions after so many growths, as far as this image knows. */
+  public int partitionsAt(int generation) {
+    return generation < growths.size()
+        ? growths.get(generation).partitionsBefore()
+        : partitions.size();
+  }
+
+  /** The metadata index at which one of the partitions was created. */
+  public long createdRevision(int partition) {
+    long created = topicId;
+    for (Growth growth : growths) {
+      if (partition >= growth.partitionsBefore()) {
+        created = growth.revision();
+      }
+    }
+    return created;
+  }
+
+  /** The same topic with more partitions, which shows in its etag. */
+  TopicImage withAdded(List<PartitionImage> added, long index) {
+    List<PartitionImage> all = new ArrayList<>(partitions);
+    all.addAll(added);
+    List<Growth> grown = new ArrayList<>(growths);
+    grown.add(new Growth(partitions.size(), index));
+    return new TopicImage(
+        name,
+        topicId,
+        replicationFactor,
+        config,
+        labels,
+        all,
+        index,
+        index,
+        createTimeMs,
+        createdBy,
+        grown);
   }
 
   /** The same topic with other replicas; its etag stays, as nobody who edits it needs to know. */
@@ -48,12 +103,23 @@ public record TopicImage(
         revision,
         index,
         createTimeMs,
-        createdBy);
+        createdBy,
+        growths);
   }
 
   /** The same topic with another number of replicas, which shows in its etag. */
   TopicImage withReplicationFactor(int changed, long index) {
     return new TopicImage(
-        name, topicId, changed, config, labels, partitions, index, index, createTimeMs, createdBy);
+        name,
+        topicId,
+        changed,
+        config,
+        labels,
+        partitions,
+        index,
+        index,
+        createTimeMs,
+        createdBy,
+        growths);
   }
 }

@@ -109,12 +109,15 @@ public final class PartitionReader {
     if (knownTopic == null) {
       return reads
           .topics()
-          .find(spec.getTopic(), call)
+          .find(spec.getTopic(), spec.getPartition(), call)
           .thenCompose(
               topic -> {
                 knownTopic = topic;
                 return read(limits);
               });
+    }
+    if (spec.getPartition() >= knownTopic.partitions().size()) {
+      knownTopic = broker.image().newest(knownTopic);
     }
     return new Read(knownTopic, limits)
         .start()

@@ -55,7 +55,9 @@ public final class ResolveOffsetsHandler {
     Decision<Ok> valid = Positions.check("position", request.getPosition());
     return valid.isRefused()
         ? Later.refused(valid.error())
-        : topics.find(request.getTopic(), call).thenCompose(topic -> resolve(topic, request, call));
+        : topics
+            .find(request.getTopic(), request.getPartitionsList(), call)
+            .thenCompose(topic -> resolve(topic, request, call));
   }
 
   private CompletableFuture<ResolveOffsetsResponse> resolve(

@@ -17,6 +17,9 @@ public enum Feature {
 
   /** The security mode, bindings, API keys, quotas and refused certificates. */
   SECURITY("security", 1),
+
+  /** Partitions can be added to a topic. */
+  TOPIC_GROWTH("topic-growth", 1),
   /** The Kafka port, its batches and groups, and replica assignments in CreateTopic. */
   KAFKA("kafka", 1);
 

@@ -8,10 +8,12 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
+import dev.almadia.broker.metadata.core.GrowthRules;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.TopicQuotas;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
+import dev.almadia.internal.v1.AddPartitions;
 import dev.almadia.internal.v1.Assignment;
 import dev.almadia.internal.v1.CreateTopic;
 import dev.almadia.internal.v1.DeleteTopic;
@@ -20,6 +22,7 @@ import dev.almadia.internal.v1.UpdateTopic;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.ReplicaAssignment;
 import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
@@ -128,11 +131,18 @@ public final class TopicCommands {
 
   private static Decision<MetadataCommand> place(
       MetadataImage image, Topic topic, IntPredicate isReachable, long nowMs) {
+    return assign(image, topic.getPartitions(), topic.getReplicationFactor(), isReachable)
+        .map(placed -> command(topic, placed.get(0).getBrokerIdsCount(), placed, nowMs));
+  }
+
+  /** Chooses the brokers of new partitions; factor 0 asks for the default. */
+  private static Decision<List<Assignment>> assign(
+      MetadataImage image, int partitions, int factor, IntPredicate isReachable) {
     Set<Integer> active = ReplicaPlacement.activeBrokers(image);
     NavigableSet<Integer> reachable = new TreeSet<>(active);
     reachable.removeIf(id -> !isReachable.test(id));
     int brokers = active.size();
-    int replicationFactor = topic.getReplicationFactor();
+    int replicationFactor = factor;
     if (replicationFactor == 0) {
       replicationFactor = Math.min(REPLICATION_FACTOR_DEFAULT, brokers);
     }
@@ -143,12 +153,7 @@ public final class TopicCommands {
       active.removeAll(reachable);
       return Decision.refuse(tooFewReachable(replicationFactor, reachable, active));
     }
-    return Decision.accept(
-        command(
-            topic,
-            replicationFactor,
-            ReplicaPlacement.place(image, topic.getPartitions(), replicationFactor, reachable),
-            nowMs));
+    return Decision.accept(ReplicaPlacement.place(image, partitions, replicationFactor, reachable));
   }
 
   private static Decision<MetadataCommand> placeAsAssigned(
@@ -213,6 +218,10 @@ public final class TopicCommands {
     if (image.topic(topic.getTopic()) != null) {
       return Decision.refuse(TopicErrors.exists(topic.getTopic()));
     }
+    return checkRoom(image, partitions, partitionsMax);
+  }
+
+  private static Decision<Ok> checkRoom(MetadataImage image, int partitions, int partitionsMax) {
     int current = image.partitionsByGroup().size();
     return partitions > partitionsMax - current
         ? Decision.refuse(TopicErrors.partitionLimit(partitions, current, partitionsMax))
@@ -269,7 +278,7 @@ public final class TopicCommands {
           Errors.invalid(
               "update_mask",
               String.join(",", paths),
-              "must name some of " + String.join(", ", PATHS)));
+              "must name some of " + String.join(", ", PATHS) + "; or partitions alone"));
     }
     TopicConfig config = merged(topic.config(), wanted.getConfig(), paths);
     Map<String, String> labels = paths.contains("labels") ? wanted.getLabelsMap() : topic.labels();
@@ -320,6 +329,67 @@ public final class TopicCommands {
       merged.setRetentionGroupMaxBytes(wanted.getRetentionGroupMaxBytes());
     }
     return merged.build();
+  }
+
+  /** Whether an update is one for {@link #grow}. */
+  public static boolean changesPartitions(UpdateTopicRequest request) {
+    return request.getUpdateMask().getPathsList().equals(List.of("partitions"));
+  }
+
+  /** Adds partitions to a topic. They are placed and limited like those of a new topic. */
+  public static Decision<MetadataCommand> grow(
+      MetadataImage image, UpdateTopicRequest request, CreateLimits limits, long nowMs) {
+    Decision<TopicImage> found =
+        findWithEtag(image, request.getTopic().getTopic(), request.getEtag());
+    return found
+        .then(topic -> assignAdded(image, topic, request, limits))
+        .map(
+            added ->
+                MetadataCommand.newBuilder()
+                    .setTimeMs(nowMs)
+                    .setAddPartitions(
+                        AddPartitions.newBuilder()
+                            .setTopic(found.value().name())
+                            .setExpectedRevision(found.value().revision())
+                            .addAllAssignments(added))
+                    .build());
+  }
+
+  private static Decision<List<Assignment>> assignAdded(
+      MetadataImage image, TopicImage topic, UpdateTopicRequest request, CreateLimits limits) {
+    int present = topic.partitions().size();
+    int wanted = request.getTopic().getPartitions();
+    if (wanted < present || wanted > TOPIC_PARTITIONS_MAX) {
+      return Decision.refuse(
+          Errors.invalid(
+              "topic.partitions",
+              String.valueOf(wanted),
+              "must be from "
+                  + present
+                  + " to "
+                  + TOPIC_PARTITIONS_MAX
+                  + "; a topic cannot shrink"));
+    }
+    int added = wanted - present;
+    if (added == 0) {
+      return Decision.accept(List.of());
+    }
+    List<ReplicaAssignment> chosen = request.getAssignmentsList();
+    if (!chosen.isEmpty() && chosen.size() != added) {
+      return Decision.refuse(
+          Errors.invalid(
+              "assignments",
+              String.valueOf(chosen.size()),
+              "there must be one for each new partition"));
+    }
+    int factor = topic.replicationFactor();
+    return GrowthRules.check(image, topic, added)
+        .then(ok -> checkRoom(image, added, limits.partitionsMax()))
+        .then(
+            ok ->
+                chosen.isEmpty()
+                    ? assign(image, added, factor, limits.isReachable())
+                    : ManualAssignments.check(image, chosen, factor, limits.isReachable()));
   }
 
   /** Whether an update names a limit of retention, so that records may go. */
