@@ -33,17 +33,20 @@ record TlsContexts(
 
   static TlsContexts of(CertificateFiles files, SslProvider provider) throws SSLException {
     return new TlsContexts(
-        GrpcSslContexts.configure(server(files, ClientAuth.OPTIONAL), provider).build(),
-        GrpcSslContexts.configure(server(files, ClientAuth.REQUIRE), provider).build(),
+        new BulkContext(
+            GrpcSslContexts.configure(server(files, ClientAuth.OPTIONAL), provider).build()),
+        new BulkContext(
+            GrpcSslContexts.configure(server(files, ClientAuth.REQUIRE), provider).build()),
         server(files, ClientAuth.OPTIONAL)
             .sslProvider(provider)
             .ciphers(Http2SecurityUtil.CIPHERS, SupportedCipherSuiteFilter.INSTANCE)
             .build(),
-        GrpcSslContexts.configure(SslContextBuilder.forClient(), provider)
-            .keyManager(files.key(), files.chain())
-            .trustManager(files.cas())
-            .endpointIdentificationAlgorithm("HTTPS")
-            .build());
+        new BulkContext(
+            GrpcSslContexts.configure(SslContextBuilder.forClient(), provider)
+                .keyManager(files.key(), files.chain())
+                .trustManager(files.cas())
+                .endpointIdentificationAlgorithm("HTTPS")
+                .build()));
   }
 
   private static SslContextBuilder server(CertificateFiles files, ClientAuth clientAuth) {
