@@ -9,6 +9,7 @@ import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
 import dev.almadia.broker.security.auth.TestJwts;
+import dev.almadia.kafka.data.TestTopic;
 import dev.almadia.v1.AccessRole;
 import dev.almadia.v1.AccessServiceGrpc;
 import dev.almadia.v1.Binding;
@@ -53,6 +54,8 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -415,5 +418,36 @@ class KafkaSecurityTest {
 
     @Override
     public void close() {}
+  }
+
+  @Test
+  void eachDataApiNeedsItsPermission() throws IOException {
+    TestTopic topic = TestTopic.create(cluster.brokers().channel(1), "data", 1, Map.of());
+    String token = newKey("data");
+    RawClient first = loggedIn(1, token);
+    Errors no = Errors.TOPIC_AUTHORIZATION_FAILED;
+    Errors ok = Errors.NONE;
+    assertThat(topic.tryEachApi(first)).containsOnly(no);
+    assertThat(new TestTopic("missing", topic.id()).tryEachApi(first)).containsOnly(no);
+    InitProducerIdResponseData init =
+        first.call(new InitProducerIdRequestData().setTransactionalId(null));
+    assertThat(init.errorCode()).isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+
+    RawClient second = loggedIn(2, token);
+    for (var role :
+        Map.of(
+                AccessRole.ACCESS_ROLE_READER,
+                List.of(no, ok, ok, ok, no),
+                AccessRole.ACCESS_ROLE_WRITER,
+                List.of(ok, no, ok, ok, no),
+                AccessRole.ACCESS_ROLE_OWNER,
+                List.of(ok, ok, ok, ok, ok))
+            .entrySet()) {
+      Binding binding = grant("key:data", role.getKey(), "data");
+      assertThat(List.of(topic.tryEachApi(first), topic.tryEachApi(second)))
+          .as("at the leader")
+          .contains(role.getValue());
+      access.revokeRole(RevokeRoleRequest.newBuilder().setBinding(binding).build());
+    }
   }
 }
