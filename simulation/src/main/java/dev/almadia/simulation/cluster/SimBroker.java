@@ -207,7 +207,7 @@ public final class SimBroker implements BrokerWatch {
     GrpcServers ports = new GrpcServers(meters, running::checkMethod, CALLS_MAX);
     List<SimServer> servers =
         List.of(
-            serve(ports, process, services.forClients(), Hosts.PUBLIC),
+            serve(ports, process, SimKafkaData.besides(services, process), Hosts.PUBLIC),
             serve(ports, process, services.forBrokers(), Hosts.INTERNAL));
     return new Life(process, platform, store, running, services, meters, servers);
   }

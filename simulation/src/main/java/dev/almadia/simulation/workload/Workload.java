@@ -85,6 +85,10 @@ public final class Workload {
     if (options.cutPauseMillis() > 0) {
       clients.add(new LogTrimmer(newCaller(), known, options.cutPauseMillis()));
     }
+    if (options.hasKafkaData()) {
+      clients.add(new KafkaProducerClient(newCaller(), known));
+      clients.add(new KafkaFetchClient(newCaller(), known, options.cutPauseMillis() > 0));
+    }
   }
 
   private void addGroups(List<String> topics) {

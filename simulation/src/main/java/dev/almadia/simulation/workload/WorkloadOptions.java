@@ -230,9 +230,15 @@ public record WorkloadOptions(
         + clients.fetchers()
         + clients.subscribers()
         + clients.resolvers()
+        + (hasKafkaData() ? 2 : 0)
         + resenders.numbered()
         + resenders.identified()
         + consumers.clients();
+  }
+
+  /** Whether a Kafka producer and a Kafka consumer take part. */
+  boolean hasKafkaData() {
+    return resenders.numbered() > 0 || consumers.groups() > 0;
   }
 
   long producePauseMillis() {

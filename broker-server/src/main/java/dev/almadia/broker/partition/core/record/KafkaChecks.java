@@ -47,7 +47,9 @@ public final class KafkaChecks {
           refused.records().stream().map(String::valueOf).collect(Collectors.joining(","));
       return Decision.refuse(
           BrokerError.of(
-              ErrorReason.ERROR_REASON_MALFORMED_RECORDS,
+              refused.fault() == KafkaBatchCheck.Fault.MESSAGE_TOO_LARGE
+                  ? ErrorReason.ERROR_REASON_BATCH_TOO_LARGE
+                  : ErrorReason.ERROR_REASON_MALFORMED_RECORDS,
               refused.problem(),
               FAULT,
               refused.fault(),
