@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three Almadia brokers with the same face as Kafka's in kafka.py."""
 
+import os
 import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 from measure import WARM, Failed, bench, figures  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from kafka_cluster import KafkaCluster  # noqa: E402
 
 
 class Almadia:
     def __init__(self, directory, prepared=False):
-        self.cluster = Cluster(directory)
+        self.cluster = KafkaCluster(directory)
+        # Without the JVM options of the acceptance parts.
+        self.cluster.environments = {b: {**os.environ, "ALMADIA_KAFKA_LISTEN": f"127.0.0.1:{port}"} for b, port in self.cluster.kafka.items()}
         self.directory = self.cluster.directory
         self.prepared = prepared
 

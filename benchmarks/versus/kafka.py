@@ -39,13 +39,14 @@ def fetch():
     return f"{classes}:{lib}/*"
 
 
-class Kafka:
-    def __init__(self, directory):
+class KafkaClients:
+    """Kafka's tools, against the brokers at the first three ports."""
+
+    def __init__(self, directory, ports):
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True)
         self.class_path = fetch()
-        self.ports = free_ports(6)
-        self.processes = []
+        self.ports = ports
 
     def version(self):
         return next((HERE / "target" / "lib").glob("kafka-clients-*.jar")).stem.rsplit("-", 1)[1]
@@ -55,31 +56,6 @@ class Kafka:
 
     def servers(self):
         return ",".join(f"127.0.0.1:{port}" for port in self.ports[:3])
-
-    def start(self):
-        voters = ",".join(f"{b}@127.0.0.1:{self.ports[2 + b]}" for b in (1, 2, 3))
-        for b in (1, 2, 3):
-            settings = self.directory / f"{b}.properties"
-            settings.write_text("\n".join([
-                "process.roles=broker,controller", f"node.id={b}", f"controller.quorum.voters={voters}",
-                f"listeners=PLAINTEXT://127.0.0.1:{self.ports[b - 1]},CONTROLLER://127.0.0.1:{self.ports[2 + b]}",
-                "controller.listener.names=CONTROLLER", "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
-                f"log.dirs={self.directory}/data-{b}", "offsets.topic.replication.factor=3", "min.insync.replicas=2",
-                "default.replication.factor=3", "auto.create.topics.enable=false",
-                # So that the disk is free again soon, and a consumer begins at once: neither changes what is measured.
-                "log.segment.delete.delay.ms=1000", "group.initial.rebalance.delay.ms=0", ""]))
-            self.run("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(settings))
-            log = open(self.directory / f"{b}.log", "ab")
-            self.processes.append(subprocess.Popen(self.java(BROKER, "kafka.Kafka", str(settings)), stdout=log, stderr=log))
-            log.close()
-        self.wait_ready()
-
-    def wait_ready(self):
-        end = time.monotonic() + 90
-        while subprocess.run(self.java(QUICK, "org.apache.kafka.tools.TopicCommand", "--bootstrap-server", self.servers(), "--list"),
-                             capture_output=True, check=False).returncode != 0:
-            if time.monotonic() > end:
-                raise Failed("Kafka does not start; see " + str(self.directory))
 
     def run(self, main, *args):
         done = subprocess.run(self.java(QUICK, main, *args), capture_output=True, text=True, check=False)
@@ -160,6 +136,37 @@ class Kafka:
         whole, millis = ended.rsplit(":", 1)
         end = time.mktime(time.strptime(whole, "%Y-%m-%d %H:%M:%S")) + int(millis) / 1000
         return {"rate": records / (end - produced["started"])}
+
+
+class Kafka(KafkaClients):
+    def __init__(self, directory):
+        super().__init__(directory, free_ports(6))
+        self.processes = []
+
+    def start(self):
+        voters = ",".join(f"{b}@127.0.0.1:{self.ports[2 + b]}" for b in (1, 2, 3))
+        for b in (1, 2, 3):
+            settings = self.directory / f"{b}.properties"
+            settings.write_text("\n".join([
+                "process.roles=broker,controller", f"node.id={b}", f"controller.quorum.voters={voters}",
+                f"listeners=PLAINTEXT://127.0.0.1:{self.ports[b - 1]},CONTROLLER://127.0.0.1:{self.ports[2 + b]}",
+                "controller.listener.names=CONTROLLER", "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
+                f"log.dirs={self.directory}/data-{b}", "offsets.topic.replication.factor=3", "min.insync.replicas=2",
+                "default.replication.factor=3", "auto.create.topics.enable=false",
+                # So that the disk is free again soon, and a consumer begins at once: neither changes what is measured.
+                "log.segment.delete.delay.ms=1000", "group.initial.rebalance.delay.ms=0", ""]))
+            self.run("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(settings))
+            log = open(self.directory / f"{b}.log", "ab")
+            self.processes.append(subprocess.Popen(self.java(BROKER, "kafka.Kafka", str(settings)), stdout=log, stderr=log))
+            log.close()
+        self.wait_ready()
+
+    def wait_ready(self):
+        end = time.monotonic() + 90
+        while subprocess.run(self.java(QUICK, "org.apache.kafka.tools.TopicCommand", "--bootstrap-server", self.servers(), "--list"),
+                             capture_output=True, check=False).returncode != 0:
+            if time.monotonic() > end:
+                raise Failed("Kafka does not start; see " + str(self.directory))
 
     def pids(self):
         return [process.pid for process in self.processes]

@@ -25,30 +25,32 @@ import measure  # noqa: E402
 from almadia import Almadia  # noqa: E402
 from chart import bars  # noqa: E402
 from kafka import Kafka  # noqa: E402
+from kafka_port import KafkaPort  # noqa: E402
 from measure import KIB, MIB, WARM, median, table  # noqa: E402
 
 BIG, SMALL = 128 * KIB, 16 * KIB
-BOTH = ("almadia", "kafka")
-ALL = (*BOTH, "kafka-synced")
+PORT = "almadia-kafka-port"
+MAIN = ("almadia", PORT, "kafka")
+ALL = (*MAIN, "kafka-synced")
 
 # guess: records/s of a small machine, set right by what the warm-up reaches. Only how long the first runs take depends on it.
 # rate: records/s that are sent, one by one, or as many at once as burst says. records: of old data, so much that the start of a client
 # does not count.
 # linger: milliseconds that a batch waits for more records; without it 5, the default of both clients.
 LOADS = {
-    "1KiB-1p-128KiB": {"kind": "produce", "who": BOTH, "record": KIB, "partitions": 1, "batch": BIG, "guess": 80_000},
-    "1KiB-16p-128KiB": {"kind": "produce", "who": BOTH, "record": KIB, "partitions": 16, "batch": BIG, "guess": 100_000},
-    "100B-1p-128KiB": {"kind": "produce", "who": BOTH, "record": 100, "partitions": 1, "batch": BIG, "guess": 500_000},
-    "100B-16p-128KiB": {"kind": "produce", "who": BOTH, "record": 100, "partitions": 16, "batch": BIG, "guess": 500_000},
+    "1KiB-1p-128KiB": {"kind": "produce", "who": MAIN, "record": KIB, "partitions": 1, "batch": BIG, "guess": 80_000},
+    "1KiB-16p-128KiB": {"kind": "produce", "who": MAIN, "record": KIB, "partitions": 16, "batch": BIG, "guess": 100_000},
+    "100B-1p-128KiB": {"kind": "produce", "who": MAIN, "record": 100, "partitions": 1, "batch": BIG, "guess": 500_000},
+    "100B-16p-128KiB": {"kind": "produce", "who": MAIN, "record": 100, "partitions": 16, "batch": BIG, "guess": 500_000},
     "1KiB-1p-16KiB": {"kind": "produce", "who": ALL, "record": KIB, "partitions": 1, "batch": SMALL, "guess": 15_000},
     "1KiB-16p-16KiB": {"kind": "produce", "who": ALL, "record": KIB, "partitions": 16, "batch": SMALL, "guess": 40_000},
-    "500/s-1p": {"kind": "latency", "who": BOTH, "record": KIB, "partitions": 1, "batch": SMALL, "rate": 500, "linger": 0},
-    "5000/s-16p": {"kind": "latency", "who": BOTH, "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000, "linger": 0},
-    "5000/s-16p-tens": {"kind": "latency", "who": BOTH, "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000, "linger": 0, "burst": 10},
-    "5000/s-16p-5ms": {"kind": "latency", "who": BOTH, "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000},
-    "tail-16p": {"kind": "follow", "who": BOTH, "record": KIB, "partitions": 16, "batch": BIG, "guess": 60_000},
-    "old-1p": {"kind": "read", "who": BOTH, "record": KIB, "partitions": 1, "batch": BIG, "records": 1_000_000},
-    "old-16p": {"kind": "read", "who": BOTH, "record": KIB, "partitions": 16, "batch": BIG, "records": 1_000_000},
+    "500/s-1p": {"kind": "latency", "who": MAIN, "record": KIB, "partitions": 1, "batch": SMALL, "rate": 500, "linger": 0},
+    "5000/s-16p": {"kind": "latency", "who": MAIN, "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000, "linger": 0},
+    "5000/s-16p-tens": {"kind": "latency", "who": MAIN, "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000, "linger": 0, "burst": 10},
+    "5000/s-16p-5ms": {"kind": "latency", "who": MAIN, "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000},
+    "tail-16p": {"kind": "follow", "who": MAIN, "record": KIB, "partitions": 16, "batch": BIG, "guess": 60_000},
+    "old-1p": {"kind": "read", "who": MAIN, "record": KIB, "partitions": 1, "batch": BIG, "records": 1_000_000},
+    "old-16p": {"kind": "read", "who": MAIN, "record": KIB, "partitions": 16, "batch": BIG, "records": 1_000_000},
 }
 FIRST = LOADS["1KiB-16p-128KiB"]
 TITLES = {
@@ -68,6 +70,7 @@ SETTINGS = """\
   producer, one consumer.
 - **almadia** syncs each record on a quorum before it acknowledges it, which is its default. **kafka** does not sync, which is its
   default and what its documentation recommends. **kafka-synced** syncs each append (`flush.messages=1`).
+- **almadia-kafka-port** is the same Almadia cluster, also synced, driven through its Kafka port by the same clients, tools and settings as Kafka.
 - Kafka uses the JVM options of its start scripts and its default settings, with these exceptions. `batch.size` follows the load. `linger.ms` is 0
   at fixed rates, except for `5ms`. Deleted topics are removed after a second and consumers join without delay (`log.segment.delete.delay.ms`,
   `group.initial.rebalance.delay.ms`); neither affects a figure.
@@ -90,7 +93,7 @@ def warm_seconds(load):
 def parts(args):
     """Loads with what a run of each takes, in seconds."""
     chosen = {name: LOADS[name] for name in args.load or LOADS}
-    seconds = START + args.warm * 3 + (30 if args.log_store else 0)
+    seconds = START + args.warm * len(ALL) + (30 if args.log_store else 0)
     for load in chosen.values():
         runs = args.rounds * len(load["who"])
         length = args.seconds + warm_seconds(load)
@@ -104,8 +107,8 @@ class Versus:
         self.args = args
         self.directory = directory
         almadia, kafka = Almadia(f"{directory}/almadia", args.prepared), Kafka(f"{directory}/kafka")
-        self.systems = {"almadia": almadia, "kafka": kafka, "kafka-synced": kafka}
-        self.synced = {"almadia": True, "kafka": False, "kafka-synced": True}
+        self.systems = {"almadia": almadia, PORT: KafkaPort(almadia), "kafka": kafka, "kafka-synced": kafka}
+        self.synced = {"almadia": True, PORT: True, "kafka": False, "kafka-synced": True}
         self.speed = {}
 
     def start(self):
@@ -173,7 +176,7 @@ class Versus:
     @contextlib.contextmanager
     def alone(self, system):
         """Stops the others' processes meanwhile. Both systems go on afterwards as if nothing had been, each partition with its leader."""
-        others = {other for other in self.systems.values() if other is not system}
+        others = {other for other in self.systems.values() if other.pids() != system.pids()}
         pids = [pid for other in others for pid in other.pids()]
         try:
             for pid in pids:
@@ -230,9 +233,9 @@ def demands(results, ratios):
     """What is demanded of Almadia, what came out, and whether that is enough; only what was measured."""
     rows = []
 
-    def demand(text, load, field, limit, against="kafka", most=False):
+    def demand(text, load, field, limit, against="kafka", most=False, who="almadia"):
         if load in results and against in results[load]:
-            ratio = median(results[load]["almadia"], field) / max(median(results[load][against], field), 1e-9)
+            ratio = median(results[load][who], field) / max(median(results[load][against], field), 1e-9)
             rows.append((text.format(load), f"{ratio:.2f}×", f"{'at most' if most else 'at least'} {limit}×",
                          "yes" if (ratio <= limit if most else ratio >= limit) else "**no**"))
 
@@ -249,6 +252,11 @@ def demands(results, ratios):
                      "yes" if ratio <= 3 else "**no**"))
     for load in ("tail-16p", "old-1p", "old-16p"):
         demand("consume {}, against Kafka", load, "rate", 1)
+    for load in results:
+        if LOADS[load]["kind"] == "latency":
+            demand("Kafka port: p99 at {}, against Kafka unsynced", load, "p99", 1, most=True, who=PORT)
+        else:
+            demand("Kafka port: {}, against Kafka unsynced", load, "rate", 1, who=PORT)
     if 128 in ratios:
         rows.append(("log store: synced appends of 128 KiB, against a plain file", f"{ratios[128]:.2f}×", "at least 0.6×",
                      "yes" if ratios[128] >= 0.6 else "**no**"))

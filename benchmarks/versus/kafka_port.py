@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Almadia's brokers under Kafka's own clients and load tools."""
+
+from almadia import Almadia
+from kafka import KafkaClients
+
+
+class KafkaPort(KafkaClients):
+    def __init__(self, almadia: Almadia) -> None:
+        super().__init__(almadia.directory / "kafka-clients", list(almadia.cluster.kafka.values()))
+        self.almadia = almadia
+        self.directory = almadia.directory
+
+    def create(self, topic: str, partitions: int, synced: bool) -> None:
+        self.almadia.create(topic, partitions, synced)
+
+    def wait_ready(self) -> None:
+        self.almadia.wait_ready()
+
+    def pids(self) -> list[int]:
+        return self.almadia.pids()
