@@ -141,6 +141,15 @@ public final class Admin {
     return calls.write(TopicServiceGrpc.getUpdateTopicMethod(), request, timeout).getTopic();
   }
 
+  /** Raises a topic's number of partitions to this total. Keys then move to other partitions. */
+  public Topic growTopic(String topic, int partitions) {
+    return updateTopic(
+        UpdateTopicRequest.newBuilder()
+            .setTopic(Topic.newBuilder().setTopic(topic).setPartitions(partitions))
+            .setUpdateMask(FieldMask.newBuilder().addPaths("partitions"))
+            .build());
+  }
+
   /** Validates an update without applying it. Reports what new retention limits would remove. */
   public UpdateTopicResponse planTopicUpdate(UpdateTopicRequest request) {
     return calls.read(

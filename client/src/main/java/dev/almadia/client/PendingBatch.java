@@ -60,6 +60,12 @@ final class PendingBatch {
   /** The partition count that the producer routed it with; 0 if the caller chose the partition. */
   int routedAmong;
 
+  /** The id of the topic that had this count; 0 if it was unknown. */
+  long routedFor;
+
+  /** Whether the producer did not choose the partition of some record. */
+  boolean hasPlacedRecords;
+
   private final Codec codec;
 
   // Written by one thread outside of the lock, read under it when that thread took it again.
@@ -106,6 +112,11 @@ final class PendingBatch {
     return whole == null && futures.size() > 1;
   }
 
+  /** Whether the broker may choose its partitions again, to find record ids after a growth. */
+  boolean isByKey() {
+    return routedAmong > 0 && !hasPlacedRecords && firstSequence == 0 && transaction == null;
+  }
+
   /** Number of records. */
   int count() {
     return whole == null ? futures.size() : wholeCount;
@@ -140,6 +151,8 @@ final class PendingBatch {
         part.unsettled = unsettled;
         part.transaction = transaction;
         part.routedAmong = routedAmong;
+        part.routedFor = routedFor;
+        part.hasPlacedRecords = hasPlacedRecords;
         parts.add(part);
       }
       part.add(records.get(i), recordBytes, futures.get(i));
@@ -177,14 +190,16 @@ final class PendingBatch {
   }
 
   /** Why it cannot be sent to a topic with so many partitions; null if it can. */
-  @Nullable AlmadiaException misfit(int partitions) {
+  @Nullable AlmadiaException misfit(long topicId, int partitions) {
     if (problem != null) {
       return ProducerErrors.notMade(problem);
     }
     if (transaction != null && transaction.failure() != null) {
       return transaction.failure();
     }
-    return routedAmong == 0 || routedAmong == partitions
+    // A batch keeps its partition when the topic grows, because its first copy may be there.
+    boolean isSameTopic = topicId != 0 && (routedFor == 0 || routedFor == topicId);
+    return routedAmong == 0 || isSameTopic || routedAmong == partitions
         ? null
         : ProducerErrors.otherPartitions(routedAmong, partitions);
   }

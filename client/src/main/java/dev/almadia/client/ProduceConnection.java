@@ -26,6 +26,9 @@ final class ProduceConnection {
     /** The stream is open, has room again, or its window changed. */
     void mayProceed(ProduceConnection from);
 
+    /** The topic has grown. */
+    void grown(ProduceConnection from);
+
     /** A batch was applied. */
     void acknowledged(ProduceConnection from, ProduceStreamAck ack);
 
@@ -121,14 +124,17 @@ final class ProduceConnection {
     return call.isReady();
   }
 
-  void send(PendingBatch batch) {
+  void send(PendingBatch batch, int knownPartitions) {
     OpaqueProduceStreamBatch.Builder message =
         OpaqueProduceStreamBatch.newBuilder().setBatchId(batch.batchId).setBatch(batch.wire());
     if (batch.transaction != null) {
       message.setTransaction(batch.transaction.handle());
     }
     if (batch.partition != null) {
-      message.setPartition(batch.partition);
+      message.setPartition(batch.partition).setPartitionByKey(batch.isByKey());
+      if (batch.partition >= partitions) {
+        message.setKnownPartitions(knownPartitions);
+      }
       if (batch.firstSequence > 0) {
         message.setFirstSequence(batch.firstSequence);
         lastSent.put(batch.partition, batch.firstSequence + batch.count() - 1);
@@ -154,9 +160,10 @@ final class ProduceConnection {
 
     @Override
     public void onMessage(ProduceStreamResponse message) {
+      partitions = Math.max(partitions, message.getPartitions());
       switch (message.getMessageCase()) {
         case OPENED -> {
-          partitions = message.getOpened().getPartitions();
+          partitions = Math.max(partitions, message.getOpened().getPartitions());
           topicId = message.getOpened().getTopicId();
           batchBytesMax = message.getOpened().getMaxBatchBytes();
           window = message.getOpened().getWindow();
@@ -164,6 +171,9 @@ final class ProduceConnection {
         }
         case WINDOW -> {
           window = message.getWindow();
+          if (message.getPartitions() > 0) {
+            listener.grown(ProduceConnection.this);
+          }
           listener.mayProceed(ProduceConnection.this);
         }
         case ACK -> listener.acknowledged(ProduceConnection.this, message.getAck());

@@ -106,7 +106,7 @@ public final class Producer implements AutoCloseable {
 
   /** Sets the partition count before the first record, so that the server routes none. */
   void setPartitions(int count) {
-    locked(() -> accumulator.setPartitions(count));
+    locked(() -> accumulator.setPartitions(0, count));
   }
 
   /** Sends the open batches. Later records report to this transaction instead of their futures. */
@@ -378,8 +378,8 @@ public final class Producer implements AutoCloseable {
     @Override
     public void opened() {
       routes.forEachReady(batch -> Producer.this.renumber(batch));
-      if (session != null && !accumulator.knowsPartitions()) {
-        accumulator.setPartitions(session.partitions());
+      if (session != null) {
+        accumulator.setPartitions(session.topicId(), session.partitions());
         early.takeAll().forEach(accumulator::append);
       }
       changed.signalAll();
@@ -388,12 +388,26 @@ public final class Producer implements AutoCloseable {
     @Override
     public void opened(ProducerLane lane, ProduceConnection stream) {
       limits.opened(stream.batchBytesMax());
-      if (session != null) {
-        session.attached(stream.topicId());
-      } else {
-        accumulator.setPartitions(stream.partitions());
-      }
+      counted(stream);
       routes.opened(lane);
+    }
+
+    @Override
+    public void counted(ProduceConnection stream) {
+      if (session == null) {
+        accumulator.setPartitions(stream.topicId(), stream.partitions());
+        return;
+      }
+      session.attached(stream.topicId());
+      if (session.isOpen()) {
+        session.grow(stream.partitions());
+        accumulator.setPartitions(session.topicId(), session.partitions());
+      }
+    }
+
+    @Override
+    public int partitions() {
+      return accumulator.partitions();
     }
 
     @Override

@@ -33,6 +33,12 @@ final class ProducerLane {
     /** A stream is open. */
     void opened(ProducerLane lane, ProduceConnection stream);
 
+    /** A stream reports the number of partitions. */
+    void counted(ProduceConnection stream);
+
+    /** The highest number of partitions that a broker has reported. */
+    int partitions();
+
     /** How large batches may be; the same for all lanes. */
     BatchLimits limits();
 
@@ -247,7 +253,7 @@ final class ProducerLane {
       if (ready.isEmpty()) {
         inFlight.endRound();
       }
-      open.send(batch);
+      open.send(batch, owner.partitions());
     }
   }
 
@@ -256,7 +262,7 @@ final class ProducerLane {
   }
 
   private @Nullable AlmadiaException misfit(PendingBatch batch, ProduceConnection open) {
-    AlmadiaException misfit = batch.misfit(open.partitions());
+    AlmadiaException misfit = batch.misfit(open.topicId(), open.partitions());
     if (misfit == null) {
       misfit = owner.limits().refusalOf(batch);
     }
@@ -351,6 +357,16 @@ final class ProducerLane {
           () -> {
             if (from == connection) {
               ProducerLane.this.acknowledged(from, ack);
+            }
+          });
+    }
+
+    @Override
+    public void grown(ProduceConnection from) {
+      owner.locked(
+          () -> {
+            if (from == connection) {
+              owner.counted(from);
             }
           });
     }

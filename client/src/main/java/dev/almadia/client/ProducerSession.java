@@ -172,6 +172,22 @@ final class ProducerSession {
     return next.length;
   }
 
+  long topicId() {
+    return topicId;
+  }
+
+  /**
+   * Takes up added partitions. The brokers extend the epoch to them, and their sequences start at
+   * 1.
+   */
+  void grow(int count) {
+    int before = next.length;
+    if (count > before) {
+      next = Arrays.copyOf(next, count);
+      Arrays.fill(next, before, count, 1);
+    }
+  }
+
   /** Opens it; {@link #opened} or {@link #refused} is next. */
   OpenProducerRequest begin() {
     become(State.OPENING);
@@ -203,7 +219,10 @@ final class ProducerSession {
     wasOpen = true;
     epoch = answer.getProducerEpoch();
     topicId = answer.getTopicId();
+    // A broker that lags may not know the added partitions. It can open only while they are unused.
+    int known = next.length;
     next = after;
+    grow(known);
     become(State.OPEN);
   }
 

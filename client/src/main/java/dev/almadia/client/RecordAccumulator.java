@@ -53,6 +53,9 @@ final class RecordAccumulator {
   /** The topic's partition count; 0 until a broker reports it. */
   private int partitions;
 
+  /** The topic that the count belongs to; 0 if unknown. */
+  private long topicId;
+
   /** The transaction of all open batches; null if none. */
   private @Nullable Receipts transaction;
 
@@ -79,9 +82,17 @@ final class RecordAccumulator {
     return partitions != 0;
   }
 
-  /** Sets the partition count, which can change if the topic is recreated. */
-  void setPartitions(int count) {
-    if (count != partitions) {
+  int partitions() {
+    return partitions;
+  }
+
+  /**
+   * Sets the partition count. It falls only if the topic was recreated, not for a broker that lags.
+   */
+  void setPartitions(long id, int count) {
+    boolean isStale = id != 0 && id == topicId && count < partitions;
+    topicId = id;
+    if (count != partitions && !isStale) {
       if (choosesPartitions) {
         // Later records of these keys go into other batches, which must not leave first.
         seal(NONE);
@@ -116,6 +127,9 @@ final class RecordAccumulator {
     }
     if (partition == null && slot != NONE) {
       batch.routedAmong = partitions;
+      batch.routedFor = topicId;
+    } else {
+      batch.hasPlacedRecords = true;
     }
     batch.add(given.record(), given.bytes(), given.future());
     if (batch.bytes() >= limits.batchBytes()) {

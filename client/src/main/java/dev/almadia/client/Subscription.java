@@ -67,9 +67,17 @@ public final class Subscription implements AutoCloseable {
   private final BrokerConnections brokers;
   private final LinkedBlockingQueue<SubscribeStream.Event> queue = new LinkedBlockingQueue<>();
   private final Set<SubscribeStream> streams = ConcurrentHashMap.newKeySet();
-  private final int partitionsPerStream;
+  private int partitionsPerStream;
   private final int progressMs;
   private int unfinished;
+
+  /** One above the highest partition that is or was read. */
+  private int nextPartition;
+
+  /** The highest partition count that a broker has reported; 0 if the topic never grew. */
+  private int grownTo;
+
+  private boolean followsGrowth;
 
   /** Volatile because another thread, such as a shutdown hook, may close the subscription. */
   private volatile boolean closed;
@@ -113,6 +121,7 @@ public final class Subscription implements AutoCloseable {
       if (!seen.add(stretch.partition())) {
         throw new IllegalArgumentException("partition " + stretch.partition() + " named twice");
       }
+      nextPartition = Math.max(nextPartition, stretch.partition() + 1);
       if (stretch.startOffset() < stretch.endOffset()) {
         partitions.add(new SubscribedPartition(stretch));
       }
@@ -124,6 +133,32 @@ public final class Subscription implements AutoCloseable {
             PROGRESS_INTERVAL_MS_MAX,
             PROGRESS_INTERVAL_MS * Math.max(1, unfinished / PROGRESS_PARTITIONS));
     open(partitions);
+  }
+
+  /**
+   * Also reads the partitions that are added to the topic, each from offset 0 and without an end.
+   * Use it if the ranges cover the whole topic.
+   *
+   * @return this subscription
+   */
+  public Subscription followGrowth() {
+    followsGrowth = true;
+    openAdded();
+    return this;
+  }
+
+  private void openAdded() {
+    if (!followsGrowth || nextPartition >= grownTo) {
+      return;
+    }
+    List<SubscribedPartition> added =
+        IntStream.range(nextPartition, grownTo)
+            .mapToObj(number -> new SubscribedPartition(new Stretch(number, 0, Stretch.NO_END)))
+            .toList();
+    nextPartition = grownTo;
+    unfinished += added.size();
+    partitionsPerStream = (unfinished + STREAMS_MAX - 1) / STREAMS_MAX;
+    open(added);
   }
 
   /** Whether every range has been read to its end. */
@@ -297,6 +332,8 @@ public final class Subscription implements AutoCloseable {
     of.heard();
     of.servedBy(progress.getServedBy());
     of.taken(progress.getNextOffset(), progress.getHighWatermark());
+    grownTo = Math.max(grownTo, progress.getPartitions());
+    openAdded();
     if (progress.getDone()) {
       finish(from, of);
     }
@@ -396,7 +433,11 @@ public final class Subscription implements AutoCloseable {
     blamed.forEach(each -> each.failed(nowNanos));
     boolean isLong =
         blamed.stream().anyMatch(each -> each.failingNanos(nowNanos) > SILENCE_NANOS_MAX);
-    if (!failure.isTransient() || isLong) {
+    // This broker may not have heard of a growth that another one reported.
+    boolean isLagging =
+        failure.reason().equals(Reasons.name(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND))
+            && blamed.stream().allMatch(each -> each.number() < grownTo);
+    if (!(failure.isTransient() || isLagging) || isLong) {
       // Later polls continue with the other partitions.
       from.partitions().removeAll(blamed);
       open(from.partitions());

@@ -56,6 +56,7 @@ public final class DataServices implements AutoCloseable {
   private final ProduceHandler producing;
   private final OpenProducerHandler openings;
   private final ProducerQueries queries;
+  private final SealCalls seals;
   private final ProduceStreamContext streaming;
   private final FetchHandler fetches;
   private final PartitionReads reads;
@@ -73,10 +74,14 @@ public final class DataServices implements AutoCloseable {
     LogReader reader = new LogReader(broker);
     ByteBudget budget = new ByteBudget(limits.produceBytesMax());
     PartitionAppender writer = new PartitionAppender(leaders);
-    producing = new ProduceHandler(broker, topics, writer, budget, limits.retryMs());
-    openings = new OpenProducerHandler(leaders, topics);
+    seals = new SealCalls(leaders, topics);
+    openings = new OpenProducerHandler(leaders, topics, seals);
+    var router = new BatchRouter(leaders, new GrownTopics(seals, openings));
+    producing = new ProduceHandler(broker, topics, writer, budget, router);
     queries = new ProducerQueries(leaders, topics);
-    streaming = new ProduceStreamContext(new ProduceStreamOpener(topics, openings), writer, budget);
+    streaming =
+        new ProduceStreamContext(
+            new ProduceStreamOpener(topics, openings), writer, budget, router, topics);
     var resolver = new ResolveOffsetsHandler(leaders, topics, reader);
     reads =
         new PartitionReads(
@@ -137,6 +142,7 @@ public final class DataServices implements AutoCloseable {
         .addMethod(
             OpeningServiceGrpc.getOpenInPartitionsMethod(), Answers.unary(openings::openHere))
         .addMethod(OpeningServiceGrpc.getReadProducersMethod(), Answers.unary(queries::readHere))
+        .addMethod(OpeningServiceGrpc.getSealPartitionsMethod(), Answers.unary(seals::sealHere))
         .build();
   }
 

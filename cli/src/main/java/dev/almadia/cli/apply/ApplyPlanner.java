@@ -124,7 +124,12 @@ final class ApplyPlanner {
               + Units.count(current.getPartitions(), "partition")
               + ", not "
               + wanted.getPartitions()
-              + "; that number cannot change, so correct the file or use a new topic");
+              + (wanted.getPartitions() < current.getPartitions()
+                  ? "; that number cannot fall, so correct the file or use a new topic"
+                  : "; more partitions move keys, so add them first: almadia topics alter "
+                      + declared.name()
+                      + " --partitions "
+                      + wanted.getPartitions()));
     }
     Topic.Builder after =
         current.toBuilder().clearLabels().putAllLabels(declared.labelsOver(current.getLabelsMap()));

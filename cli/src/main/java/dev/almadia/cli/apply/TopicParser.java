@@ -76,7 +76,7 @@ final class TopicParser {
 
   private int count(Field field) {
     String text = file.text(field);
-    // Other tools read 010 as 8, and a number of partitions cannot be corrected later.
+    // Other tools read 010 as 8, and a number of partitions cannot be lowered later.
     if (!text.matches("[1-9][0-9]{0,8}")) {
       throw file.mistake(
           field.line(),

@@ -164,6 +164,10 @@ final class RangeReader {
   private boolean read(List<Stretch> stretches, Consumer<ReadRecord> each) {
     try (Subscription subscription =
         client.subscribe(request.topic(), stretches, request.options())) {
+      if (request.partitions().isEmpty()
+          && stretches.stream().allMatch(one -> one.endOffset() == Stretch.NO_END)) {
+        subscription.followGrowth();
+      }
       while (!subscription.isDone() && sink.wantsMore()) {
         Subscription.Chunk chunk = subscription.poll(POLL);
         if (chunk != null) {

@@ -287,6 +287,15 @@ public final class ProduceCommand implements Callable<Integer> {
 
   private ResumeState sentBefore(Producer producer, String id) {
     ResumeState before = new ResumeState(id, producer.positions());
+    if (before.hashedAmong() < partitions) {
+      console.say(
+          "producer '"
+              + id
+              + "' keeps to the "
+              + Units.count(before.hashedAmong(), "partition")
+              + " of its first run, so that --resume finds its records; a new name uses all "
+              + partitions);
+    }
     if (before.records() > 0 && !resume) {
       console.say(
           String.format(

@@ -17,6 +17,13 @@ final class ResumeState {
   private final ByteString name;
   private final long[] left;
   private final long records;
+
+  /**
+   * The partitions at the name's first run. All runs hash among them, or the counts would not match
+   * the input.
+   */
+  private final int hashedAmong;
+
   private long leftOut;
 
   /**
@@ -27,7 +34,13 @@ final class ResumeState {
   ResumeState(String name, List<ProducerPosition> positions) {
     this.name = ByteString.copyFromUtf8(name);
     this.left = positions.stream().mapToLong(ProducerPosition::getLastSequence).toArray();
+    this.hashedAmong =
+        (int) positions.stream().filter(position -> !position.getAddedLater()).count();
     this.records = positions.stream().mapToLong(ProducerPosition::getLastSequence).sum();
+  }
+
+  int hashedAmong() {
+    return hashedAmong;
   }
 
   /** Number of records that it sent before. */
@@ -47,7 +60,7 @@ final class ResumeState {
       return named;
     }
     ByteString key = item.record().hasKey() ? item.record().getKey() : name;
-    return KeyHash.partition(key, left.length);
+    return KeyHash.partition(key, hashedAmong);
   }
 
   /** Whether the next record for a partition is there already; counts it. */

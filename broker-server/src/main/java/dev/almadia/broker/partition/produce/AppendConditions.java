@@ -20,11 +20,17 @@ import org.jspecify.annotations.Nullable;
  * @param producer the producer and its sequences; null for an anonymous producer
  * @param expectedNextOffset the offset that the first record must get, or {@link #ANY}
  * @param transaction the transaction that stages the batch; null for a plain write
+ * @param generation the generation of the topic that the routing broker knew, or {@link
+ *     #ANY_GENERATION}
  */
 record AppendConditions(
     @Nullable ProducerWrite producer,
     long expectedNextOffset,
-    @Nullable TransactionHandle transaction) {
+    @Nullable TransactionHandle transaction,
+    int generation) {
+  /** No seal refuses the write. */
+  static final int ANY_GENERATION = Integer.MAX_VALUE;
+
   /** No offset is expected. */
   static final long ANY = -1;
 
@@ -33,7 +39,13 @@ record AppendConditions(
 
   /** The conditions of a plain write. */
   AppendConditions(@Nullable ProducerWrite producer, long expectedNextOffset) {
-    this(producer, expectedNextOffset, null);
+    this(producer, expectedNextOffset, null, ANY_GENERATION);
+  }
+
+  AppendConditions routedIn(int known) {
+    return known == generation
+        ? this
+        : new AppendConditions(producer, expectedNextOffset, transaction, known);
   }
 
   /**
@@ -65,7 +77,7 @@ record AppendConditions(
                 "must be the only partition that the transaction was begun for"));
       }
     }
-    return Decision.accept(new AppendConditions(null, ANY, handle));
+    return Decision.accept(new AppendConditions(null, ANY, handle, ANY_GENERATION));
   }
 
   boolean isStaged() {

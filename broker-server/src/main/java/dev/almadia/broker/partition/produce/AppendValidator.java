@@ -86,6 +86,12 @@ final class AppendValidator {
   boolean mayAppend(Proposal.Place at, StateMachine machine) {
     term = at.term();
     PartitionMachine partition = (PartitionMachine) machine;
+    int generation = part.conditions().generation();
+    boolean isRecognizable = part.conditions().producer() != null || part.batch().ids().size() > 0;
+    if (isRecognizable && partition.seals().refuses(generation)) {
+      decision = Decision.refuse(GrowthSeals.stale(part.topic().name(), generation));
+      return false;
+    }
     if (!passesSequences(partition.producers()) || !passesRecordIds(at, partition)) {
       return false;
     }

@@ -2,7 +2,6 @@
 package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.BatchChecks;
 import dev.almadia.broker.partition.core.record.KeySplitter;
@@ -50,7 +49,7 @@ final class BatchParts {
     }
   }
 
-  /** Whether {@link #of} takes too long for an event loop. */
+  /** Whether {@link #check} takes too long for an event loop. */
   static boolean isSlow(OpaqueRecordBatch batch) {
     return batch.hasCompressed() && BatchChecks.isSlow(batch, contentOf(batch));
   }
@@ -64,37 +63,25 @@ final class BatchParts {
     return ByteSlices.of(batch.hasCompressed() ? batch.getCompressed() : batch.getRecords());
   }
 
-  /**
-   * The parts, ascending by partition. A compressed batch without a partition is inflated as a
-   * whole for it, and its parts are compressed again.
-   *
-   * @param partition as the caller named it, null if it did not
-   * @param keyless partition for records without a key
-   */
-  static Decision<List<Part>> of(
+  /** Checks a batch against the topic's limits. */
+  static Decision<ProducedBatch> check(
       TopicImage topic,
-      @Nullable Integer partition,
       OpaqueRecordBatch batch,
-      int keyless,
       RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
-    int partitions = topic.partitions().size();
-    if (partition != null && (partition < 0 || partition >= partitions)) {
-      return Decision.refuse(Errors.partitionNotFound(topic.name(), partition, partitions));
+    return BatchChecks.check(batch, contentOf(batch), topic.name(), topic.config(), forwardedScan);
+  }
+
+  /** The only part of a batch that names its partition. */
+  static List<Part> whole(ProducedBatch batch, int partition) {
+    return List.of(new Part(partition, batch, ALL));
+  }
+
+  /** The parts of a split batch. Those of a compressed batch are compressed again. */
+  static List<Part> of(ProducedBatch batch, List<KeySplitter.Part> split) {
+    List<Part> parts = new ArrayList<>(split.size());
+    for (KeySplitter.Part part : split) {
+      parts.add(new Part(part.partition(), batch.part(part), part.recordIndexes()));
     }
-    Decision<ProducedBatch> check =
-        BatchChecks.check(batch, contentOf(batch), topic.name(), topic.config(), forwardedScan);
-    if (check.isRefused()) {
-      return Decision.refuse(check.error());
-    }
-    ProducedBatch checked = check.value();
-    if (partition != null) {
-      return Decision.accept(List.of(new Part(partition, checked, ALL)));
-    }
-    List<Part> parts = new ArrayList<>();
-    for (KeySplitter.Part part :
-        KeySplitter.split(checked.plainRecords(), checked.count(), partitions, keyless)) {
-      parts.add(new Part(part.partition(), checked.part(part), part.recordIndexes()));
-    }
-    return Decision.accept(parts);
+    return parts;
   }
 }

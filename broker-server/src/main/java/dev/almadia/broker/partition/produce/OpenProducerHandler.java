@@ -59,8 +59,10 @@ public final class OpenProducerHandler {
   private final BrokerContext broker;
   private final TopicLookup topics;
   private final ProduceMeters meters;
+  private final SealCalls seals;
 
-  public OpenProducerHandler(Leaders leaders, TopicLookup topics) {
+  public OpenProducerHandler(Leaders leaders, TopicLookup topics, SealCalls seals) {
+    this.seals = seals;
     this.leaders = leaders;
     this.broker = leaders.broker();
     this.topics = topics;
@@ -73,7 +75,9 @@ public final class OpenProducerHandler {
     return Later.ifAccepted(
         ProducerClaim.checkId(request.getProducerId()),
         ok ->
-            topics.find(request.getTopic(), call).thenCompose(topic -> open(topic, request, call)));
+            topics
+                .find(request.getTopic(), request.getPartitionsList(), call)
+                .thenCompose(topic -> open(topic, request, call)));
   }
 
   /**
@@ -86,7 +90,61 @@ public final class OpenProducerHandler {
     List<Integer> partitions = ResolveOffsetsHandler.partitions(topic, request.getPartitionsList());
     return Later.ifAccepted(
         checkPartitions(topic, partitions),
-        ok -> new EpochAttempts(topic, partitions, firstTry(request), call).run());
+        ok ->
+            inGeneration(topic, partitions, firstTry(request), call)
+                .thenCompose(first -> new EpochAttempts(topic, partitions, first, call).run()));
+  }
+
+  /**
+   * On a grown topic, seals the partitions and puts the {@link EpochGenerations} into the epoch.
+   */
+  private CompletableFuture<ProducerEpochEntry> inGeneration(
+      TopicImage topic, List<Integer> partitions, ProducerEpochEntry first, CallContext call) {
+    if (topic.generation() == 0) {
+      return CompletableFuture.completedFuture(first);
+    }
+    return seals
+        .askProducer(topic, first.producerId(), partitions, call)
+        .thenApply(
+            reports -> {
+              SealedPartition last =
+                  Collections.max(reports, Comparator.comparingLong(SealedPartition::getEpoch));
+              long base =
+                  EpochGenerations.base(
+                      topic.generation(),
+                      last.getEpoch() == 0
+                          ? topic.generation()
+                          : EpochGenerations.first(last.getEpoch()));
+              // A retry keeps the epoch that its opening got before the growth.
+              long epoch =
+                  last.getSession() == first.session() ? last.getEpoch() : base + first.epoch();
+              return new ProducerEpochEntry(first.producerId(), epoch, first.session());
+            });
+  }
+
+  /** Repeats an opening in the partitions that were added after it. */
+  CompletableFuture<?> inherit(TopicImage topic, ProducerEpochEntry opening, CallContext call) {
+    List<Integer> added =
+        IntStream.range(
+                topic.partitionsAt(EpochGenerations.opening(opening.epoch())),
+                topic.partitions().size())
+            .boxed()
+            .toList();
+    return LeaderFanOut.start(
+            new LeaderFanOut.Asker(
+                broker, Hop.PROXY, call.context(), leaders.budget(call.deadline())),
+            added.size(),
+            new InPartitions(
+                topic, added, requestOf(topic, opening).setInherited(true).build(), call))
+        .thenAccept(answers -> answers.forEach(Decision::require));
+  }
+
+  private static OpenInPartitionsRequest.Builder requestOf(
+      TopicImage topic, ProducerEpochEntry opening) {
+    return OpenInPartitionsRequest.newBuilder()
+        .setTopic(topic.name())
+        .setOpening(opening.toMessage())
+        .setGeneration(topic.generation());
   }
 
   /** Fences all instances of a producer by opening an epoch that none of them uses. */
@@ -150,17 +208,18 @@ public final class OpenProducerHandler {
     if (valid.isRefused()) {
       return Later.refused(valid.error());
     }
-    ProducerEpochEntry opening = ProducerEpochEntry.of(request.getOpening());
+
     return Later.all(
             request.getPartitionsList().stream()
-                .map(partition -> openIn(topic, partition, opening))
+                .map(partition -> openIn(topic, partition, request))
                 .toList())
         .thenApply(results -> OpenInPartitionsResponse.newBuilder().addAllResults(results).build());
   }
 
   /** Tries a partition that should be led here; the answer is empty if it is not. */
   private CompletableFuture<PartitionOpening> openIn(
-      TopicImage topic, int partition, ProducerEpochEntry opening) {
+      TopicImage topic, int partition, OpenInPartitionsRequest request) {
+    ProducerEpochEntry opening = ProducerEpochEntry.of(request.getOpening());
     Route route = leaders.router().route(topic.name(), partition, Hop.FORWARDED);
     if (!(route instanceof Route.Local local)) {
       return CompletableFuture.completedFuture(PartitionOpening.getDefaultInstance());
@@ -172,7 +231,11 @@ public final class OpenProducerHandler {
     CompletableFuture<PartitionOpening> opened = new CompletableFuture<>();
     ProducerEpochProposal.Target target =
         new ProducerEpochProposal.Target(
-            topic.name(), partition, broker.producersPerPartitionMax());
+            topic.name(),
+            partition,
+            broker.producersPerPartitionMax(),
+            request.getGeneration(),
+            request.getInherited());
     broker.groups().propose(local.groupId(), new ProducerEpochProposal(opening, target, opened));
     return opened;
   }
@@ -200,7 +263,7 @@ public final class OpenProducerHandler {
       return LeaderFanOut.start(
               new LeaderFanOut.Asker(broker, Hop.PROXY, call.context(), budget),
               partitions.size(),
-              new InPartitions(topic, partitions, opening, call))
+              new InPartitions(topic, partitions, requestOf(topic, opening).build(), call))
           .thenCompose(this::answered);
     }
 
@@ -214,6 +277,7 @@ public final class OpenProducerHandler {
           OpenProducerResponse.newBuilder()
               .setProducerEpoch(opening.epoch())
               .setTopicId(topic.topicId());
+      int firstCount = topic.partitionsAt(EpochGenerations.first(opening.epoch()));
       long othersEpoch = 0;
       BrokerError refusal = null;
       for (Decision<PartitionOpening> answer : answers) {
@@ -221,7 +285,9 @@ public final class OpenProducerHandler {
           refusal = answer.error();
         } else {
           othersEpoch = Math.max(othersEpoch, answer.value().getCurrentEpoch());
-          response.addPositions(answer.value().getPosition());
+          ProducerPosition position = answer.value().getPosition();
+          response.addPositions(
+              position.toBuilder().setAddedLater(position.getPartition() >= firstCount));
         }
       }
       if (refusal != null) {
@@ -252,11 +318,14 @@ public final class OpenProducerHandler {
   private final class InPartitions implements LeaderFanOut.Steps<PartitionOpening> {
     private final TopicImage topic;
     private final List<Integer> partitions;
-    private final ProducerEpochEntry opening;
+    private final OpenInPartitionsRequest opening;
     private final CallContext call;
 
     private InPartitions(
-        TopicImage topic, List<Integer> partitions, ProducerEpochEntry opening, CallContext call) {
+        TopicImage topic,
+        List<Integer> partitions,
+        OpenInPartitionsRequest opening,
+        CallContext call) {
       this.topic = topic;
       this.partitions = partitions;
       this.opening = opening;
@@ -291,10 +360,8 @@ public final class OpenProducerHandler {
           .unary(
               Leaders.at(brokerId, topic),
               OpeningServiceGrpc.getOpenInPartitionsMethod(),
-              OpenInPartitionsRequest.newBuilder()
-                  .setTopic(topic.name())
+              opening.toBuilder()
                   .addAllPartitions(places.stream().map(partitions::get).toList())
-                  .setOpening(opening.toMessage())
                   .build(),
               Forwarder.Effect.WRITE,
               call.deadline())
@@ -320,6 +387,9 @@ public final class OpenProducerHandler {
     /** An opening is idempotent, so an unknown outcome is retried too. */
     @Override
     public boolean isRetryable(BrokerError error, boolean isOfOther) {
+      if (GrowthSeals.isStale(error)) {
+        return false;
+      }
       return isOfOther ? Retryable.isForRepeatable(error) : Retryable.is(error);
     }
   }

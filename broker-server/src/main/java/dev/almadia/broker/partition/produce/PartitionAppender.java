@@ -139,6 +139,9 @@ public final class PartitionAppender {
         // A staged copy counts only by its receipt, and nobody has one.
         return true;
       }
+      if (GrowthSeals.isStale(error)) {
+        return false;
+      }
       return Retryable.isOverload(error)
           ? part.waitsWhenOverloaded()
           : LeaderCall.Steps.super.isRetryable(error, isOfOther);
@@ -331,6 +334,9 @@ public final class PartitionAppender {
     long expected = part.conditions().expectedNextOffset();
     if (expected != AppendConditions.ANY) {
       request.setExpectedNextOffset(expected);
+    }
+    if (part.conditions().generation() != AppendConditions.ANY_GENERATION) {
+      request.setGeneration(part.conditions().generation());
     }
     return request.build();
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
@@ -11,10 +10,8 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.Segment;
-import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
-import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -24,7 +21,6 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.WriteOutcome;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -43,19 +39,19 @@ public final class ProduceHandler {
   private final PartitionAppender appender;
   private final ByteBudget budget;
   private final ProduceMeters meters;
-  private final long retryMs;
+  private final BatchRouter router;
 
   public ProduceHandler(
       BrokerContext broker,
       TopicLookup topics,
       PartitionAppender appender,
       ByteBudget budget,
-      long retryMs) {
+      BatchRouter router) {
     this.broker = broker;
     this.topics = topics;
     this.appender = appender;
     this.budget = budget;
-    this.retryMs = retryMs;
+    this.router = router;
     this.meters = new ProduceMeters(broker.meters());
   }
 
@@ -77,7 +73,7 @@ public final class ProduceHandler {
   private CompletableFuture<ProduceResponse> findAndProduce(
       OpaqueProduceRequest request, CallContext call) {
     return topics
-        .find(request.getTopic(), call)
+        .find(request.getTopic(), request.getPartition(), call)
         .thenCompose(topic -> produce(topic, request, call));
   }
 
@@ -104,27 +100,35 @@ public final class ProduceHandler {
     ProducerClaim claim =
         new ProducerClaim(
             request.getProducerId(), request.getProducerEpoch(), request.getFirstSequence());
-    int partitions = topic.partitions().size();
+
     CompletableFuture<ProduceResponse> written = new CompletableFuture<>();
-    new BatchChecker(
-            broker,
+    var routed =
+        new BatchRouter.Request(
             topic,
             request.hasPartition() ? request.getPartition() : null,
-            claim.isNamed()
-                ? keyless(claim.producerId(), partitions)
-                : keyless(request.getTransaction(), partitions),
-            request.getBatch())
-        .trusting(
-            ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config()))
-        .run(
-            RetryBudget.of(broker, call.deadline(), retryMs),
-            decision -> write(new ProduceCall(topic, request, claim, call), decision, written));
+            request.getBatch(),
+            claim,
+            request.getTransaction(),
+            ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config()));
+    int generation =
+        call.hop() == Hop.FORWARDED && request.hasGeneration()
+            ? request.getGeneration()
+            : routed.generation();
+    router.route(
+        routed,
+        call,
+        decision ->
+            write(new ProduceCall(topic, request, claim, call, generation), decision, written));
     return written;
   }
 
   /** A request with its topic, producer and context. */
   private record ProduceCall(
-      TopicImage topic, OpaqueProduceRequest request, ProducerClaim claim, CallContext call) {
+      TopicImage topic,
+      OpaqueProduceRequest request,
+      ProducerClaim claim,
+      CallContext call,
+      int generation) {
     /** Whether another broker forwarded it with the sequences for one partition. */
     boolean isForwarded() {
       return call.hop() == Hop.FORWARDED && request.hasForwarded() && request.hasPartition();
@@ -180,7 +184,13 @@ public final class ProduceHandler {
       AppendConditions conditions,
       Consumer<AppendResult> done) {
     return new PartitionAppend(
-        incoming.topic(), part.partition(), part.batch(), conditions, incoming.call(), false, done);
+        incoming.topic(),
+        part.partition(),
+        part.batch(),
+        conditions.routedIn(incoming.generation()),
+        incoming.call(),
+        false,
+        done);
   }
 
   private static void forwarded(AppendResult result, CompletableFuture<ProduceResponse> reply) {
@@ -189,19 +199,6 @@ public final class ProduceHandler {
     } else if (result instanceof AppendResult.Failed failed) {
       reply.completeExceptionally(new BrokerException(failed.error()));
     }
-  }
-
-  /** The partition for a named producer's keyless records. A resend must reach the same one. */
-  static int keyless(String producerId, int partitions) {
-    byte[] id = producerId.getBytes(StandardCharsets.UTF_8);
-    return Murmur2.partition(id, 0, id.length, partitions);
-  }
-
-  /** A repeated ProduceAtomic must name the partitions of the first call in its answer. */
-  private int keyless(ByteString transaction, int partitions) {
-    return transaction.isEmpty()
-        ? broker.random(partitions)
-        : Murmur2.partition(transaction.toByteArray(), 0, transaction.size(), partitions);
   }
 
   /** Checks the request's offset and sequences, and returns the conditions of each part. */

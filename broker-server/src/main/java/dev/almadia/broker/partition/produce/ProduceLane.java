@@ -82,7 +82,8 @@ final class ProduceLane {
       AppendConditions first = parts.get(0).conditions();
       return numbering == null
           ? first
-          : new AppendConditions(numbering.write(sequences()), first.expectedNextOffset());
+          : new AppendConditions(numbering.write(sequences()), first.expectedNextOffset())
+              .routedIn(first.generation());
     }
   }
 

@@ -7,6 +7,12 @@ package dev.almadia.broker.partition.produce;
  * @param opener opens streams
  * @param appender appends their batches
  * @param budget bounds the memory of streams and unary calls together
+ * @param router divides their batches
+ * @param topics waits for added partitions
  */
 public record ProduceStreamContext(
-    ProduceStreamOpener opener, PartitionAppender appender, ByteBudget budget) {}
+    ProduceStreamOpener opener,
+    PartitionAppender appender,
+    ByteBudget budget,
+    BatchRouter router,
+    TopicLookup topics) {}

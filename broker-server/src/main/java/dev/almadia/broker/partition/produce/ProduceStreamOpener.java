@@ -47,7 +47,7 @@ public final class ProduceStreamOpener {
         check(request),
         ok ->
             topics
-                .find(request.getTopic(), call)
+                .find(request.getTopic(), request.getPartitionsList(), call)
                 .thenCompose(
                     topic ->
                         isAttached
@@ -92,12 +92,23 @@ public final class ProduceStreamOpener {
 
   private static Opened attached(TopicImage topic, OpaqueProduceStreamOpen request) {
     long epoch = request.getProducerEpoch();
+    if (EpochGenerations.opening(epoch) > topic.generation()) {
+      throw new BrokerException(GrowthSeals.stale(topic.name(), topic.generation()));
+    }
+    ProduceStreamOpened.Builder answer = answer(topic).setProducerEpoch(epoch);
+    if (epoch > 0) {
+      // The Java client 0.1.0 fails its batches unless it hears the count that it started with.
+      boolean isTransient = request.getProducerId().startsWith(ProducerClaim.TRANSIENT);
+      answer.setPartitions(
+          topic.partitionsAt(
+              isTransient ? EpochGenerations.first(epoch) : EpochGenerations.opening(epoch)));
+    }
     return new Opened(
         topic,
         request.getProducerId().isEmpty()
             ? null
             : StreamNumbering.attached(owner(topic, request, epoch)),
-        answer(topic).setProducerEpoch(epoch).build());
+        answer.build());
   }
 
   private CompletableFuture<Opened> raise(

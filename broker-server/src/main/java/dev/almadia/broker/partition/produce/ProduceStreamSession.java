@@ -3,16 +3,13 @@ package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
 import dev.almadia.broker.routing.Later;
-import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.QuotaGate;
@@ -91,6 +88,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   private final BrokerContext broker;
   private final PartitionAppender appender;
   private final ProduceStreamOpener opener;
+  private final StreamRouting routing;
   private final ByteBudget budget;
   private final Object account;
   private final StreamWindow window;
@@ -133,6 +131,15 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   /** The waiting request for budget; null if there is none. */
   private ByteBudget.@Nullable Turn turn;
 
+  /** The topic's generation at the last batch; used by the event loop that brings batches. */
+  private int routedGeneration;
+
+  /** The generation that the client has heard of. */
+  private int announcedGeneration;
+
+  /** Routes the first batch after a growth, once no batch is pending; null if none waits. */
+  private @Nullable Runnable afterDrain;
+
   /** Whether the client has finished sending. */
   private boolean halfClosed;
 
@@ -150,6 +157,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     this.appender = streaming.appender();
     this.opener = streaming.opener();
     this.budget = streaming.budget();
+    this.routing = new StreamRouting(streaming, call);
     this.limits = limits;
     this.call = call;
     this.account = ByteBudget.accountKey(call);
@@ -162,13 +170,18 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     return ended;
   }
 
-  /** Sends going_away if the broker drains or stops. Called a few times per second. */
+  /**
+   * Announces new partitions, and that the broker drains or stops. Called a few times per second.
+   */
   public void tick() {
     sync.execute(
         () -> {
           GoingAway message = opened == null || ended ? null : goAway.turn();
           if (message != null) {
             send(ProduceStreamResponse.newBuilder().setGoingAway(message).build());
+          }
+          if (opened != null && !ended && newestTopic(opened).generation() > announcedGeneration) {
+            announce(opened, ProduceStreamResponse.newBuilder().setWindow(window.current()));
           }
           sendAcks();
         });
@@ -232,41 +245,53 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     }
     opened = found;
     taking = false;
-    send(
+    announce(
+        found,
         ProduceStreamResponse.newBuilder()
-            .setOpened(found.answer().toBuilder().setWindow(window.current()))
-            .build());
+            .setOpened(found.answer().toBuilder().setWindow(window.current())));
     out.request(1);
     sendAcks();
   }
 
+  private TopicImage newestTopic(ProduceStreamOpener.Opened known) {
+    return broker.image().newest(known.topic());
+  }
+
+  private void announce(ProduceStreamOpener.Opened known, ProduceStreamResponse.Builder message) {
+    TopicImage topic = newestTopic(known);
+    announcedGeneration = topic.generation();
+    send(message.setPartitions(announcedGeneration == 0 ? 0 : topic.partitions().size()).build());
+  }
+
   /** Checks a batch against the topic's current limits. */
   private void check(ProduceStreamOpener.Opened known, OpaqueProduceStreamBatch batch) {
-    TopicImage openedTopic = known.topic();
-    TopicImage now = broker.image().topic(openedTopic.name());
-    TopicImage present = now != null && now.topicId() == openedTopic.topicId() ? now : openedTopic;
-    StreamNumbering numbering = known.numbering();
-    int partitions = present.partitions().size();
+    TopicImage present = newestTopic(known);
     // The next batch is requested once this one is admitted; a half-close waits for that too.
     sync.execute(() -> taking = true);
-    new BatchChecker(
-            broker,
-            present,
-            batch.hasPartition() ? batch.getPartition() : null,
-            numbering == null
-                ? broker.random(partitions)
-                : ProduceHandler.keyless(numbering.producerId(), partitions),
-            batch.getBatch())
-        .run(
-            RetryBudget.of(broker, call.deadline(), limits.retryMs()),
-            decision -> sync.execute(() -> take(known, present, batch, decision)));
+    Runnable route =
+        () ->
+            routing.route(
+                known, present, batch, routed -> sync.execute(() -> take(known, batch, routed)));
+    if (present.generation() == routedGeneration) {
+      route.run();
+      return;
+    }
+    // A seal may still refuse a pending batch. Its resend would go to other partitions, and count
+    // as a duplicate there if this batch had overtaken it.
+    routedGeneration = present.generation();
+    sync.execute(
+        () -> {
+          afterDrain = route;
+          sendAcks();
+        });
   }
 
   private void take(
       ProduceStreamOpener.Opened known,
-      TopicImage present,
       OpaqueProduceStreamBatch sent,
-      Decision<List<BatchParts.Part>> decision) {
+      StreamRouting.Routed routed) {
+    TopicImage present = routed.topic();
+    Decision<List<BatchParts.Part>> decision = routed.parts();
     taking = false;
     if (isOver()) {
       return;
@@ -283,8 +308,8 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     StreamNumbering numbering = known.numbering();
     Decision<AppendConditions> valid =
         decision
-            .then(checked -> takeSequences(numbering, sent, checked))
-            .then(ok -> conditionsOf(sent, numbering != null, present, decision.value()));
+            .then(checked -> StreamRouting.takeSequences(numbering, sent, checked))
+            .then(ok -> StreamRouting.conditionsOf(sent, numbering != null, routed));
     if (valid.isRefused()) {
       refuse(batchId, valid.error());
       return;
@@ -307,36 +332,6 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     // The batch has already arrived, so it waits for the budget. No more are requested.
     turn =
         budget.take(account, batch.bytes, () -> sync.execute(() -> taken(present, batch, waiting)));
-  }
-
-  private static Decision<Ok> takeSequences(
-      @Nullable StreamNumbering numbering,
-      OpaqueProduceStreamBatch sent,
-      List<BatchParts.Part> parts) {
-    Decision<Ok> validOffset =
-        AppendConditions.checkExpectedOffset(
-            sent.hasExpectedNextOffset(), sent.getExpectedNextOffset(), sent.hasPartition());
-    if (validOffset.isRefused()) {
-      return validOffset;
-    }
-    int count = parts.stream().mapToInt(part -> part.batch().count()).sum();
-    long first = sent.getFirstSequence();
-    return numbering == null
-        ? new ProducerClaim("", 0, first).check(count)
-        : numbering.take(first, count, sent.hasPartition() ? sent.getPartition() : null);
-  }
-
-  private static Decision<AppendConditions> conditionsOf(
-      OpaqueProduceStreamBatch sent,
-      boolean isNamed,
-      TopicImage topic,
-      List<BatchParts.Part> parts) {
-    boolean expects = sent.hasExpectedNextOffset();
-    if (!sent.getTransaction().isEmpty()) {
-      return AppendConditions.staging(sent.getTransaction(), isNamed || expects, topic, parts);
-    }
-    return Decision.accept(
-        expects ? new AppendConditions(null, sent.getExpectedNextOffset()) : AppendConditions.NONE);
   }
 
   private void taken(TopicImage present, Batch batch, List<ProduceLane.Waiting> parts) {
@@ -521,6 +516,10 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       send(ProduceStreamResponse.newBuilder().setAck(ack).build());
     }
     requestWithinWindow();
+    if (afterDrain != null && !isOver() && pending.isEmpty()) {
+      Later.run(broker, afterDrain, 0);
+      afterDrain = null;
+    }
     if (!ended && halfClosed && !taking && pending.isEmpty()) {
       ended = true;
       Answers.quietly(out::onCompleted);

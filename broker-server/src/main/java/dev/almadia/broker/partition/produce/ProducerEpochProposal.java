@@ -29,8 +29,11 @@ final class ProducerEpochProposal implements Proposal {
    * Which partition.
    *
    * @param producersMax how many producers it may have
+   * @param generation of the topic, as the opening broker knows it
+   * @param isInherited the opening happened before the partition was added
    */
-  record Target(String topic, int partition, int producersMax) {}
+  record Target(
+      String topic, int partition, int producersMax, int generation, boolean isInherited) {}
 
   private final ProducerEpochEntry opening;
   private final Target target;
@@ -65,6 +68,14 @@ final class ProducerEpochProposal implements Proposal {
     PartitionProducers known = ((PartitionMachine) machine).producers();
     producers = known;
     term = at.term();
+    if (((PartitionMachine) machine).seals().refuses(target.generation())) {
+      // The opening would not fence the previous instance in the added partitions.
+      refusal = GrowthSeals.stale(target.topic(), target.generation());
+      return null;
+    }
+    if (target.isInherited() && known.mayHaveEvictedTransient(opening.producerId())) {
+      return null;
+    }
     Verdict verdict =
         known.validateOpening(
             term, opening.producerId(), opening.epoch(), opening.session(), target.producersMax());
@@ -108,7 +119,7 @@ final class ProducerEpochProposal implements Proposal {
     // An earlier call of the same opening may have got further: then that epoch is ours.
     long othersEpoch = isOurs ? state.epoch() - 1 : state.epoch();
     reply.complete(
-        isOpen
+        isOpen || target.isInherited()
             ? PartitionOpening.newBuilder()
                 .setPosition(ProducerStateQuery.position(target.partition(), state))
                 .build()

@@ -203,6 +203,7 @@ public final class ResolveOffsetsHandler {
                   ResolvedOffset.newBuilder()
                       .setPartition(partition)
                       .setOffset(offset)
+                      .setAdded(partition >= topic.partitionsAt(0))
                       .setLogStartOffset(view.logStartOffset())
                       .setHighWatermark(view.highWatermark())
                       .build());

@@ -70,7 +70,7 @@ public final class SubscribeHandler {
     Later.whenDone(
         reads
             .topics()
-            .find(request.getTopic(), call)
+            .find(request.getTopic(), request.getPartitionsList(), call)
             .thenCompose(topic -> plan(request, topic, call.about(topic.topicId()))),
         plan -> {
           var session = new SubscribeSession(reads, request, plan, () -> heldBytesEach, out);

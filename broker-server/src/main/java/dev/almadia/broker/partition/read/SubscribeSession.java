@@ -49,6 +49,8 @@ final class SubscribeSession {
 
   private final BrokerContext broker;
   private final CallContext call;
+  private final PartitionReads reads;
+  private final SubscribeRequest request;
   private final ServerCallStreamObserver<OpaqueSubscribeResponse> out;
   private final long progressNanos;
   private final List<Partition> partitions = new ArrayList<>();
@@ -59,6 +61,9 @@ final class SubscribeSession {
 
   /** This stream's current share of the broker's buffer for all subscriptions. */
   private final LongSupplier bufferBytes;
+
+  /** The topic's number of partitions if it has grown, otherwise 0. */
+  private int grownTo;
 
   // Set on the stream executor; the ticker reads it to forget the session.
   private volatile boolean ended;
@@ -79,13 +84,50 @@ final class SubscribeSession {
     this.hasQuota = QuotaGate.sendPermit(call.context(), this::ready);
     this.executor = new StreamExecutor(broker, this::fail);
     this.goAway = new GoAwayNotifier(broker);
-    FetchRequest.Builder spec = specOf(request).toBuilder();
+    this.reads = reads;
+    this.request = request;
     for (int i = 0; i < plan.starts().size(); i++) {
-      ResolvedOffset start = plan.starts().get(i);
-      spec.setPartition(start.getPartition()).setEndOffset(plan.stops().get(i));
-      var poller =
-          new PartitionPoller(reads, executor, spec.build(), call, request.getOnDataLoss());
-      partitions.add(new Partition(poller, start, spec.getEndOffset()));
+      partitions.add(open(plan.starts().get(i), plan.stops().get(i)));
+    }
+  }
+
+  private Partition open(ResolvedOffset start, long stopOffset) {
+    FetchRequest spec =
+        specOf(request).toBuilder()
+            .setPartition(start.getPartition())
+            .setEndOffset(stopOffset)
+            .build();
+    return new Partition(
+        new PartitionPoller(reads, executor, spec, call, request.getOnDataLoss()),
+        start,
+        stopOffset);
+  }
+
+  /**
+   * Tells the client of added partitions. A subscription of the whole topic reads them from their
+   * beginning.
+   */
+  private void followGrowth() {
+    TopicImage topic = broker.image().topic(request.getTopic());
+    if (topic == null || topic.topicId() != call.topicId()) {
+      return;
+    }
+    int count = topic.partitions().size();
+    if (topic.generation() > 0 && count > grownTo) {
+      grownTo = count;
+      partitions.forEach(partition -> partition.owesProgress = true);
+    }
+    boolean isWhole = request.getPartitionsCount() == 0 || request.getFollowGrowth();
+    if (isWhole && !request.hasStop() && request.getStopOffsetsCount() == 0) {
+      int highest = partitions.stream().mapToInt(partition -> partition.number).max().orElseThrow();
+      for (int number = highest + 1; number < count; number++) {
+        Partition added =
+            open(
+                ResolvedOffset.newBuilder().setPartition(number).setHighWatermark(-1).build(),
+                Long.MAX_VALUE);
+        partitions.add(added);
+        added.poll();
+      }
     }
   }
 
@@ -135,9 +177,10 @@ final class SubscribeSession {
             return;
           }
           notifyGoAway();
+          followGrowth();
           long now = broker.nanoTime();
           for (Partition partition : partitions) {
-            boolean isDue = now - partition.sentNanos >= progressNanos;
+            boolean isDue = partition.owesProgress || now - partition.sentNanos >= progressNanos;
             if (!partition.isDone() && partition.highWatermark >= 0 && isDue && out.isReady()) {
               partition.sendProgress();
             }
@@ -188,6 +231,7 @@ final class SubscribeSession {
     private long nextOffset; // next offset to send
     private long highWatermark; // never falls; -1 until known
     private int servedBy; // broker of the last read; 0 before it
+    private boolean owesProgress; // the client has not heard of a growth
     private long sentNanos; // time of the last records or progress message
 
     /** The unsent response while the partition is in the send queue; empty otherwise. */
@@ -277,13 +321,14 @@ final class SubscribeSession {
                         .setStalenessMs(response.getStalenessMs())));
         wasCaughtUp = false;
       }
-      if (isDone() || (isCaughtUp() && !wasCaughtUp)) {
+      if (owesProgress || isDone() || (isCaughtUp() && !wasCaughtUp)) {
         sendProgress();
       }
       poll();
     }
 
     private void sendProgress() {
+      owesProgress = false;
       sentNanos = broker.nanoTime();
       send(
           OpaqueSubscribeResponse.newBuilder()
@@ -294,6 +339,7 @@ final class SubscribeSession {
                       .setHighWatermark(Math.max(0, highWatermark))
                       .setCaughtUp(isCaughtUp())
                       .setDone(isDone())
+                      .setPartitions(grownTo)
                       .setServedBy(servedBy)));
     }
   }

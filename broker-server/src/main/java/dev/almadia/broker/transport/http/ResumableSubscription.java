@@ -33,6 +33,9 @@ final class ResumableSubscription {
   /** The next offset of each partition, in the order of the request; empty until resolved. */
   private final Map<Integer, Long> starts = new LinkedHashMap<>();
 
+  /** The partitions that were added after the topic's creation. */
+  private final Set<Integer> added = new HashSet<>();
+
   ResumableSubscription(Exchange exchange, Rpcs rpcs, SubscribeRequest request) {
     this.exchange = exchange;
     this.rpcs = rpcs;
@@ -53,10 +56,19 @@ final class ResumableSubscription {
           starts.putAll(resolved);
           check(starts.keySet(), resumed.keySet());
           starts.putAll(resumed);
+          boolean isWhole = request.getPartitionsCount() == 0;
+          if (isWhole && !resumed.isEmpty()) {
+            // The cursor is older than these partitions, so the client has seen nothing of them.
+            int highest = Collections.max(resumed.keySet());
+            added.stream()
+                .filter(partition -> partition > highest)
+                .forEach(partition -> starts.put(partition, 0L));
+          }
           SubscribeRequest.Builder exact =
               request.toBuilder()
                   .clearStart()
                   .clearStop()
+                  .setFollowGrowth(isWhole || request.getFollowGrowth())
                   .clearPartitions()
                   .addAllPartitions(starts.keySet())
                   .clearStartOffsets()
@@ -130,6 +142,9 @@ final class ResumableSubscription {
               JsonMessages.parse(ResolveOffsetsResponse.parser(), response).getOffsetsList()) {
             if (found.hasFailure()) {
               throw HttpFailure.of(Statuses.errorOf(found.getFailure()));
+            }
+            if (found.getAdded()) {
+              added.add(found.getPartition());
             }
             long start = starts.getOrDefault(found.getPartition(), 0L);
             if (position.hasLatest() && start > found.getOffset()) {

@@ -13,37 +13,54 @@ import org.jspecify.annotations.Nullable;
  * the table, then the record ids. Empty if the partition never had a record or a producer.
  *
  * <p>A partition that has seen a transaction writes the next version, which also has the length and
- * the bytes of its staging state before the record ids.
+ * the bytes of its staging state before the record ids. A sealed partition writes the version after
+ * that, with its seals behind the staging state.
  *
  * @param timeMs the log's time, milliseconds since 1970
  * @param logBytes bytes of all batches since the partition was created
  * @param producers the encoded producer table
  * @param staging the state of transactions
+ * @param seals the seals of a topic that has grown
  * @param recordIdsStart position at which the record ids begin
  */
 @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
 record PartitionCheckpoint(
-    long timeMs, long logBytes, byte[] producers, StagingState staging, int recordIdsStart) {
+    long timeMs,
+    long logBytes,
+    byte[] producers,
+    StagingState staging,
+    SealState seals,
+    int recordIdsStart) {
   private static final byte VERSION = 101;
   private static final byte VERSION_WITH_STAGING = 102;
+  private static final byte VERSION_WITH_SEALS = 103;
   private static final int HEAD_BYTES = 1 + 2 * Long.BYTES + Integer.BYTES;
 
-  static byte[] join(LogGrowth growth, byte[] producers, StagingState state, byte[] recordIds) {
+  static byte[] join(
+      LogGrowth growth, byte[] producers, StagingState state, SealState sealed, byte[] recordIds) {
     byte[] staging = state.toByteArray();
-    int stagingBytes = staging.length == 0 ? 0 : Integer.BYTES + staging.length;
-    int bytes = producers.length + stagingBytes + recordIds.length;
+    byte[] seals = sealed.toByteArray();
+    int sealBytes = seals.length == 0 ? 0 : Integer.BYTES + seals.length;
+    int stagingBytes = staging.length + sealBytes == 0 ? 0 : Integer.BYTES + staging.length;
+    int bytes = producers.length + stagingBytes + sealBytes + recordIds.length;
     if (growth.appliedBytes() == 0 && bytes == 0) {
       return recordIds;
     }
     ByteBuffer out =
         ByteBuffer.allocate(HEAD_BYTES + bytes)
-            .put(stagingBytes == 0 ? VERSION : VERSION_WITH_STAGING)
+            .put(
+                sealBytes > 0
+                    ? VERSION_WITH_SEALS
+                    : stagingBytes == 0 ? VERSION : VERSION_WITH_STAGING)
             .putLong(growth.appliedTimeMs())
             .putLong(growth.appliedBytes())
             .putInt(producers.length)
             .put(producers);
     if (stagingBytes > 0) {
       out.putInt(staging.length).put(staging);
+    }
+    if (sealBytes > 0) {
+      out.putInt(seals.length).put(seals);
     }
     return out.put(recordIds).array();
   }
@@ -55,9 +72,10 @@ record PartitionCheckpoint(
    */
   static @Nullable PartitionCheckpoint of(byte[] state) {
     if (state.length == 0) {
-      return new PartitionCheckpoint(0, 0, state, StagingState.getDefaultInstance(), 0);
+      return new PartitionCheckpoint(
+          0, 0, state, StagingState.getDefaultInstance(), SealState.getDefaultInstance(), 0);
     }
-    if (state[0] > VERSION_WITH_STAGING) {
+    if (state[0] > VERSION_WITH_SEALS) {
       throw new NewerVersionException("the state of a partition in version " + state[0]);
     }
     if (state.length < HEAD_BYTES || state[0] < VERSION) {
@@ -68,11 +86,17 @@ record PartitionCheckpoint(
     long logBytes = in.getLong();
     byte[] producers = section(in);
     byte[] staging = state[0] == VERSION ? new byte[0] : section(in);
+    byte[] seals = state[0] < VERSION_WITH_SEALS ? new byte[0] : section(in);
     try {
-      return producers == null || staging == null
+      return producers == null || staging == null || seals == null
           ? null
           : new PartitionCheckpoint(
-              timeMs, logBytes, producers, StagingState.parseFrom(staging), in.position());
+              timeMs,
+              logBytes,
+              producers,
+              StagingState.parseFrom(staging),
+              SealState.parseFrom(seals),
+              in.position());
     } catch (InvalidProtocolBufferException e) {
       return null;
     }

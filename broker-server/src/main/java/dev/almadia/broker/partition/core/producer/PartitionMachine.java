@@ -30,6 +30,7 @@ public final class PartitionMachine implements StateMachine {
 
   private final StagedTable staged = new StagedTable();
   private final PendingStaging pendingStaging = new PendingStaging(staged);
+  private final GrowthSeals seals = new GrowthSeals();
   private final LogGrowth growth;
 
   // Written by the shard thread, read by whoever counts.
@@ -80,6 +81,11 @@ public final class PartitionMachine implements StateMachine {
     return loggedBytes;
   }
 
+  /** The seals of a topic that has grown; shard thread only. */
+  public GrowthSeals seals() {
+    return seals;
+  }
+
   /** The applied state of transactions. */
   public StagedTable staged() {
     return staged;
@@ -105,7 +111,7 @@ public final class PartitionMachine implements StateMachine {
   public void apply(Entry entry) {
     staged.reached(entry);
     if (entry.kind() == EntryKind.CONTROL) {
-      applyControl(entry.term(), controlOf(entry));
+      applyControl(entry, controlOf(entry));
     } else if (entry.kind() == EntryKind.STAGED) {
       staged.stage(entry);
     }
@@ -120,13 +126,15 @@ public final class PartitionMachine implements StateMachine {
     loggedBytes = growth.appliedBytes();
   }
 
-  private void applyControl(long term, PartitionControl control) {
+  private void applyControl(Entry entry, PartitionControl control) {
     switch (control.getContentCase()) {
       case PRODUCER_OPENING -> {
         ProducerEpochEntry opening = ProducerEpochEntry.of(control.getProducerOpening());
-        producers.applyOpening(term, opening.producerId(), opening.epoch(), opening.session());
+        producers.applyOpening(
+            entry.term(), opening.producerId(), opening.epoch(), opening.session());
         producerCount = producers.size();
       }
+      case SEAL -> seals.apply(control.getSeal(), entry.nextOffset(), producers);
       case DROP -> growth.dropped(staged.drop(control.getDrop()));
       case READ_FROM -> staged.trim(control.getReadFrom());
       case CLOSE -> staged.close(control.getClose());
@@ -180,7 +188,7 @@ public final class PartitionMachine implements StateMachine {
   @Override
   public byte[] checkpoint() {
     return PartitionCheckpoint.join(
-        growth, producers.checkpoint(), staged.state(), recordIds.checkpoint());
+        growth, producers.checkpoint(), staged.state(), seals.state(), recordIds.checkpoint());
   }
 
   @Override
@@ -199,6 +207,7 @@ public final class PartitionMachine implements StateMachine {
     }
     producers.restore(parts.producers());
     staged.restore(parts.staging());
+    seals.restore(parts.seals());
     recordIds.restore(state, parts.recordIdsStart());
     growth.restore(parts.timeMs(), parts.logBytes());
     loggedBytes = growth.appliedBytes();

@@ -192,6 +192,15 @@ public final class PartitionProducers {
     }
   }
 
+  /** Whether this is a transient producer that may have been evicted. */
+  public boolean mayHaveEvictedTransient(String producerId) {
+    return table.mayHaveEvictedTransient(producerId);
+  }
+
+  Map<String, Long> lastRoutedSequences() {
+    return table.lastRoutedSequences();
+  }
+
   /** Whether a producer is applied. */
   public boolean has(String producerId) {
     return table.has(producerId);

@@ -65,6 +65,23 @@ public final class ProducerErrors {
     };
   }
 
+  /** A partition of a grown topic cannot tell what a transient producer wrote there. */
+  public static BrokerError evicted(ProducerClaim claim, String topic) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_EPOCH,
+        "Producer '"
+            + claim.producerId()
+            + "' of '"
+            + topic
+            + "' was evicted from a partition; open a new one",
+        "producer_id",
+        claim.producerId(),
+        "your_epoch",
+        claim.epoch(),
+        "current_epoch",
+        0);
+  }
+
   /** A partition has as many producers as it may. */
   public static BrokerError limit(
       String producerId, String topic, int partition, int producersMax) {

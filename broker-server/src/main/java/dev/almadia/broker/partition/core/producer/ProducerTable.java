@@ -64,6 +64,20 @@ final class ProducerTable {
     return kafkaEvictedMax >= 0 && KafkaProducers.numberOf(producerId) <= kafkaEvictedMax;
   }
 
+  /** Whether this is a transient producer that may have been evicted. A full table stays full. */
+  boolean mayHaveEvictedTransient(String producerId) {
+    return isTransient(producerId) && !has(producerId) && transients.size() >= transientMax;
+  }
+
+  /** The last sequence of each producer that lets the broker route, sorted by id. */
+  Map<String, Long> lastRoutedSequences() {
+    Map<String, Long> last = new TreeMap<>();
+    Stream.concat(lasting.entrySet().stream(), transients.entrySet().stream())
+        .filter(one -> one.getValue().numbering() == ProducerState.Numbering.ROUTED)
+        .forEach(one -> last.put(one.getKey(), one.getValue().lastSequence()));
+    return last;
+  }
+
   /** What is known of a producer. */
   ProducerState state(String producerId) {
     return kindOf(producerId).getOrDefault(producerId, ProducerState.NEW);

@@ -33,6 +33,12 @@ public final class KeySplitter {
    * @param keyless partition for records with neither key nor id
    */
   public static List<Part> split(ByteSlice set, int count, int partitions, int keyless) {
+    return split(set, hashes(set, count, keyless), partitions);
+  }
+
+  /** The parts, with each record in the partition of its hash. */
+  public static List<Part> split(ByteSlice set, int[] hashes, int partitions) {
+    int count = hashes.length;
     int[] target = new int[count];
     int[] ends = new int[count];
     int[] recordsPer = new int[partitions];
@@ -41,13 +47,25 @@ public final class KeySplitter {
     for (int i = 0; i < count; i++) {
       int start = cursor.at();
       int end = RecordRanges.enterRecord(cursor, set.end());
-      target[i] = partitionOf(cursor, set.array(), end, partitions, keyless);
+      target[i] = hashes[i] % partitions;
       ends[i] = end;
       recordsPer[target[i]]++;
       bytesPer[target[i]] += end - start;
       cursor.moveTo(end);
     }
     return copyParts(set, target, ends, recordsPer, bytesPer);
+  }
+
+  /** The non-negative hash of each record's key or id; {@code keyless} if it has neither. */
+  public static int[] hashes(ByteSlice set, int count, int keyless) {
+    int[] hashes = new int[count];
+    WireReader cursor = WireReader.ofChecked(set.array(), set.offset());
+    for (int i = 0; i < count; i++) {
+      int end = RecordRanges.enterRecord(cursor, set.end());
+      hashes[i] = hashOf(cursor, set.array(), end, keyless);
+      cursor.moveTo(end);
+    }
+    return hashes;
   }
 
   private static List<Part> copyParts(
@@ -77,8 +95,7 @@ public final class KeySplitter {
   }
 
   /** Uses the record's last key field and last id field, as a protobuf parser would. */
-  private static int partitionOf(
-      WireReader cursor, byte[] array, int end, int partitions, int keyless) {
+  private static int hashOf(WireReader cursor, byte[] array, int end, int keyless) {
     int byKey = -1;
     int byId = keyless;
     while (cursor.at() < end) {
@@ -86,9 +103,10 @@ public final class KeySplitter {
       if (tag == RecordSetScanner.KEY_TAG || tag == RecordSetScanner.RECORD_ID_TAG) {
         int length = cursor.length(end);
         if (tag == RecordSetScanner.KEY_TAG) {
-          byKey = Murmur2.partition(array, cursor.at(), length, partitions);
+          byKey = Murmur2.hash(array, cursor.at(), length) & Integer.MAX_VALUE;
         } else {
-          byId = length == 0 ? keyless : Murmur2.partition(array, cursor.at(), length, partitions);
+          byId =
+              length == 0 ? keyless : Murmur2.hash(array, cursor.at(), length) & Integer.MAX_VALUE;
         }
         cursor.moveTo(cursor.at() + length);
       } else {

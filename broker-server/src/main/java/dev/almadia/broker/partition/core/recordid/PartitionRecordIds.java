@@ -233,6 +233,12 @@ public final class PartitionRecordIds {
     pendingSkippedMs -= first.skippedMs();
   }
 
+  /** Whether it holds an applied id of a record below this offset. */
+  public boolean holdsBelow(long offset) {
+    IdRing ring = index.ring();
+    return ring.size() > 0 && ring.offset(ring.place(0)) < offset;
+  }
+
   /** Number of ids that are applied. */
   public int size() {
     return index.ring().size();

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.producer;
+
+/**
+ * The seals of a partition, derived from its log. One thread.
+ *
+ * <p>A topic's generation counts its growths. A seal ends the writes and openings of brokers that
+ * know only a lower generation. What those brokers have written is then final, so a broker that
+ * routes a resend can ask for it.
+ */
+public final class GrowthSeals {
+  private static final String STALE = "stale_generation";
+
+  private SealState state = SealState.getDefaultInstance();
+
+  /**
+   * The highest generation that was drafted or applied. It is never rolled back: the topic has
+   * grown, even if the seal is lost.
+   */
+  private int newest;
+
+  /** The error for a broker that has not heard of a growth. Clients retry it. */
+  public static BrokerError stale(String topic, int generation) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_NO_LEADER,
+        "Topic '" + topic + "' has new partitions that this call did not know yet; try again",
+        "topic",
+        topic,
+        STALE,
+        generation);
+  }
+
+  /** Whether an error is {@link #stale}. A retry with the same generation is useless. */
+  public static boolean isStale(BrokerError error) {
+    return error.metadata().containsKey(STALE);
+  }
+
+  /** Whether the leader refuses this generation. */
+  public boolean refuses(int generation) {
+    return generation < newest;
+  }
+
+  /** Refuses lower generations from now on, and returns whether the log still needs the seal. */
+  public boolean draft(int generation) {
+    newest = Math.max(newest, generation);
+    return generation > applied();
+  }
+
+  void apply(int generation, long nextOffset, PartitionProducers producers) {
+    if (generation > applied()) {
+      restore(
+          state.toBuilder()
+              .addSeals(
+                  Seal.newBuilder()
+                      .setGeneration(generation)
+                      .setNextOffset(nextOffset)
+                      .putAllLastSequences(producers.lastRoutedSequences()))
+              .build());
+    }
+  }
+
+  private int applied() {
+    return state.getSealsCount() == 0
+        ? 0
+        : state.getSeals(state.getSealsCount() - 1).getGeneration();
+  }
+
+  /** The applied seal that ended the generations below this one. */
+  public Seal of(int generation) {
+    return state.getSealsList().stream()
+        .filter(seal -> seal.getGeneration() >= generation)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  SealState state() {
+    return state;
+  }
+
+  void restore(SealState restored) {
+    state = restored;
+    newest = Math.max(newest, applied());
+  }
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.produce;
+
+/**
+ * Checks a batch and divides it among partitions. On a topic that has grown, a resend goes where
+ * its original went ({@link GrownTopics}). Any thread; nothing blocks.
+ */
+public final class BatchRouter {
+  /**
+   * A batch to route.
+   *
+   * @param partition as the caller named it, null if it did not
+   * @param transaction the handle that stages it; empty for none
+   * @param forwardedScan replaces the inflation of a forwarded batch
+   */
+  record Request(
+      TopicImage topic,
+      @Nullable Integer partition,
+      OpaqueRecordBatch batch,
+      ProducerClaim claim,
+      ByteString transaction,
+      RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
+    /** Whether the broker chooses the partitions of records whose resends are recognized. */
+    boolean isDeduplicated() {
+      return partition == null
+          && transaction.isEmpty()
+          && (claim.isNamed() || topic.config().getDedupWindowMs() > 0);
+    }
+
+    /** The generation that sealed partitions compare with theirs. */
+    int generation() {
+      return isDeduplicated() ? topic.generation() : AppendConditions.ANY_GENERATION;
+    }
+  }
+
+  @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
+  private record Hashed(RecordIds ids, int[] hashes) {}
+
+  private final Leaders leaders;
+  private final BrokerContext broker;
+  private final GrownTopics grown;
+
+  public BatchRouter(Leaders leaders, GrownTopics grown) {
+    this.leaders = leaders;
+    this.broker = leaders.broker();
+    this.grown = grown;
+  }
+
+  /** Passes the parts on, ascending by partition: once, on any thread. */
+  void route(Request request, CallContext call, Consumer<Decision<List<BatchParts.Part>>> next) {
+    TopicImage topic = request.topic();
+    Integer partition = request.partition();
+    ProducerClaim claim = request.claim();
+    int count = topic.partitions().size();
+    if (partition != null && (partition < 0 || partition >= count)) {
+      next.accept(Decision.refuse(Errors.partitionNotFound(topic.name(), partition, count)));
+    } else if (topic.generation() == 0 || claim.check(1).isRefused()) {
+      split(request, count, call, next);
+    } else if (claim.isNamed()) {
+      after(
+          partition == null
+              ? grown.partitionsFor(topic, claim, call)
+              : grown.introduce(topic, claim, partition, call).thenApply(done -> count),
+          among -> split(request, among, call, next),
+          next);
+    } else if (request.isDeduplicated() && grown.mayHoldOlderIds(topic)) {
+      splitByOriginals(request, call, next);
+    } else {
+      split(request, count, call, next);
+    }
+  }
+
+  private void split(
+      Request request,
+      int count,
+      CallContext call,
+      Consumer<Decision<List<BatchParts.Part>>> next) {
+    Integer partition = request.partition();
+    int keyless = keyless(request, count);
+    check(
+        request,
+        call,
+        batch ->
+            partition == null
+                ? BatchParts.of(
+                    batch, KeySplitter.split(batch.plainRecords(), batch.count(), count, keyless))
+                : BatchParts.whole(batch, partition),
+        next);
+  }
+
+  private void splitByOriginals(
+      Request request, CallContext call, Consumer<Decision<List<BatchParts.Part>>> next) {
+    int count = request.topic().partitions().size();
+    int keyless = keyless(request, count);
+    CompletableFuture<Decision<Hashed>> hashed = new CompletableFuture<>();
+    check(
+        request,
+        call,
+        batch ->
+            new Hashed(
+                batch.ids(), KeySplitter.hashes(batch.plainRecords(), batch.count(), keyless)),
+        hashed::complete);
+    CompletableFuture<int[]> found =
+        hashed
+            .thenApply(Decision::value)
+            .thenCompose(
+                all ->
+                    grown
+                        .findOriginals(request.topic(), all.ids(), all.hashes(), call)
+                        .thenApply(done -> all.hashes()));
+    after(
+        found,
+        hashes ->
+            check(
+                request,
+                call,
+                batch ->
+                    BatchParts.of(batch, KeySplitter.split(batch.plainRecords(), hashes, count)),
+                next),
+        next);
+  }
+
+  /** A lookup may end on a shard's thread, which must not scan a batch. */
+  private <T> void after(
+      CompletableFuture<T> lookup,
+      Consumer<T> step,
+      Consumer<Decision<List<BatchParts.Part>>> next) {
+    Later.whenDone(
+        lookup,
+        lookup.isDone() ? step : found -> offShard(() -> step.accept(found)),
+        error -> next.accept(Decision.refuse(error)));
+  }
+
+  private void offShard(Runnable step) {
+    try {
+      broker.readPool().execute(step);
+    } catch (RejectedExecutionException e) {
+      Later.run(broker, step, 0);
+    }
+  }
+
+  private <T> void check(
+      Request request,
+      CallContext call,
+      Function<ProducedBatch, T> step,
+      Consumer<Decision<T>> next) {
+    new BatchChecker<>(broker, request, step).run(leaders.budget(call.deadline()), next);
+  }
+
+  /**
+   * The partition for records without key and id. A named producer's resend must reach the same
+   * one, and a repeated ProduceAtomic must name the partitions of the first call in its answer.
+   */
+  private int keyless(Request request, int partitions) {
+    byte[] name =
+        request.claim().isNamed()
+            ? request.claim().producerId().getBytes(StandardCharsets.UTF_8)
+            : request.transaction().toByteArray();
+    return name.length == 0
+        ? broker.random(partitions)
+        : Murmur2.partition(name, 0, name.length, partitions);
+  }
+}

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.produce;
+
+/**
+ * Finds out where the original of a resend went before a topic grew. The answers of sealed
+ * partitions are final, so they are cached. Any thread; nothing blocks.
+ */
+public final class GrownTopics {
+  /** Entries of each cache. A miss costs one call to each leading broker. */
+  private static final int CACHED_MAX = 10_000;
+
+  private record Generation(long topicId, int number) {
+    Generation(TopicImage topic) {
+      this(topic.topicId(), topic.generation());
+    }
+  }
+
+  private record Instance(Generation generation, String producerId, long epoch) {}
+
+  /**
+   * A producer's past.
+   *
+   * @param lastSequences for each growth, the highest routed sequence that was stored before it
+   * @param maybeEvicted a partition may have forgotten the producer, so these may be too low
+   */
+  private record Past(List<Long> lastSequences, boolean maybeEvicted) {}
+
+  private final SealCalls seals;
+  private final OpenProducerHandler openings;
+  private final Map<Instance, Past> producers = new ConcurrentHashMap<>();
+
+  /** The sealed partitions that hold no record ids from before their seal any more. */
+  private final Map<Generation, Set<Integer>> withoutOlderIds = new ConcurrentHashMap<>();
+
+  public GrownTopics(SealCalls seals, OpenProducerHandler openings) {
+    this.seals = seals;
+    this.openings = openings;
+  }
+
+  /** Completes when the partition knows the epoch that the producer had before it was added. */
+  CompletableFuture<?> introduce(
+      TopicImage topic, ProducerClaim claim, int partition, CallContext call) {
+    return partition < topic.partitionsAt(EpochGenerations.opening(claim.epoch()))
+        ? CompletableFuture.completedFuture(null)
+        : pastOf(topic, claim, call);
+  }
+
+  /**
+   * The number of partitions among which a numbered batch is routed. It is the old number if the
+   * batch or a later one was stored anywhere before the growth, so all brokers split a batch alike.
+   */
+  CompletableFuture<Integer> partitionsFor(
+      TopicImage topic, ProducerClaim claim, CallContext call) {
+    return pastOf(topic, claim, call)
+        .thenApply(
+            past -> {
+              if (past.maybeEvicted()) {
+                throw new BrokerException(ProducerErrors.evicted(claim, topic.name()));
+              }
+              int generation = 0;
+              while (generation < topic.generation()
+                  && claim.firstSequence() > past.lastSequences().get(generation)) {
+                generation++;
+              }
+              return topic.partitionsAt(generation);
+            });
+  }
+
+  private CompletableFuture<Past> pastOf(TopicImage topic, ProducerClaim claim, CallContext call) {
+    Instance instance = new Instance(new Generation(topic), claim.producerId(), claim.epoch());
+    Past cached = producers.get(instance);
+    if (cached != null) {
+      return CompletableFuture.completedFuture(cached);
+    }
+    return seals
+        .askProducer(
+            topic,
+            claim.producerId(),
+            IntStream.range(0, olderPartitions(topic)).boxed().toList(),
+            call)
+        .thenCompose(
+            reports ->
+                inheritEpoch(topic, claim.producerId(), reports, call)
+                    .thenApply(done -> cache(producers, instance, merge(topic, reports))));
+  }
+
+  private static Past merge(TopicImage topic, List<SealedPartition> reports) {
+    List<Long> last =
+        IntStream.range(0, topic.generation())
+            .mapToObj(
+                growth ->
+                    reports.stream()
+                        .limit(topic.partitionsAt(growth))
+                        .mapToLong(report -> report.getLastSequences(growth))
+                        .max()
+                        .orElse(0))
+            .toList();
+    return new Past(last, reports.stream().anyMatch(SealedPartition::getMaybeEvicted));
+  }
+
+  /**
+   * Added partitions take the epoch that has reached all original ones, so a fenced instance stays
+   * fenced.
+   */
+  private CompletableFuture<?> inheritEpoch(
+      TopicImage topic, String producerId, List<SealedPartition> reports, CallContext call) {
+    SealedPartition lowest =
+        reports.stream()
+            .limit(topic.partitionsAt(0))
+            .filter(report -> !report.getMaybeEvicted())
+            .min(Comparator.comparingLong(SealedPartition::getEpoch))
+            .orElse(SealedPartition.getDefaultInstance());
+    return lowest.getEpoch() == 0
+        ? CompletableFuture.completedFuture(null)
+        : openings.inherit(
+            topic,
+            new ProducerEpochEntry(producerId, lowest.getEpoch(), lowest.getSession()),
+            call);
+  }
+
+  /** Whether a partition may remember record ids from before the last growth. */
+  boolean mayHoldOlderIds(TopicImage topic) {
+    return withoutOlderIds.getOrDefault(new Generation(topic), Set.of()).size()
+        < olderPartitions(topic);
+  }
+
+  /**
+   * Looks for record ids in the partitions that their records belonged to before each growth.
+   *
+   * @param hashes of all records; that of a duplicate is replaced by its original's partition
+   */
+  CompletableFuture<?> findOriginals(
+      TopicImage topic, RecordIds ids, int[] hashes, CallContext call) {
+    CompletableFuture<?> done = CompletableFuture.completedFuture(null);
+    // Oldest first: a found partition is below all later counts, so its record moves no more.
+    for (TopicImage.Growth growth : topic.growths()) {
+      done =
+          done.thenCompose(
+              previous -> findAmong(topic, growth.partitionsBefore(), ids, hashes, call));
+    }
+    return done;
+  }
+
+  private CompletableFuture<Void> findAmong(
+      TopicImage topic, int count, RecordIds ids, int[] hashes, CallContext call) {
+    Set<Integer> cleared =
+        cache(withoutOlderIds, new Generation(topic), ConcurrentHashMap.newKeySet());
+    Map<Integer, List<Integer>> moved = new TreeMap<>();
+    for (int id = 0; id < ids.size(); id++) {
+      int hash = hashes[ids.position(id)];
+      int before = hash % count;
+      if (before != hash % topic.partitions().size() && !cleared.contains(before)) {
+        moved.computeIfAbsent(before, unused -> new ArrayList<>()).add(id);
+      }
+    }
+    List<PartitionToSeal> asked = new ArrayList<>();
+    moved.forEach(
+        (partition, its) -> {
+          PartitionToSeal.Builder one = PartitionToSeal.newBuilder().setPartition(partition);
+          its.forEach(id -> one.addDigests(ids.high(id)).addDigests(ids.low(id)));
+          asked.add(one.build());
+        });
+    return seals
+        .seal(topic, "", asked, call)
+        .thenAccept(
+            reports -> {
+              Iterator<SealedPartition> next = reports.iterator();
+              moved.forEach(
+                  (partition, its) -> {
+                    SealedPartition report = next.next();
+                    for (int known : report.getKnownIdsList()) {
+                      hashes[ids.position(its.get(known))] = partition;
+                    }
+                    if (!report.getHoldsOlderIds()) {
+                      cleared.add(partition);
+                    }
+                  });
+            });
+  }
+
+  private static int olderPartitions(TopicImage topic) {
+    return topic.partitionsAt(topic.generation() - 1);
+  }
+
+  /** Returns the cached value, which is the given one if there was none. */
+  private static <K, V> V cache(Map<K, V> cache, K key, V value) {
+    if (cache.size() >= CACHED_MAX) {
+      cache.clear();
+    }
+    return cache.computeIfAbsent(key, unused -> value);
+  }
+}

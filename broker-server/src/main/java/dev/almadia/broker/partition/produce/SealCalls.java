@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.produce;
+
+/**
+ * Seals partitions of a grown topic, with one call per leading broker. Any thread; nothing blocks.
+ */
+public final class SealCalls {
+  private final Leaders leaders;
+  private final BrokerContext broker;
+  private final TopicLookup topics;
+
+  public SealCalls(Leaders leaders, TopicLookup topics) {
+    this.leaders = leaders;
+    this.broker = leaders.broker();
+    this.topics = topics;
+  }
+
+  /** Seals partitions, and asks each about a producer. */
+  CompletableFuture<List<SealedPartition>> askProducer(
+      TopicImage topic, String producerId, List<Integer> partitions, CallContext call) {
+    return seal(
+        topic,
+        producerId,
+        partitions.stream()
+            .map(partition -> PartitionToSeal.newBuilder().setPartition(partition).build())
+            .toList(),
+        call);
+  }
+
+  /** One report for each partition, in order; fails if one does not answer. */
+  CompletableFuture<List<SealedPartition>> seal(
+      TopicImage topic, String producerId, List<PartitionToSeal> partitions, CallContext call) {
+    return LeaderFanOut.start(
+            new LeaderFanOut.Asker(
+                broker, Hop.PROXY, call.context(), leaders.budget(call.deadline())),
+            partitions.size(),
+            new InPartitions(topic, producerId, partitions))
+        .thenApply(answers -> answers.stream().map(Decision::value).toList());
+  }
+
+  /** Handles another broker's call for partitions that this broker leads. */
+  public CompletableFuture<SealPartitionsResponse> sealHere(
+      SealPartitionsRequest request, CallContext call) {
+    int generation = request.getGeneration();
+    if (call.hop() != Hop.FORWARDED || generation < 1 || generation > GrowthRules.GROWTHS_MAX) {
+      return Later.refused(
+          Errors.invalid(
+              "generation",
+              String.valueOf(generation),
+              "must be that of a grown topic, and come from a broker"));
+    }
+    return topics.find(request.getTopic(), call).thenCompose(topic -> sealAll(topic, request));
+  }
+
+  private CompletableFuture<SealPartitionsResponse> sealAll(
+      TopicImage topic, SealPartitionsRequest request) {
+    return Later.all(
+            request.getPartitionsList().stream()
+                .map(asked -> sealOne(topic, request, asked))
+                .toList())
+        .thenApply(reports -> SealPartitionsResponse.newBuilder().addAllResults(reports).build());
+  }
+
+  private CompletableFuture<SealedPartition> sealOne(
+      TopicImage topic, SealPartitionsRequest request, PartitionToSeal asked) {
+    if (!(leaders.route(topic, asked.getPartition(), Hop.FORWARDED) instanceof Route.Local local)) {
+      return Later.refused(Errors.noLeader(topic.name(), asked.getPartition()));
+    }
+    SealProposal proposal = new SealProposal(broker, topic, request, asked);
+    broker.groups().propose(local.groupId(), proposal);
+    return proposal.reply();
+  }
+
+  /** The steps of one call. */
+  private final class InPartitions implements LeaderFanOut.Steps<SealedPartition> {
+    private final TopicImage topic;
+    private final String producerId;
+    private final List<PartitionToSeal> partitions;
+
+    private InPartitions(TopicImage topic, String producerId, List<PartitionToSeal> partitions) {
+      this.topic = topic;
+      this.producerId = producerId;
+      this.partitions = partitions;
+    }
+
+    @Override
+    public Route route(int place) {
+      return leaders.route(topic, partitions.get(place).getPartition(), Hop.PROXY);
+    }
+
+    @Override
+    public CompletableFuture<List<Decision<SealedPartition>>> here(List<Integer> places) {
+      return sealAll(topic, requestOf(places)).thenApply(InPartitions::accepted);
+    }
+
+    /** Counts as a read: a failure must not make the caller's unsent write look uncertain. */
+    @Override
+    public CompletableFuture<List<Decision<SealedPartition>>> there(
+        int brokerId, List<Integer> places) {
+      return leaders
+          .forwarder()
+          .unary(
+              Leaders.at(brokerId, topic),
+              OpeningServiceGrpc.getSealPartitionsMethod(),
+              requestOf(places),
+              Forwarder.Effect.READ,
+              broker.deadlineAfter(leaders.retryMs() / 2))
+          .thenApply(InPartitions::accepted);
+    }
+
+    @Override
+    public BrokerError noAnswer(int place) {
+      return Errors.noLeader(topic.name(), partitions.get(place).getPartition());
+    }
+
+    private SealPartitionsRequest requestOf(List<Integer> places) {
+      return SealPartitionsRequest.newBuilder()
+          .setTopic(topic.name())
+          .setGeneration(topic.generation())
+          .setProducerId(producerId)
+          .addAllPartitions(places.stream().map(partitions::get).toList())
+          .build();
+    }
+
+    private static List<Decision<SealedPartition>> accepted(SealPartitionsResponse response) {
+      return response.getResultsList().stream().map(Decision::accept).toList();
+    }
+  }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.produce;
+
+/**
+ * Routes the batches of one ProduceStream, and finds their conditions. Any thread; nothing blocks.
+ */
+final class StreamRouting {
+  /**
+   * A checked batch.
+   *
+   * @param topic the image that it was routed by
+   * @param generation see {@link AppendConditions}
+   */
+  record Routed(TopicImage topic, int generation, Decision<List<BatchParts.Part>> parts) {}
+
+  private final ProduceStreamContext streaming;
+  private final CallContext call;
+
+  StreamRouting(ProduceStreamContext streaming, CallContext call) {
+    this.streaming = streaming;
+    this.call = call;
+  }
+
+  /** Routes by this image, or by a newer one if the batch names a partition that it lacks. */
+  void route(
+      ProduceStreamOpener.Opened stream,
+      TopicImage topic,
+      OpaqueProduceStreamBatch batch,
+      Consumer<Routed> next) {
+    if (batch.getPartition() < topic.partitions().size()) {
+      routeNow(stream, topic, batch, next);
+      return;
+    }
+    Consumer<BrokerError> refuse =
+        error ->
+            next.accept(new Routed(topic, AppendConditions.ANY_GENERATION, Decision.refuse(error)));
+    Later.whenDone(
+        streaming.topics().withPartition(topic, batch.getPartition(), call),
+        newer -> {
+          if (batch.getPartition() >= newer.partitions().size()
+              && batch.getPartition() < batch.getKnownPartitions()) {
+            refuse.accept(GrowthSeals.stale(topic.name(), newer.generation()));
+          } else {
+            routeNow(stream, newer, batch, next);
+          }
+        },
+        refuse);
+  }
+
+  private void routeNow(
+      ProduceStreamOpener.Opened stream,
+      TopicImage topic,
+      OpaqueProduceStreamBatch batch,
+      Consumer<Routed> next) {
+    StreamNumbering numbering = stream.numbering();
+    var claim =
+        new ProducerClaim(
+            numbering == null ? "" : numbering.producerId(),
+            stream.answer().getProducerEpoch(),
+            batch.getFirstSequence());
+    boolean isByKey =
+        batch.getPartitionByKey()
+            && numbering == null
+            && !batch.hasExpectedNextOffset()
+            && batch.getTransaction().isEmpty()
+            && topic.config().getDedupWindowMs() > 0;
+    boolean isNamed = batch.hasPartition() && !(isByKey && topic.generation() > 0);
+    var request =
+        new BatchRouter.Request(
+            topic,
+            isNamed ? batch.getPartition() : null,
+            batch.getBatch(),
+            claim,
+            batch.getTransaction(),
+            null);
+    int generation = isByKey ? topic.generation() : request.generation();
+    streaming
+        .router()
+        .route(request, call, parts -> next.accept(new Routed(topic, generation, parts)));
+  }
+
+  static Decision<Ok> takeSequences(
+      @Nullable StreamNumbering numbering,
+      OpaqueProduceStreamBatch sent,
+      List<BatchParts.Part> parts) {
+    Decision<Ok> validOffset =
+        AppendConditions.checkExpectedOffset(
+            sent.hasExpectedNextOffset(), sent.getExpectedNextOffset(), sent.hasPartition());
+    if (validOffset.isRefused()) {
+      return validOffset;
+    }
+    int count = parts.stream().mapToInt(part -> part.batch().count()).sum();
+    long first = sent.getFirstSequence();
+    return numbering == null
+        ? new ProducerClaim("", 0, first).check(count)
+        : numbering.take(first, count, sent.hasPartition() ? sent.getPartition() : null);
+  }
+
+  static Decision<AppendConditions> conditionsOf(
+      OpaqueProduceStreamBatch sent, boolean isNamed, Routed routed) {
+    boolean expects = sent.hasExpectedNextOffset();
+    if (!sent.getTransaction().isEmpty()) {
+      return AppendConditions.staging(
+          sent.getTransaction(), isNamed || expects, routed.topic(), routed.parts().value());
+    }
+    return Decision.accept(
+        expects
+            ? new AppendConditions(null, sent.getExpectedNextOffset())
+            : AppendConditions.NONE.routedIn(routed.generation()));
+  }
+}
