@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import com.google.protobuf.FieldMask;
 import dev.almadia.v1.Balancing;
 import dev.almadia.v1.Broker;
 import dev.almadia.v1.CancelOperationRequest;

@@ -72,11 +72,16 @@ public final class GroupAdmin {
   }
 
   List<GroupSummary> list(String filter, boolean includeLag) {
-    ListGroupsRequest.Builder request =
-        ListGroupsRequest.newBuilder()
-            .setFilter(filter)
-            .setIncludeLag(includeLag)
-            .setPageSize(PAGE_SIZE);
+    return list(ListGroupsRequest.newBuilder().setFilter(filter).setIncludeLag(includeLag));
+  }
+
+  /** Lists the groups that have a committed offset or an owner in a topic, sorted by name. */
+  public List<GroupSummary> reading(String topic) {
+    return list(ListGroupsRequest.newBuilder().setTopic(topic));
+  }
+
+  private List<GroupSummary> list(ListGroupsRequest.Builder request) {
+    request.setPageSize(PAGE_SIZE);
     return Pages.readAll(
         token -> read(GroupServiceGrpc.getListGroupsMethod(), request.setPageToken(token).build()),
         ListGroupsResponse::getGroupsList,

@@ -8,6 +8,7 @@ import dev.almadia.v1.OpenProducerRequest;
 import dev.almadia.v1.OpenProducerResponse;
 import dev.almadia.v1.ProducerPosition;
 import io.grpc.Status;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.internal.v1.OpaqueSubscribedRecords;
 import dev.almadia.v1.DataLoss;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetServerInfoResponse;
 import dev.almadia.v1.GoingAway;
 import dev.almadia.v1.SubscribeProgress;
@@ -22,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -56,22 +56,24 @@ public final class NamedPartitions {
   public CompletableFuture<List<Decision<PartitionOfTopic>>> find(List<TopicPartition> named) {
     Map<String, CompletableFuture<Decision<TopicImage>>> topics = new HashMap<>();
     List<CompletableFuture<Decision<PartitionOfTopic>>> found = new ArrayList<>();
+    Map<String, Integer> highest = new HashMap<>();
+    named.forEach(one -> highest.merge(one.getTopic(), one.getPartition(), Math::max));
     for (TopicPartition one : named) {
       found.add(
           topics
-              .computeIfAbsent(one.getTopic(), this::topic)
+              .computeIfAbsent(one.getTopic(), name -> topic(name, highest.getOrDefault(name, 0)))
               .thenApply(lookup -> lookup.then(topic -> partition(topic, one.getPartition()))));
     }
     return Later.all(found);
   }
 
   /** Finds a topic. Internal topics do not exist for clients. */
-  private CompletableFuture<Decision<TopicImage>> topic(String name) {
+  private CompletableFuture<Decision<TopicImage>> topic(String name, int partition) {
     Decision<Ok> nameCheck = TopicNames.check("topic", name);
     if (nameCheck.isRefused()) {
       return CompletableFuture.completedFuture(Decision.refuse(nameCheck.error()));
     }
-    return places.topic(name);
+    return places.topic(name, partition);
   }
 
   private static Decision<PartitionOfTopic> partition(TopicImage topic, int partition) {

@@ -2,8 +2,10 @@
 package dev.almadia.broker.partition;
 
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.produce.BatchRouter;
 import dev.almadia.broker.partition.produce.ByteBudget;
 import dev.almadia.broker.partition.produce.DataLimits;
+import dev.almadia.broker.partition.produce.GrownTopics;
 import dev.almadia.broker.partition.produce.KafkaAppends;
 import dev.almadia.broker.partition.produce.OpenProducerHandler;
 import dev.almadia.broker.partition.produce.PartitionAppender;
@@ -12,6 +14,7 @@ import dev.almadia.broker.partition.produce.ProduceStreamContext;
 import dev.almadia.broker.partition.produce.ProduceStreamOpener;
 import dev.almadia.broker.partition.produce.ProduceStreamSession;
 import dev.almadia.broker.partition.produce.ProducerQueries;
+import dev.almadia.broker.partition.produce.SealCalls;
 import dev.almadia.broker.partition.read.FetchHandler;
 import dev.almadia.broker.partition.read.KafkaFetches;
 import dev.almadia.broker.partition.read.KafkaOffsets;

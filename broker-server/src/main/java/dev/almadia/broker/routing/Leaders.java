@@ -28,13 +28,13 @@ public record Leaders(BrokerContext broker, Router router, Forwarder forwarder, 
    * the same name: that is another topic than the caller meant.
    */
   public Route route(TopicImage topic, int partition, Hop hop) {
-    TopicImage now = broker.image().topic(topic.name());
-    if (now != null && partition >= topic.partitions().size()) {
+    if (partition >= topic.partitions().size()) {
       // The topic may have grown since, but the caller's image lacks the partition.
       return new Route.Refused(
           Errors.partitionNotFound(topic.name(), partition, topic.partitions().size()));
     }
 
+    TopicImage now = broker.image().topic(topic.name());
     return now != null && now.topicId() != topic.topicId()
         ? new Route.Refused(TopicNames.notFound(broker.image(), topic.name()))
         : router.route(topic.name(), partition, hop);

@@ -239,13 +239,14 @@ public final class TopicsCommand {
   /** Changes a topic. */
   @Command(
       name = "alter",
-      description = "Change settings or labels of a topic.",
+      description = "Change settings or labels of a topic, or add partitions.",
       footerHeading = "Examples:%n",
       footer = {
         "  almadia topics alter orders --config max.batch.bytes=2MiB",
         "  almadia topics alter orders --config retention.time=1h --dry-run",
         "  almadia topics alter orders --label team=shop --remove-label old",
         "  almadia topics alter orders --replication-factor 3 --dry-run",
+        "  almadia topics alter orders --partitions 12 --wait-for-groups",
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
@@ -274,7 +275,21 @@ public final class TopicsCommand {
         description = "Change how many replicas each partition has; copies or removes data")
     private @Nullable Integer replicationFactor;
 
-    @Option(names = "--yes", description = "Do not ask before replicas or records are removed")
+    @Option(
+        names = "--partitions",
+        paramLabel = "N",
+        description = "Add partitions up to this total; keys move, and it cannot be undone")
+    private @Nullable Integer partitions;
+
+    @Option(
+        names = "--wait-for-groups",
+        description =
+            "With --partitions: first wait until consumer groups have committed the present records; exit code 6 after --wait-at-most")
+    private boolean waitsForGroups;
+
+    @Option(
+        names = "--yes",
+        description = "Do not ask before replicas or records are removed, or keys move")
     private boolean yes;
 
     @Mixin private WaitOptions waiting;
@@ -291,6 +306,16 @@ public final class TopicsCommand {
     @Override
     public Integer call() {
       boolean isPlain = config.isEmpty() && labels.isEmpty() && removeLabels.isEmpty();
+      if (partitions != null) {
+        if (!isPlain || replicationFactor != null) {
+          throw CliException.usage(
+              "--partitions must be changed alone; make other changes before or after it");
+        }
+        return grow(partitions);
+      }
+      if (waitsForGroups) {
+        throw CliException.usage("--wait-for-groups needs --partitions N");
+      }
       if (replicationFactor != null) {
         if (!isPlain) {
           throw CliException.usage(
@@ -302,8 +327,8 @@ public final class TopicsCommand {
       }
       if (isPlain) {
         throw CliException.usage(
-            "nothing to change; give --config KEY=VALUE, --label KEY=VALUE, --remove-label KEY or"
-                + " --replication-factor N");
+            "nothing to change; give --config KEY=VALUE, --label KEY=VALUE, --remove-label KEY,"
+                + " --partitions N or --replication-factor N");
       }
       Topic.Builder changed =
           Topic.newBuilder().setTopic(topic).setConfig(TopicConfigs.parse(config));
@@ -334,6 +359,16 @@ public final class TopicsCommand {
         new Output(console, global).one(updated, table(List.of(updated)));
       }
       console.say(validateOnly ? "valid; nothing was changed" : "changed");
+      return ExitCode.OK;
+    }
+
+    private int grow(int total) {
+      try (AlmadiaClient client = global.connect()) {
+        Topic grown =
+            new PartitionGrowth(console, client.admin(), topic, total)
+                .run(validateOnly, yes, waitsForGroups ? waiting.atMost() : null);
+        new Output(console, global).one(grown, table(List.of(grown)));
+      }
       return ExitCode.OK;
     }
   }

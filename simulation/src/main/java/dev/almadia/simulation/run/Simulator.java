@@ -152,6 +152,9 @@ public final class Simulator implements SeedRunner {
       if (transactions != null) {
         workload.startTransactions(transactions);
       }
+      if (Scenarios.named(spec.scenario()).hasGrowth() && !workload.startGrowth()) {
+        return;
+      }
       workload.start();
       faults.start();
       cluster.runFor(plan.lengthNanos() / NANOS_PER_MILLI);

@@ -186,7 +186,12 @@ public record Scenario(
 
   /** Whether runs are short: they have a light plain load, and no quiet period. */
   public boolean isShort() {
-    return hasTransactions() || isSecure();
+    return hasTransactions() || isSecure() || hasGrowth();
+  }
+
+  /** Whether a topic grows. */
+  public boolean hasGrowth() {
+    return name.equals(GrowthScenario.NAME);
   }
 
   /** Whether the cluster enforces security. */
@@ -195,9 +200,13 @@ public record Scenario(
   }
 
   /**
-   * The variant that a seed runs. Only the scenarios with transactions or security have several.
+   * The variant that a seed runs. Only the scenarios with transactions, security or growth have
+   * several.
    */
   public Scenario variant(SimRandom random) {
+    if (hasGrowth()) {
+      return GrowthScenario.draw(this, random);
+    }
     if (isSecure()) {
       return SecureScenario.draw(this, random);
     }

@@ -180,6 +180,10 @@ public final class Scenarios {
               SecureScenario.NAME,
               "security is enforced; API keys and roles are granted and revoked under faults",
               kinds("metadata-cut")),
+          Scenario.of(
+              GrowthScenario.NAME,
+              "a topic gains partitions while producers resend by sequence and by record id",
+              kinds("metadata-cut")),
           Scenario.of("tiny", "the mix with tiny limits everywhere", MIX)
               .with(new ClusterHints(List.of(), true, 0, false, false)));
 

@@ -120,6 +120,10 @@ final class Caller {
             known, pieces, MetadataUtils.newAttachHeadersInterceptor(credentials));
   }
 
+  Deadline deadlineAfter(long millis) {
+    return Deadline.after(millis, TimeUnit.MILLISECONDS, ticker);
+  }
+
   /** In words, for reports. */
   String where(String method, int brokerId) {
     return "client " + client() + ", " + method + " at broker " + brokerId;
@@ -142,7 +146,7 @@ final class Caller {
     Sent sent = new Sent();
     S ready =
         stub.apply(ClientInterceptors.intercept(channel(ask.broker()), sent))
-            .withDeadline(Deadline.after(ask.deadlineMillis(), TimeUnit.MILLISECONDS, ticker));
+            .withDeadline(deadlineAfter(ask.deadlineMillis()));
     if (ask.direct()) {
       Metadata headers = new Metadata();
       headers.put(ROUTING, "direct");

@@ -36,6 +36,7 @@ public final class Workload {
   private @Nullable ClusterAdminClient orders;
   private @Nullable TransactionWorkload transactions;
   private @Nullable AccessWorkload access;
+  private @Nullable GrowthWorkload growth;
 
   /** Clients of a simulated cluster that have not begun. */
   public Workload(SimCluster cluster, WorkloadOptions options) {
@@ -185,6 +186,15 @@ public final class Workload {
     return access.start();
   }
 
+  /**
+   * Adds a growing topic and its clients to a simulated cluster without faults. Returns false after
+   * a violation.
+   */
+  public boolean startGrowth() {
+    growth = new GrowthWorkload(Objects.requireNonNull(cluster), this::newCaller);
+    return growth.start();
+  }
+
   /** Adds transactional clients to a simulated cluster without faults, and starts them. */
   public void startTransactions(TransactionOptions wanted) {
     transactions =
@@ -289,6 +299,9 @@ public final class Workload {
     stop();
     if (!environment.runUntil(IDLE_MILLIS_MAX, this::isIdle)) {
       broken("G12", "every call ends", "after " + IDLE_MILLIS_MAX + " ms a client still waits");
+      return history();
+    }
+    if (growth != null && !growth.settle()) {
       return history();
     }
     if (access != null && !access.settle(healthy)) {

@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.produce;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.PartitionProducers;
 import dev.almadia.broker.partition.core.producer.ProducerErrors;

@@ -3,11 +3,13 @@ package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.RetryBudget;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

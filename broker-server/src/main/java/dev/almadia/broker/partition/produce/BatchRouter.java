@@ -1,6 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.producer.ProducerClaim;
+import dev.almadia.broker.partition.core.record.KeySplitter;
+import dev.almadia.broker.partition.core.record.Murmur2;
+import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.record.RecordIds;
+import dev.almadia.broker.partition.core.record.RecordSetScanner;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.internal.v1.OpaqueRecordBatch;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Checks a batch and divides it among partitions. On a topic that has grown, a resend goes where
  * its original went ({@link GrownTopics}). Any thread; nothing blocks.

@@ -1,6 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.producer.EpochGenerations;
+import dev.almadia.broker.partition.core.producer.ProducerClaim;
+import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
+import dev.almadia.broker.partition.core.producer.ProducerErrors;
+import dev.almadia.broker.partition.core.record.RecordIds;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.internal.v1.PartitionToSeal;
+import dev.almadia.internal.v1.SealedPartition;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+
 /**
  * Finds out where the original of a resend went before a topic grew. The answers of sealed
  * partitions are final, so they are cached. Any thread; nothing blocks.

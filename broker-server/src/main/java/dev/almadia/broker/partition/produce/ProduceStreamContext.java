@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.routing.TopicLookup;
+
 /**
  * The services that all ProduceStreams of a broker share.
  *

@@ -1,6 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.GrowthRules;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.LeaderFanOut;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.TopicLookup;
+import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.OpeningServiceGrpc;
+import dev.almadia.internal.v1.PartitionToSeal;
+import dev.almadia.internal.v1.SealPartitionsRequest;
+import dev.almadia.internal.v1.SealPartitionsResponse;
+import dev.almadia.internal.v1.SealedPartition;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
 /**
  * Seals partitions of a grown topic, with one call per leading broker. Any thread; nothing blocks.
  */

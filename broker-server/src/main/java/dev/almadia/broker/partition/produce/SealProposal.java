@@ -1,6 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.core.producer.ProducerState;
+import dev.almadia.broker.partition.core.record.RecordIds;
+import dev.almadia.broker.partition.core.recordid.DedupSetting;
+import dev.almadia.broker.partition.core.recordid.IdVerdict;
+import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.internal.v1.PartitionControl;
+import dev.almadia.internal.v1.PartitionToSeal;
+import dev.almadia.internal.v1.SealPartitionsRequest;
+import dev.almadia.internal.v1.SealedPartition;
+import dev.almadia.raft.core.EntryDraft;
+import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.shard.Proposal;
+import dev.almadia.raft.shard.ProposalFailure;
+import dev.almadia.raft.shard.StateMachine;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Seals a partition that this broker leads, unless it is sealed, and reports what it held before.
  * It answers only once the seal has committed. Shard thread only.

@@ -1,6 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.producer.GrowthSeals;
+import dev.almadia.broker.partition.core.producer.ProducerClaim;
+import dev.almadia.broker.partition.core.producer.StreamNumbering;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.internal.v1.OpaqueProduceStreamBatch;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Routes the batches of one ProduceStream, and finds their conditions. Any thread; nothing blocks.
  */

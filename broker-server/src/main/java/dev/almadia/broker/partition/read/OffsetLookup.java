@@ -89,8 +89,13 @@ public final class OffsetLookup {
 
   /** Finds a topic, waiting briefly for one just created elsewhere. The future never fails. */
   public CompletableFuture<Decision<TopicImage>> topic(String name) {
+    return topic(name, 0);
+  }
+
+  /** The same, waiting briefly for a partition that may just have been added. */
+  public CompletableFuture<Decision<TopicImage>> topic(String name, int partition) {
     return topics
-        .find(name, CallContext.current())
+        .find(name, partition, CallContext.current())
         .handle(
             (topic, thrown) ->
                 topic == null ? Decision.refuse(Later.errorOf(thrown)) : Decision.accept(topic));

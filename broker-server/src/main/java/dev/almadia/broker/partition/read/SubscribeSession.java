@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
 import dev.almadia.broker.routing.Retryable;

@@ -9,6 +9,8 @@ import dev.almadia.v1.ResolveOffsetsRequest;
 import dev.almadia.v1.ResolveOffsetsResponse;
 import dev.almadia.v1.ResolvedOffset;
 import dev.almadia.v1.SubscribeRequest;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.producer;
 
+import dev.almadia.broker.metadata.core.GrowthRules;
+
 /**
  * The two generations of a topic that an epoch carries: that of its opening, and that of the
  * producer's first opening. So every broker can tell without a call which partitions an instance

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.producer;
 
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.internal.v1.Seal;
+import dev.almadia.internal.v1.SealState;
+import dev.almadia.v1.ErrorReason;
+
 /**
  * The seals of a partition, derived from its log. One thread.
  *

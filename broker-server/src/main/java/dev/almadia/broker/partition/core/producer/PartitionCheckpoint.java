@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.core.producer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.partition.core.retention.LogGrowth;
+import dev.almadia.internal.v1.SealState;
 import dev.almadia.internal.v1.StagingState;
 import dev.almadia.raft.core.NewerVersionException;
 import java.nio.ByteBuffer;

@@ -205,9 +205,10 @@ public final class PartitionMachine implements StateMachine {
     if (parts == null) {
       throw new IllegalStateException("no state of a partition in " + state.length + " bytes");
     }
+    seals.restore(parts.seals());
     producers.restore(parts.producers());
     staged.restore(parts.staging());
-    seals.restore(parts.seals());
+
     recordIds.restore(state, parts.recordIdsStart());
     growth.restore(parts.timeMs(), parts.logBytes());
     loggedBytes = growth.appliedBytes();

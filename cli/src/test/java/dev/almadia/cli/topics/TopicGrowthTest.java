@@ -1,0 +1,354 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.topics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.RealCluster;
+import dev.almadia.client.Acknowledged;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.ConsumerOptions;
+import dev.almadia.client.GroupConsumer;
+import dev.almadia.client.Producer;
+import dev.almadia.client.ProducerOptions;
+import dev.almadia.client.Stretch;
+import dev.almadia.client.Subscription;
+import dev.almadia.client.Transaction;
+import dev.almadia.v1.Latest;
+import dev.almadia.v1.PartitionOffset;
+import dev.almadia.v1.Position;
+import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.Record;
+import dev.almadia.v1.RecordBatch;
+import dev.almadia.v1.RecordSet;
+import dev.almadia.v1.ResolvedOffset;
+import dev.almadia.v1.TopicPartition;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Commands and clients on real brokers while their topic grows. */
+class TopicGrowthTest {
+  @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
+
+  private static final Duration POLL = Duration.ofMillis(20);
+  private static final int KEYS = 40;
+
+  private final AlmadiaClient client = CLUSTER.client();
+
+  private static Cli.Run run(String line) {
+    return CLUSTER.run(line, "");
+  }
+
+  private static void create(String topic) {
+    run("topics create " + topic + " --partitions 2 --config dedup.window=1h").succeeds();
+  }
+
+  /** Returns when all brokers know. */
+  private void grow(String topic, int total) {
+    client.admin().growTopic(topic, total);
+    for (String server : CLUSTER.servers().split(",", -1)) {
+      try (AlmadiaClient one = AlmadiaClient.connect(server)) {
+        eventually(() -> one.admin().getTopic(topic).getPartitions() == total);
+      }
+    }
+  }
+
+  private static void eventually(Callable<Boolean> holds) {
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(1))
+        .until(holds);
+  }
+
+  private static List<Record> records(String prefix) {
+    return IntStream.range(0, KEYS)
+        .mapToObj(i -> ByteString.copyFromUtf8(prefix + i))
+        .map(key -> Record.newBuilder().setKey(key).setRecordId(key).build())
+        .toList();
+  }
+
+  private static ProduceRequest.Builder batch(String topic, String prefix) {
+    return ProduceRequest.newBuilder()
+        .setTopic(topic)
+        .setBatch(
+            RecordBatch.newBuilder()
+                .setRecords(RecordSet.newBuilder().addAllRecords(records(prefix))));
+  }
+
+  private static List<Acknowledged> send(Producer producer, String prefix) {
+    var sent = records(prefix).stream().map(producer::send).toList();
+    return sent.stream().map(CompletableFuture::join).toList();
+  }
+
+  private List<Long> ends(String topic) {
+    return client
+        .admin()
+        .resolveOffsets(
+            topic, List.of(), Position.newBuilder().setLatest(Latest.getDefaultInstance()).build())
+        .stream()
+        .map(ResolvedOffset::getOffset)
+        .toList();
+  }
+
+  private long stored(String topic) {
+    return ends(topic).stream().mapToLong(Long::longValue).sum();
+  }
+
+  @Test
+  void thePlanNamesMovingKeysAndWaitsForGroups() {
+    create("plan");
+    client.produce(batch("plan", "a").setPartition(0).build());
+    var offset =
+        PartitionOffset.newBuilder().setSource(TopicPartition.newBuilder().setTopic("plan"));
+    client.admin().groups().commit("slow", List.of(offset.setOffset(10).build()));
+    String alter = "topics alter plan --partitions ";
+
+    assertThat(run(alter + "4 --dry-run").succeeds().err())
+        .contains("50% of the keys move", "'slow' has not read 30 records", "--wait-for-groups");
+    assertThat(run(alter + "4").exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(run(alter + "4 --yes --wait-for-groups --wait-at-most 1ms").exitCode())
+        .isEqualTo(ExitCode.UNAVAILABLE);
+    assertThat(run(alter + "1 --yes").err()).contains("cannot shrink");
+    assertThat(run(alter + "20000 --yes").err()).contains("PARTITION_LIMIT");
+    assertThatThrownBy(() -> client.admin().growTopic(".groups", 17))
+        .isInstanceOf(AlmadiaException.class);
+    assertThat(ends("plan")).hasSize(2);
+
+    client.admin().groups().commit("slow", List.of(offset.setOffset(KEYS).build()));
+    assertThat(run(alter + "4 --yes --wait-for-groups").succeeds().err())
+        .contains("added 2 partitions");
+    assertThat(run(alter + "4").succeeds().err()).contains("already");
+  }
+
+  @Test
+  void resendsAreRecognizedAcrossTwoGrowths() {
+    create("resent");
+    List<ProduceRequest> sent = new ArrayList<>();
+    for (int round = 0; round < 3; round++) {
+      grow("resent", 2 + round);
+      sent.add(batch("resent", "id" + round).build());
+      sent.add(
+          batch("resent", "seq" + round)
+              .setProducerId("p")
+              .setFirstSequence(1 + round * KEYS)
+              .build());
+
+      sent.forEach(client::produce);
+
+      assertThat(stored("resent")).isEqualTo((long) KEYS * sent.size());
+      assertThat(ends("resent")).doesNotContain(0L);
+    }
+  }
+
+  @Test
+  void aProducerThatHashesKeysItselfFindsItsRecordIds() {
+    create("direct");
+    try (Producer producer =
+        client.producer(
+            "direct", ProducerOptions.defaults().withoutIdempotence().withDirect(true))) {
+      send(producer, "a");
+      grow("direct", 3);
+      assertThat(send(producer, "b")).extracting(Acknowledged::partition).contains(2);
+      assertThat(send(producer, "a")).allMatch(Acknowledged::duplicate);
+    }
+  }
+
+  @Test
+  void runningProducersAndTransactionsUseTheNewPartitions() {
+    create("live");
+    try (Producer unnamed = client.producer("live", ProducerOptions.defaults());
+        Producer named = client.producer("live", ProducerOptions.defaults().withProducerId("p"))) {
+      send(unnamed, "a");
+      send(named, "a");
+      transact("live");
+
+      grow("live", 3);
+
+      eventually(
+          () -> {
+            transact("live");
+            return ends("live").get(2) > 0;
+          });
+      for (Producer producer : List.of(unnamed, named)) {
+        eventually(() -> send(producer, "b").stream().anyMatch(ack -> ack.partition() == 2));
+      }
+    }
+  }
+
+  private void transact(String topic) {
+    try (Transaction transaction = client.transaction()) {
+      records("t").forEach(record -> transaction.send(topic, record));
+      transaction.commit();
+    }
+  }
+
+  @Test
+  void aFencedInstanceStaysFencedInNewPartitions() {
+    create("fenced");
+    try (Producer successor =
+        client.producer("fenced", ProducerOptions.defaults().withProducerId("p"))) {
+      send(successor, "a");
+    }
+    grow("fenced", 3);
+
+    assertThatThrownBy(
+            () ->
+                client.produce(
+                    batch("fenced", "z")
+                        .setPartition(2)
+                        .setProducerId("p")
+                        .setFirstSequence(1)
+                        .build()))
+        .isInstanceOfSatisfying(
+            AlmadiaException.class, e -> assertThat(e.reason()).isEqualTo("PRODUCER_FENCED"));
+  }
+
+  @Test
+  void aResumedImportKeepsItsPartitions() {
+    create("import");
+    for (int round = 1; round <= 3; round++) {
+      String input =
+          IntStream.range(0, round * KEYS).mapToObj(i -> i + ":x\n").collect(Collectors.joining());
+      CLUSTER.run("produce import --key-separator : --idempotent day --resume", input).succeeds();
+      grow("import", 2 + round);
+    }
+
+    assertThat(stored("import")).isEqualTo(3 * KEYS);
+    assertThat(ends("import")).endsWith(0L, 0L, 0L);
+  }
+
+  @Test
+  void readersThatStartedAtTheEndReadANewPartitionFromItsBeginning() throws Exception {
+    create("read");
+    var latest =
+        ConsumerOptions.of("late", "read")
+            .withInitialPosition(
+                Position.newBuilder().setLatest(Latest.getDefaultInstance()).build());
+    try (GroupConsumer first = client.consumer(latest)) {
+      eventually(() -> first.poll(POLL).isEmpty() && first.assignment().size() == 2);
+    }
+    try (Subscription all =
+        client
+            .subscribe(
+                "read",
+                List.of(new Stretch(0, 0, Stretch.NO_END), new Stretch(1, 0, Stretch.NO_END)))
+            .followGrowth()) {
+      grow("read", 3);
+      client.produce(batch("read", "a").setPartition(2).build());
+
+      eventually(
+          () -> {
+            Subscription.Chunk chunk = all.poll(POLL);
+            return chunk != null && chunk.records().size() == KEYS;
+          });
+    }
+    try (GroupConsumer second = client.consumer(latest)) {
+      eventually(
+          () ->
+              second.poll(POLL).stream()
+                  .anyMatch(one -> one.partition() == 2 && one.offset() == 0));
+      grow("read", 4);
+      client.produce(batch("read", "b").setPartition(3).build());
+      eventually(
+          () ->
+              second.poll(POLL).stream()
+                  .anyMatch(one -> one.partition() == 3 && one.offset() == 0));
+    }
+  }
+
+  @Test
+  @Timeout(60)
+  void anHttpCursorFromBeforeAGrowthMissesNothing() throws Exception {
+    create("web");
+    grow("web", 3);
+    client.produce(batch("web", "early").setPartition(2).build());
+    URI uri =
+        URI.create(
+            "http://"
+                + client.admin().listBrokers().get(0).getHttpEndpoint()
+                + "/v1/topics/web/records?from=end&offsets=0:0,1:0&follow");
+
+    try (Stream<String> lines =
+        HttpClient.newHttpClient()
+            .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofLines())
+            .body()) {
+      grow("web", 4);
+      client.produce(batch("web", "late").setPartition(3).build());
+
+      assertThat(lines.filter(line -> line.contains("early0") || line.contains("late0")).limit(2))
+          .hasSize(2);
+    }
+  }
+
+  /** It opens its first stream after the growth, and keeps the count that it started with. */
+  @Test
+  void theReleasedClientGoesOnWriting() throws Exception {
+    create("old");
+    try (URLClassLoader loader = new ReleasedClient()) {
+      Class<?> options = loader.loadClass(ProducerOptions.class.getName());
+      Class<?> clients = loader.loadClass(AlmadiaClient.class.getName());
+      try (var old =
+          (AutoCloseable)
+              clients.getMethod("connect", String.class).invoke(null, CLUSTER.servers())) {
+        for (int count = 2; count <= 3; count++) {
+          try (var producer =
+              (AutoCloseable)
+                  clients
+                      .getMethod("producer", String.class, options)
+                      .invoke(old, "old", options.getMethod("defaults").invoke(null))) {
+            producer.getClass().getMethod("positions").invoke(producer);
+            grow("old", count + 1);
+            for (Record record : records("a")) {
+              producer.getClass().getMethod("send", Record.class).invoke(producer, record);
+            }
+          }
+        }
+      }
+    }
+
+    assertThat(stored("old")).isEqualTo(2 * KEYS);
+    assertThat(ends("old").indexOf(0L)).isEqualTo(3);
+  }
+
+  /** Prefers the classes of the released jar. */
+  private static final class ReleasedClient extends URLClassLoader {
+    ReleasedClient() throws IOException {
+      super(
+          new URL[] {Path.of("..", "compat", "almadia-client-0.1.0.jar").toUri().toURL()},
+          TopicGrowthTest.class.getClassLoader());
+    }
+
+    @Override
+    protected synchronized Class<?> loadClass(String name, boolean resolve)
+        throws ClassNotFoundException {
+      if (!name.startsWith("dev.almadia.client.")) {
+        return super.loadClass(name, resolve);
+      }
+      Class<?> loaded = findLoadedClass(name);
+      return loaded == null ? findClass(name) : loaded;
+    }
+  }
+}
