@@ -109,7 +109,7 @@ class NewerVersionTest {
     assertThat(partition.canRestore(partitionState(101, new byte[0]))).isTrue();
     assertThat(partition.canRestore(partitionState(100, new byte[0]))).isFalse();
     assertNewer(
-        partition, partitionState(103, new byte[0]), "the state of a partition in version 103");
+        partition, partitionState(104, new byte[0]), "the state of a partition in version 104");
     assertNewer(partition, partitionState(101, new byte[] {5}), "producers in version 5");
     assertNewer(partition, partitionState(101, new byte[0], (byte) 2), "record ids in version 2");
     GroupRecord group = GroupRecord.newBuilder().setGroup("g").setUnknownFields(LATER).build();

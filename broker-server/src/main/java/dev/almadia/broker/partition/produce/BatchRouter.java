@@ -33,7 +33,8 @@ public final class BatchRouter {
    * A batch to route.
    *
    * @param partition as the caller named it, null if it did not
-   * @param transaction the handle that stages it; empty for none
+   * @param isStaged whether it belongs to a transaction
+   * @param keylessKey places the records without key and id; empty for a random partition
    * @param forwardedScan replaces the inflation of a forwarded batch
    */
   record Request(
@@ -41,12 +42,13 @@ public final class BatchRouter {
       @Nullable Integer partition,
       OpaqueRecordBatch batch,
       ProducerClaim claim,
-      ByteString transaction,
+      boolean isStaged,
+      ByteString keylessKey,
       RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
     /** Whether the broker chooses the partitions of records whose resends are recognized. */
     boolean isDeduplicated() {
       return partition == null
-          && transaction.isEmpty()
+          && !isStaged
           && (claim.isNamed() || topic.config().getDedupWindowMs() > 0);
     }
 
@@ -178,7 +180,7 @@ public final class BatchRouter {
     byte[] name =
         request.claim().isNamed()
             ? request.claim().producerId().getBytes(StandardCharsets.UTF_8)
-            : request.transaction().toByteArray();
+            : request.keylessKey().toByteArray();
     return name.length == 0
         ? broker.random(partitions)
         : Murmur2.partition(name, 0, name.length, partitions);

@@ -108,6 +108,7 @@ public final class ProduceHandler {
             request.hasPartition() ? request.getPartition() : null,
             request.getBatch(),
             claim,
+            !request.getTransaction().isEmpty(),
             request.getTransaction(),
             ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config()));
     int generation =

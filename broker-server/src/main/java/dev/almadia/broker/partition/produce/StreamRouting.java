@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -85,7 +86,8 @@ final class StreamRouting {
             isNamed ? batch.getPartition() : null,
             batch.getBatch(),
             claim,
-            batch.getTransaction(),
+            !batch.getTransaction().isEmpty(),
+            ByteString.EMPTY,
             null);
     int generation = isByKey ? topic.generation() : request.generation();
     streaming

@@ -9,7 +9,6 @@ import dev.almadia.v1.ResolveOffsetsRequest;
 import dev.almadia.v1.ResolveOffsetsResponse;
 import dev.almadia.v1.ResolvedOffset;
 import dev.almadia.v1.SubscribeRequest;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,12 +58,12 @@ final class ResumableSubscription {
           check(starts.keySet(), resumed.keySet());
           starts.putAll(resumed);
           boolean isWhole = request.getPartitionsCount() == 0;
-          if (isWhole && !resumed.isEmpty()) {
-            // The cursor is older than these partitions, so the client has seen nothing of them.
-            int highest = Collections.max(resumed.keySet());
-            added.stream()
-                .filter(partition -> partition > highest)
-                .forEach(partition -> starts.put(partition, 0L));
+          if (isWhole
+              && starts.keySet().stream()
+                  .allMatch(one -> added.contains(one) || resumed.containsKey(one))) {
+            // The cursor is older than the partitions that it lacks: the client has seen nothing
+            // there.
+            added.forEach(partition -> starts.put(partition, resumed.getOrDefault(partition, 0L)));
           }
           SubscribeRequest.Builder exact =
               request.toBuilder()

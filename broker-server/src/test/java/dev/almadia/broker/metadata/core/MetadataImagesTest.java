@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.internal.v1.AddPartitions;
 import dev.almadia.internal.v1.Assignment;
 import dev.almadia.internal.v1.BrokerRegistration;
+import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.CreateTopic;
 import dev.almadia.internal.v1.DeleteTopic;
 import dev.almadia.internal.v1.InitCluster;
@@ -18,6 +20,7 @@ import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.v1.Durability;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
 import java.util.ArrayList;
@@ -83,6 +86,57 @@ class MetadataImagesTest {
             PartitionImage.created(1, 1025, List.of(2, 3), image.revision()));
     assertThat(image.partitionOf(1025).topic()).isSameAs(topic);
     assertThat(image.nextGroupId()).isEqualTo(1026);
+  }
+
+  @Test
+  void aTopicRemembersItsGrowthsUpToTheLimit() {
+    threeBrokers();
+    apply(create("a", List.of(List.of(1))));
+
+    for (int i = 1; i <= GrowthRules.GROWTHS_MAX; i++) {
+      assertThat(apply(addPartition("a"))).isNull();
+      assertThat(image.topic("a").createdRevision(i)).isEqualTo(image.revision());
+    }
+
+    TopicImage topic = image.topic("a");
+    assertThat(topic.createdRevision(0)).isEqualTo(topic.topicId());
+    assertThat(topic.partitionsAt(2)).isEqualTo(3);
+    assertThat(image.partitionOf(1026).partition().partition()).isEqualTo(2);
+    assertThat(apply(addPartition("a")).message()).contains("at most 32 times");
+  }
+
+  @Test
+  void theCoordinatorsNeverGrow() {
+    threeBrokers();
+    apply(create(".groups", List.of(List.of(1))));
+
+    assertThat(apply(addPartition(".groups")).message()).contains("own topic");
+  }
+
+  @Test
+  void aGrowthCountsForTheCreatorsQuota() {
+    threeBrokers();
+    MetadataCommand.Builder charged = create("a", List.of(List.of(1)));
+    charged.getCreateTopicBuilder().setCreatedBy("key:team");
+    apply(charged);
+    ImageEdit edit = new ImageEdit(image, image.revision() + 1, 0);
+    edit.changeAccess(
+        ChangeAccess.newBuilder()
+            .addPutQuotas(PrincipalQuota.newBuilder().setPrincipal("key:team").setMaxPartitions(2))
+            .build());
+    image = edit.build();
+
+    assertThat(apply(addPartition("a"))).isNull();
+    assertThat(apply(addPartition("a")).reason())
+        .isEqualTo(ErrorReason.ERROR_REASON_QUOTA_EXCEEDED);
+  }
+
+  private static MetadataCommand.Builder addPartition(String topic) {
+    return MetadataCommand.newBuilder()
+        .setAddPartitions(
+            AddPartitions.newBuilder()
+                .setTopic(topic)
+                .addAssignments(Assignment.newBuilder().addBrokerIds(2)));
   }
 
   @Test

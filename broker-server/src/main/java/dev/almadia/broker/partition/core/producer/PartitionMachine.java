@@ -208,7 +208,6 @@ public final class PartitionMachine implements StateMachine {
     seals.restore(parts.seals());
     producers.restore(parts.producers());
     staged.restore(parts.staging());
-
     recordIds.restore(state, parts.recordIdsStart());
     growth.restore(parts.timeMs(), parts.logBytes());
     loggedBytes = growth.appliedBytes();
