@@ -75,7 +75,10 @@ final class KafkaLane {
 
   void add(KafkaProduceSession.Request request, KafkaBatchCheck.Valid facts) {
     waiting.add(new Checked(request, facts));
-    startWrites();
+    if (waiting.size() == 1) {
+      // Deferred, so that the requests of one socket read share an entry.
+      executor.execute(this::startWrites);
+    }
   }
 
   private void startWrites() {
