@@ -204,6 +204,7 @@ public final class SimBroker implements BrokerWatch {
             this::beginAnew);
     running.metadata().addListener(new ImageWatcher());
     BrokerServices services = new BrokerServices(config(), running);
+    SimKafkaGroups.open(world.network(), process, running, services);
     GrpcServers ports = new GrpcServers(meters, running::checkMethod, CALLS_MAX);
     List<SimServer> servers =
         List.of(

@@ -35,6 +35,7 @@ public final class Workload {
   private final List<GroupSpec> groups = new ArrayList<>();
   private @Nullable ClusterAdminClient orders;
   private @Nullable TransactionWorkload transactions;
+  private @Nullable KafkaGroupWorkload kafka;
   private @Nullable AccessWorkload access;
   private @Nullable GrowthWorkload growth;
 
@@ -104,6 +105,12 @@ public final class Workload {
     }
     if (!groups.isEmpty()) {
       clients.add(new GroupOperator(newCaller(), groups));
+    }
+    if (!groups.isEmpty() && cluster != null) {
+      kafka =
+          new KafkaGroupWorkload(
+              this::newCaller, cluster.world().network(), options.consumers().members());
+      clients.add(kafka);
     }
   }
 
@@ -296,6 +303,9 @@ public final class Workload {
    * @param readMillisMax time that each of the two kinds of final reads may take
    */
   public History finish(List<Integer> healthy, long readMillisMax) {
+    if (kafka != null && !world.isStopping()) {
+      kafka.settle(healthy);
+    }
     stop();
     if (!environment.runUntil(IDLE_MILLIS_MAX, this::isIdle)) {
       broken("G12", "every call ends", "after " + IDLE_MILLIS_MAX + " ms a client still waits");
