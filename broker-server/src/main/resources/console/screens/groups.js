@@ -14,7 +14,7 @@ import { h } from '../vendor/preact.js';
 /** @type {Record<string, Tone>} */
 const STATE_TONES = { stable: 'good', balancing: 'accent', paused: 'warn' };
 
-/** @param {{state?: Api.GroupState}} group */
+/** @param {{state?: Api.GroupState, kafkaProtocolType?: string}} group */
 export const groupBadge = ({ state, kafkaProtocolType }) =>
   badge(enumWords(state) + (kafkaProtocolType ? ' (Kafka)' : ''), STATE_TONES[enumWords(state)]);
 

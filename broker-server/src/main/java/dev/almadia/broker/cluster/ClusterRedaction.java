@@ -80,7 +80,8 @@ record ClusterRedaction(Visibility visible) {
         || switch (parts[0]) {
           case "brokers", "metadata" -> true;
           case "topics" -> visible.seesTopic(parts[1]);
-          case "groups" -> visible.seesGroup(parts[1]);
+          // A group's name may contain slashes.
+          case "groups" -> visible.seesGroup(resource.substring("groups/".length()));
           default -> visible.seesAllTopics();
         };
   }

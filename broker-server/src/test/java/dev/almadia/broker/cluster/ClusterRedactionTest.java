@@ -26,6 +26,7 @@ class ClusterRedactionTest {
     "topics/secret, false",
     "topics/secret/partitions/1/replicas/2, false",
     "groups/secret, false",
+    "groups/mine/secret, false",
     "operations/7, false",
     "transactions/ab, false"
   })

@@ -242,14 +242,14 @@ class GroupServiceTest {
 
     ErrorReason invalid = ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
     refused(invalid, () -> commit(1, "billing"));
-    refused(invalid, () -> commit(1, "no name", offset("wrong", 0, 1)));
+    refused(invalid, () -> commit(1, "no\nname", offset("wrong", 0, 1)));
     refused(invalid, () -> commit(1, "billing", offset("wrong", 0, -1)));
     refused(invalid, () -> commit(1, "billing", offset("wrong", 0, 1), offset("wrong", 0, 2)));
     PartitionOffset longNote = offset("wrong", 0, 1).toBuilder().setNote("n".repeat(513)).build();
     refused(invalid, () -> commit(1, "billing", longNote));
     refused(invalid, () -> reset(1, ResetOffsetsRequest.newBuilder().setGroup("billing")));
     refused(invalid, () -> list(1, -1, "", ""));
-    refused(invalid, () -> list(1, 0, "not a name", ""));
+    refused(invalid, () -> list(1, 0, "not\ta name", ""));
 
     BrokerError unknown = refused(ErrorReason.ERROR_REASON_GROUP_NOT_FOUND, () -> get(2, "biling"));
     assertThat(unknown.metadata()).containsEntry("did_you_mean", "billing");

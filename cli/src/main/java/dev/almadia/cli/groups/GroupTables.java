@@ -34,6 +34,10 @@ final class GroupTables {
     return word(state.name(), "GROUP_STATE_");
   }
 
+  private static String state(GroupSummary group) {
+    return state(group.getState()) + (group.getKafkaProtocolType().isEmpty() ? "" : " (Kafka)");
+  }
+
   private static String word(String name, String prefix) {
     return name.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', ' ');
   }
@@ -67,7 +71,7 @@ final class GroupTables {
           member.getMemberId(),
           orDash(member.getMemberName()),
           word(member.getState().name(), "MEMBER_STATE_"),
-          member.getBrokerId(),
+          member.getBrokerId() == 0 ? "-" : member.getBrokerId(),
           orDash(member.getZone()),
           member.getPartitions(),
           member.getTopicGlob().isEmpty()
@@ -238,7 +242,7 @@ final class GroupTables {
     for (GroupSummary one : groups) {
       table.row(
           one.getGroup(),
-          state(one.getState()),
+          state(one),
           one.getMembers(),
           one.getPartitions(),
           one.getCoordinatorBrokerId() == 0 ? "-" : one.getCoordinatorBrokerId());
@@ -253,7 +257,7 @@ final class GroupTables {
       LagSummary lag = one.getLag();
       table.row(
           one.getGroup(),
-          state(one.getState()),
+          state(one),
           one.getMembers(),
           one.hasLag() ? Units.count(lag.getRecords()) : "-",
           lag.getRecords() > 0 ? Units.seconds(lag.getTimeMs() / 1_000) : "-",

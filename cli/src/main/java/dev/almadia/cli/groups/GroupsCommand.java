@@ -11,6 +11,7 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.Group;
 import dev.almadia.v1.GroupSummary;
 import dev.almadia.v1.ListGroupsResponse;
@@ -141,6 +142,9 @@ public final class GroupsCommand {
               .row("created", Timestamps.toString(found.getCreateTime()))
               .row("behind", Units.records(sum.records) + ", " + Units.bytes(sum.bytes));
       GroupTables.delivery(found).ifPresent(delivery -> table.row("delivery", delivery));
+      if (!found.getKafkaProtocolType().isEmpty()) {
+        table.row("protocol", "Kafka (" + found.getKafkaProtocolType() + ")");
+      }
       if (found.hasPausedUntil()) {
         table.row("paused until", Timestamps.toString(found.getPausedUntil()));
       }
@@ -226,7 +230,7 @@ public final class GroupsCommand {
         console.say(
             "paused "
                 + (duration.isZero()
-                    ? "until: almadia groups resume " + group
+                    ? "until: almadia groups resume " + ShellWords.quote(group)
                     : "for " + Units.seconds(duration.toSeconds())));
         return ExitCode.OK;
       }

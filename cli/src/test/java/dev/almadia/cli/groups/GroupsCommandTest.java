@@ -97,6 +97,13 @@ class GroupsCommandTest {
   }
 
   @Test
+  void aGroupOfKafkaClientsIsMarked() {
+    groups.groups.put("billing", billing().setKafkaProtocolType("connect").build());
+    assertThat(cli.run("groups list").succeeds().out()).contains("stable (Kafka)");
+    assertThat(cli.run("groups describe billing").succeeds().out()).contains("Kafka (connect)");
+  }
+
+  @Test
   void lagIsALineForEachTopicAndTheWorstPartitions() {
     Group.Builder group = billing();
     for (int number = 0; number < 1_000; number++) {

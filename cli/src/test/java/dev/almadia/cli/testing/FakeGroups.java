@@ -45,6 +45,7 @@ public final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                     GroupSummary.newBuilder()
                         .setGroup(group.getGroup())
                         .setState(group.getState())
+                        .setKafkaProtocolType(group.getKafkaProtocolType())
                         .setMembers(group.getMembersCount())
                         .setPartitions(group.getPartitionsCount())
                         .setCoordinatorBrokerId(group.getCoordinatorBrokerId())));

@@ -62,7 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Each version of the group APIs on a secured broker. The reader has rights to the topic "open" and
- * the groups "mine.*".
+ * the groups "my team/*".
  */
 class GroupApisTest {
   private static final int VERSIONS = 11;
@@ -101,7 +101,7 @@ class GroupApisTest {
             Binding.newBuilder()
                 .setRole(AccessRole.ACCESS_ROLE_READER)
                 .addTopicPatterns("open")
-                .addGroupPatterns("mine.*"));
+                .addGroupPatterns("my team/*"));
   }
 
   private static RawClient connect(String name, Binding.Builder rights) throws IOException {
@@ -128,7 +128,7 @@ class GroupApisTest {
 
   @Test
   void everyVersionServesAMember() throws IOException {
-    String group = "mine.versions";
+    String group = "my team/versions";
     String memberId = "";
     for (int version = 0; version < VERSIONS; version++) {
       JoinGroupResponseData joined =
@@ -158,8 +158,8 @@ class GroupApisTest {
           List.of(
               join("theirs"),
               leave("theirs", "m", version),
-              new DeleteGroupsRequestData().setGroupsNames(List.of("mine.a")),
-              new OffsetDeleteRequestData().setGroupId("mine.a")));
+              new DeleteGroupsRequestData().setGroupsNames(List.of("my team/a")),
+              new OffsetDeleteRequestData().setGroupId("my team/a")));
       for (ApiMessage request : requests) {
         assertErrors(reader, request, version, Errors.GROUP_AUTHORIZATION_FAILED);
       }
@@ -169,21 +169,23 @@ class GroupApisTest {
   @Test
   void otherTopicsAndGroupsAreRefusedOrLeftOut() throws IOException {
     for (var request :
-        List.of(commit("mine.b", "open"), commit("mine.b", "secret"), commit("theirs", "open"))) {
+        List.of(
+            commit("my team/b", "open"), commit("my team/b", "secret"), commit("theirs", "open"))) {
       assertErrors(owner, request, 9);
     }
 
     for (int version : List.of(9, 10)) {
-      assertErrors(reader, commit("mine.b", "secret"), version, Errors.TOPIC_AUTHORIZATION_FAILED);
+      assertErrors(
+          reader, commit("my team/b", "secret"), version, Errors.TOPIC_AUTHORIZATION_FAILED);
     }
-    assertErrors(reader, commit("mine.b", "missing"), 9, Errors.TOPIC_AUTHORIZATION_FAILED);
-    assertErrors(reader, fetch("mine.b", "secret", 1), 1, Errors.TOPIC_AUTHORIZATION_FAILED);
+    assertErrors(reader, commit("my team/b", "missing"), 9, Errors.TOPIC_AUTHORIZATION_FAILED);
+    assertErrors(reader, fetch("my team/b", "secret", 1), 1, Errors.TOPIC_AUTHORIZATION_FAILED);
     OffsetFetchResponseData all =
-        reader.call(new OffsetFetchRequestData().setGroupId("mine.b").setTopics(null), 7);
+        reader.call(new OffsetFetchRequestData().setGroupId("my team/b").setTopics(null), 7);
     assertThat(all.topics()).extracting(OffsetFetchResponseTopic::name).containsExactly("open");
     assertThat(reader.<ListGroupsResponseData>call(new ListGroupsRequestData()).groups())
         .extracting(ListedGroup::groupId)
-        .contains("mine.b")
+        .contains("my team/b")
         .doesNotContain("theirs");
   }
 

@@ -276,7 +276,8 @@ final class KafkaMemberClient implements WorkloadClient {
       broker = caller.broker();
     }
     ManagedChannel channel =
-        channels.computeIfAbsent(broker, id -> SimKafkaGroups.connect(network, caller.process(), id));
+        channels.computeIfAbsent(
+            broker, id -> SimKafkaGroups.connect(network, caller.process(), id));
     channel.resetConnectBackoff();
     long millis = CALL_MILLIS + (request.hasJoin() || request.hasSync() ? TIMEOUT_MILLIS : 0);
     isWaiting = true;

@@ -8,6 +8,8 @@ import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.access.Principals;
 import dev.almadia.broker.metadata.core.access.ResourceKind;
 import dev.almadia.broker.metadata.core.access.Roles;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
+import dev.almadia.broker.metadata.core.topics.NamePattern;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.v1.AccessRole;
@@ -124,7 +126,7 @@ public final class BindingPlanner {
       String field = "binding." + kind.label() + "_patterns";
       for (String pattern : kind.patternsOf(binding)) {
         String name = pattern.endsWith("*") ? pattern.substring(0, pattern.length() - 1) : pattern;
-        if (!pattern.equals("*") && !TopicNames.isValid(name)) {
+        if (!pattern.equals("*") && !isName(kind, name)) {
           return Decision.refuse(
               Errors.invalid(field, pattern, "must be a name, a prefix followed by *, or * alone"));
         }
@@ -136,6 +138,13 @@ public final class BindingPlanner {
       }
     }
     return Decision.ok();
+  }
+
+  /** A group's name may contain * and ?, but in a pattern they would be mistaken for wildcards. */
+  private static boolean isName(ResourceKind kind, String name) {
+    return kind == ResourceKind.GROUP
+        ? GroupNames.isValid(name) && !NamePattern.isPattern(name)
+        : TopicNames.isValid(name);
   }
 
   private static Decision<Binding> checkGrant(Binding binding) {

@@ -84,6 +84,7 @@ class AccessPlannersTest {
                 binding(ACCESS_ROLE_READER, "*.eu"),
                 binding(ACCESS_ROLE_READER, "a**"),
                 binding(ACCESS_ROLE_READER, "a?"),
+                binding(ACCESS_ROLE_READER).addGroupPatterns("*.eu"),
                 binding(ACCESS_ROLE_WRITER, "a").addGroupPatterns("g"),
                 binding(ACCESS_ROLE_VIEWER).setRoleValue(99),
                 binding(ACCESS_ROLE_VIEWER).setPrincipal(""),
