@@ -51,6 +51,7 @@ final class ActiveCoordinator {
 
   private final LongSupplier clockMs;
   private @Nullable KafkaCoordinator kafka;
+  private long wakeUpMs;
 
   ActiveCoordinator(long groupId, long term, LongSupplier clockMs) {
     this.clockMs = clockMs;
@@ -75,6 +76,13 @@ final class ActiveCoordinator {
       kafka = new KafkaCoordinator(machine, clockMs);
     }
     return kafka;
+  }
+
+  /** Notes a reconciliation at this time. Returns true if the caller has to schedule it. */
+  boolean requestWakeUp(long atMs) {
+    boolean isNew = wakeUpMs != atMs;
+    wakeUpMs = atMs;
+    return isNew;
   }
 
   /** Answers the waiting Kafka members with NOT_COORDINATOR. */

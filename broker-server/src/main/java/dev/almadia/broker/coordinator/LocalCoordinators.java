@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator;
 import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.coordinator.core.GroupMachine;
 import dev.almadia.broker.coordinator.core.GroupReconciler;
+import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
@@ -164,15 +165,27 @@ final class LocalCoordinators implements GroupMachines.Events {
       // A refused command lost to another change, which triggers a new reconciliation.
       var unused = append(coordinator.groupId(), command);
     }
-    for (KafkaGroupRequest timeout : coordinator.kafka(machine).timeouts()) {
-      var unused = KafkaProposal.submit(broker, coordinator, timeout);
-    }
-    if (broker.isShuttingDown()) {
-      coordinator.dismissKafkaMembers();
-    }
+    expireKafkaMembers(coordinator, coordinator.kafka(machine));
     GroupView view = broker.groups().view(coordinator.groupId());
     if (view != null && view.appliedIndex() - view.firstIndex() > LOG_ENTRIES_MAX) {
       broker.groups().advanceLogStart(view.groupId(), view.appliedIndex() - LOG_ENTRIES_KEPT);
+    }
+  }
+
+  /**
+   * A timeout before the next regular reconciliation gets one of its own, so that it is on time.
+   */
+  private void expireKafkaMembers(ActiveCoordinator coordinator, KafkaCoordinator kafka) {
+    long nowMs = nowMs();
+    for (KafkaGroupRequest timeout : kafka.timeouts()) {
+      var unused = KafkaProposal.submit(broker, coordinator, timeout);
+    }
+    long dueMs = kafka.dueMs();
+    if (dueMs > nowMs && dueMs < nowMs + RECONCILE_MS && coordinator.requestWakeUp(dueMs)) {
+      Later.run(broker, () -> reconcile(coordinator), dueMs - nowMs);
+    }
+    if (broker.isShuttingDown()) {
+      coordinator.dismissKafkaMembers();
     }
   }
 
@@ -221,9 +234,14 @@ final class LocalCoordinators implements GroupMachines.Events {
   CompletableFuture<KafkaGroupResponse> kafka(KafkaGroupRequest request) {
     long groupId = groupIdOf(request.getCoordinator());
     ActiveCoordinator present = active.get(groupId);
-    return present == null
-        ? CompletableFuture.failedFuture(noLeader(groupId))
-        : KafkaProposal.submit(broker, present, request);
+    if (present == null) {
+      return CompletableFuture.failedFuture(noLeader(groupId));
+    }
+    if (request.hasDeleteGroup()) {
+      // Members whose sessions have just expired must not keep the group.
+      var unused = KafkaProposal.submit(broker, present, request.toBuilder().clearApi().build());
+    }
+    return KafkaProposal.submit(broker, present, request);
   }
 
   private CompletableFuture<GroupResult> append(long coordinator, GroupCommand command) {

@@ -40,6 +40,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** The table of the group APIs, and the handlers that only pass a request to the coordinator. */
 public final class GroupApis {
   private static final int FIND_HAS_KEYS = 4;
+  private static final int FIND_OF_LIBRDKAFKA = 2;
   private static final byte KEY_IS_GROUP = 0;
 
   private final ClusterView cluster;
@@ -112,8 +113,13 @@ public final class GroupApis {
 
   private CompletableFuture<Coordinator> find(RequestContext context, byte keyType, String key) {
     if (keyType != KEY_IS_GROUP) {
+      // librdkafka retries UNSUPPORTED_VERSION for ever. Java's client shows its message.
+      Errors error =
+          context.version() <= FIND_OF_LIBRDKAFKA
+              ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+              : Errors.UNSUPPORTED_VERSION;
       return CompletableFuture.completedFuture(
-          none(key, Errors.UNSUPPORTED_VERSION)
+          none(key, error)
               .setErrorMessage(
                   "Almadia's Kafka port supports neither transactions nor share groups"));
     }

@@ -217,6 +217,11 @@ class GroupApisTest {
         Errors.UNSUPPORTED_VERSION);
     assertErrors(
         owner,
+        new FindCoordinatorRequestData().setKeyType((byte) 1),
+        2,
+        Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    assertErrors(
+        owner,
         new DeleteGroupsRequestData().setGroupsNames(List.of("none")),
         2,
         Errors.GROUP_ID_NOT_FOUND);
