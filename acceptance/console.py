@@ -14,6 +14,7 @@ import urllib.request
 from typing import Any
 
 from cluster import ALMADIA, TOP, Cluster, demand, free_ports, wait_until
+from languages import install_js_tools
 from secured_broker import SecuredBroker
 
 DEMO_EVENTS = 500
@@ -22,9 +23,7 @@ DEMO_EVENTS = 500
 def browser_settings(cluster: Cluster, args: argparse.Namespace) -> dict[str, Any]:
     chromium = shutil.which(os.environ.get("CHROMIUM", "chromium"))
     demand(chromium, "chromium is not on the PATH")
-    if not (TOP / "tools/js/node_modules/playwright-core").is_dir():
-        subprocess.run(["npm", "--prefix", str(TOP / "tools/js"), "install", "--no-save", "--loglevel=error"],
-                       stdin=subprocess.DEVNULL, check=True)
+    install_js_tools("playwright-core")
     return {"chromium": chromium, "almadia": ALMADIA, "directory": str(cluster.directory), "keep": args.keep, "manual": args.screenshots}
 
 

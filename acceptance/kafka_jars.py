@@ -10,6 +10,7 @@ from languages import run, tool
 
 VERSION = "4.4.0"
 CACHE = TOP / "target/kafka-suites"
+GOAL = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath"
 # Kafka's jars bring no logger. This one writes to standard error.
 LOGGER = "org.slf4j:slf4j-simple:1.7.36"
 JVM = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.showDateTime=true"]
@@ -33,8 +34,8 @@ def jars(*artifacts: str, transitive: bool = True) -> str:
         (folder / "pom.xml").write_text(
             "<project><modelVersion>4.0.0</modelVersion><groupId>dev.almadia</groupId><artifactId>kafka-suite</artifactId>"
             f"<version>1</version><dependencies>\n{dependencies}</dependencies></project>\n")
-        run(tool("mvn", "Debian: apt install maven"), "-B", "-q", "-ntp", "-f", folder / "pom.xml", "dependency:build-classpath",
-            f"-Dmdep.outputFile={listing}", env={"MAVEN_OPTS": "-XX:TieredStopAtLevel=1", **os.environ})
+        run(tool("mvn", "Debian: apt install maven"), "-B", "-q", "-ntp", "-f", folder / "pom.xml", GOAL,
+            f"-Dmdep.outputFile={listing}")
     return listing.read_text()
 
 

@@ -8,11 +8,15 @@ from typing import Callable, NamedTuple
 
 from cluster import Cluster, Failed, demand
 from kafka_cluster import KafkaCluster
+from kafka_connect import connect
+from kafka_java import java_clients
 from kafka_kcat import kcat
+from kafka_libraries import libraries
+from kafka_mirror import mirror_maker
 
 
 class Part(NamedTuple):
-    """A part gets a cluster of its own, which it launches. It returns its figures or raises `Failed`."""
+    """A part launches the cluster that it gets; a quick part does so without flags. It returns its figures or raises `Failed`."""
 
     run: Callable[[KafkaCluster, argparse.Namespace], str]
     quick: bool = False
@@ -20,23 +24,34 @@ class Part(NamedTuple):
 
 PARTS = {
     "kcat": Part(kcat, quick=True),
+    "libraries": Part(libraries, quick=True),
+    "java": Part(java_clients, quick=True),
+    "connect": Part(connect),
+    "mirror-maker": Part(mirror_maker),
 }
+
+
+def run_part(name: str, brokers: KafkaCluster, args: argparse.Namespace) -> bool:
+    started = time.monotonic()
+    try:
+        passed, result = True, PARTS[name].run(brokers, args)
+    except (Failed, subprocess.SubprocessError, OSError) as problem:
+        passed, result = False, str(problem)
+    print(f"  {name} ({time.monotonic() - started:.0f} s): {'ok' if passed else 'FAILED'}: {result}", flush=True)
+    return passed
 
 
 def kafka(cluster: Cluster, args: argparse.Namespace) -> str:
     names = args.only.split(",") if args.only else [name for name, part in PARTS.items() if part.quick or not args.quick]
     demand(set(names) <= set(PARTS), f"--only takes these parts: {','.join(PARTS)}")
+    # Starting brokers would be most of a quick run, so its parts share a cluster.
+    shared = args.quick and all(PARTS[name].quick for name in names)
     failed = []
-    for name in names:
-        started = time.monotonic()
-        brokers = KafkaCluster(cluster.directory / name)
+    for together in [names] if shared else [[name] for name in names]:
+        brokers = KafkaCluster(cluster.directory / "-".join(together))
         try:
-            result = f"ok: {PARTS[name].run(brokers, args)}"
-        except (Failed, subprocess.SubprocessError, OSError) as problem:
-            failed.append(name)
-            result = f"FAILED: {problem}"
+            failed += [name for name in together if not run_part(name, brokers, args)]
         finally:
             brokers.stop()
-        print(f"  {name} ({time.monotonic() - started:.0f} s): {result}", flush=True)
     demand(not failed, ", ".join(failed))
     return ", ".join(names)

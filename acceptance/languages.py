@@ -35,13 +35,13 @@ def python_environment(folder):
     return find_python(), {**os.environ, "PYTHONPATH": str(stubs)}
 
 
-def find_python():
-    """The first Python that has gRPC: a version manager's may stand before the system's and lack it."""
+def find_python(modules="grpc, google.protobuf", packages="python3-grpcio python3-protobuf"):
+    """The first Python that has the modules: a version manager's may stand before the system's and lack them."""
     for each in ("python3", "/usr/bin/python3"):
-        probe = subprocess.run([each, "-c", "import grpc, google.protobuf"], stderr=subprocess.DEVNULL, check=False)
+        probe = subprocess.run([each, "-c", f"import {modules}"], stderr=subprocess.DEVNULL, check=False)
         if probe.returncode == 0:
             return each
-    raise Failed("no python3 with grpc and protobuf (Debian: apt install python3-grpcio python3-protobuf)")
+    raise Failed(f"no python3 with {modules} (Debian: apt install {packages})")
 
 
 def node_environment():
@@ -51,6 +51,12 @@ def node_environment():
     if not modules.is_dir():
         run("npm", "--prefix", modules.parent, "ci", "--loglevel=error")
     return {**os.environ, "NODE_PATH": str(modules)}
+
+
+def install_js_tools(library):
+    """Installs the packages of tools/js unless the library is there."""
+    if not (TOP / "tools/js/node_modules" / library).is_dir():
+        run("npm", "--prefix", TOP / "tools/js", "install", "--no-save", "--no-audit", "--no-fund", "--loglevel=error")
 
 
 def class_path():
