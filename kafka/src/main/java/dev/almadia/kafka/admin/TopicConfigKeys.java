@@ -32,6 +32,7 @@ final class TopicConfigKeys {
   static final String RETENTION_BYTES = "retention.bytes";
   static final String RETENTION_MS = "retention.ms";
 
+  private static final String NO_EFFECT = "Stored and shown, without effect.";
   private static final ConfigDef KEYS = new ConfigDef();
 
   static {
@@ -114,17 +115,24 @@ final class TopicConfigKeys {
     stored("segment.jitter.ms", LONG, 0, atLeast(0));
     stored("segment.ms", LONG, 604_800_000, atLeast(1));
     stored("unclean.leader.election.enable", BOOLEAN, false, null);
+    unlisted("internal.segment.bytes", INT, 1 << 30, null);
     // Kafka 4 has dropped these. MirrorMaker copies them from older clusters.
-    stored("message.downconversion.enable", BOOLEAN, true, null);
-    stored("message.format.version", STRING, "3.0-IV1", null);
-    stored("message.timestamp.difference.max.ms", LONG, Long.MAX_VALUE, atLeast(0));
+    unlisted("message.downconversion.enable", BOOLEAN, true, null);
+    unlisted("message.format.version", STRING, "3.0-IV1", null);
+    unlisted("message.timestamp.difference.max.ms", LONG, Long.MAX_VALUE, atLeast(0));
   }
 
   private TopicConfigKeys() {}
 
   private static void stored(
       String name, ConfigDef.Type type, Object usual, ConfigDef.@Nullable Validator range) {
-    define(name, type, usual, range, "Stored and shown, without effect.");
+    define(name, type, usual, range, NO_EFFECT);
+  }
+
+  /** A key that a topic's description shows only if it is set. */
+  private static void unlisted(
+      String name, ConfigDef.Type type, Object usual, ConfigDef.@Nullable Validator range) {
+    KEYS.defineInternal(name, type, usual, range, ConfigDef.Importance.LOW, NO_EFFECT);
   }
 
   private static void define(

@@ -2,6 +2,7 @@
 package dev.almadia.kafka.admin;
 
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
+import dev.almadia.broker.metadata.core.topics.TopicLabels;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
 import java.util.List;
@@ -113,6 +114,12 @@ final class TopicConfigMapping {
     wanted.forEach((name, text) -> after.put(name, TopicConfigKeys.normalize(name, text)));
     Topic.Builder changed = topic.toBuilder();
     before.keySet().forEach(name -> changed.removeLabels(LABEL_PREFIX + name));
+    if (changed.getLabelsCount() + after.size() > TopicLabels.LABELS_MAX) {
+      // Users of AlterConfigs write back every config that they have read. Defaults need no label.
+      after
+          .entrySet()
+          .removeIf(one -> one.getValue().equals(TopicConfigKeys.valueOf(Map.of(), one.getKey())));
+    }
     after.forEach((name, value) -> changed.putLabels(LABEL_PREFIX + name, value));
     for (Mapped config : mapped) {
       long setting = config.settingFor.applyAsLong(after);
@@ -128,6 +135,7 @@ final class TopicConfigMapping {
   List<ConfigRow> describe(Topic topic) {
     Map<String, String> overrides = overridesOf(topic);
     return TopicConfigKeys.all().stream()
+        .filter(key -> !key.internalConfig || overrides.containsKey(key.name))
         .map(
             key ->
                 new ConfigRow(

@@ -13,6 +13,7 @@ import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.TopicServiceGrpc;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -163,6 +164,23 @@ class AdminClientTest {
     assertFails(admin.deleteTopics(first).all(), Errors.UNKNOWN_TOPIC_ID);
     admin.deleteTopics(List.of("again")).all().get();
     assertThat(admin.listTopics().names().get()).doesNotContain("again");
+  }
+
+  @Test
+  void takesBackAllDescribedConfigsAndListsDroppedKeysOnlyIfSet() throws Exception {
+    create(topic("rewritten")).get();
+    ConfigResource resource = resource("rewritten");
+    Map<String, String> added =
+        Map.of("message.format.version", "0.10.0.0", "internal.segment.bytes", "1000");
+    List<ConfigEntry> all =
+        new ArrayList<>(
+            admin.describeConfigs(List.of(resource)).all().get().get(resource).entries());
+    added.forEach((name, value) -> all.add(new ConfigEntry(name, value)));
+    var edits = all.stream().map(one -> new AlterConfigOp(one, AlterConfigOp.OpType.SET)).toList();
+
+    admin.incrementalAlterConfigs(Map.of(resource, edits)).all().get();
+
+    assertThat(overrides(resource)).isEqualTo(added);
   }
 
   @Test

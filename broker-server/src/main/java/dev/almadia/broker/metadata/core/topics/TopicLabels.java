@@ -7,8 +7,8 @@ import dev.almadia.broker.core.Errors;
 import java.util.Map;
 
 /** Limits of a topic's labels. */
-final class TopicLabels {
-  static final int LABELS_MAX = 32;
+public final class TopicLabels {
+  public static final int LABELS_MAX = 32;
   static final int KEY_CHARS_MAX = 63;
   static final int VALUE_CHARS_MAX = 255;
 
