@@ -12,7 +12,9 @@ from kafka_connect import connect
 from kafka_java import java_clients
 from kafka_kcat import kcat
 from kafka_libraries import libraries
+from kafka_librdkafka import librdkafka
 from kafka_mirror import mirror_maker
+from kafka_tools_tests import tools_tests
 
 
 class Part(NamedTuple):
@@ -28,6 +30,8 @@ PARTS = {
     "java": Part(java_clients, quick=True),
     "connect": Part(connect),
     "mirror-maker": Part(mirror_maker),
+    "librdkafka": Part(librdkafka),
+    "tools": Part(tools_tests),
 }
 
 
