@@ -18,6 +18,7 @@ import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -90,11 +91,12 @@ final class RealEnvironment implements ClientEnvironment {
     if (address == null) {
       throw new IllegalArgumentException("no broker " + broker);
     }
+    // The channel goes to the first broker. With others listed, a failed handshake is not final.
+    List<HostAndPort> servers = new ArrayList<>(context.options().servers());
+    Collections.rotate(servers, -servers.indexOf(HostAndPort.parse(address)));
     ManagedChannel made =
         new OnWorkloadThread(
-            AlmadiaClient.openChannel(
-                context.options().withServers(List.of(HostAndPort.parse(address)))),
-            time);
+            AlmadiaClient.openChannel(context.options().withServers(servers)), time);
     channels.add(made);
     return made;
   }
