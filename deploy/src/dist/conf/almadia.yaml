@@ -39,7 +39,7 @@ initial-brokers: 1=127.0.0.1:9401
 # http-listen: 127.0.0.1:9402
 
 # Address for clients that speak Kafka's protocol, such as 127.0.0.1:9092. Set it on all brokers.
-# kafka-listen: "off"
+# kafka-listen: off
 
 # The address that Kafka's clients are told. Default: kafka-listen.
 # kafka-advertise: broker-1.example.org:9092
