@@ -176,17 +176,21 @@ public final class BrokersCommand {
   }
 
   private static Table fields(Broker broker) {
-    return new Table("FIELD", "VALUE")
-        .row("broker", broker.getBrokerId())
-        .row("state", state(broker.getState()))
-        .row("reachable", broker.getReachable() ? "yes" : "NO")
-        .row("last heard", Units.instant(broker.getLastHeardMs()))
-        .row("zone", orDash(broker.getZone()))
-        .row("version", broker.getVersion())
-        .row("public address", broker.getEndpoint())
-        .row("internal address", broker.getInternalEndpoint())
-        .row("http address", orDash(broker.getHttpEndpoint()))
-        .row("kafka address", orDash(broker.getKafkaEndpoint()))
+    Table table =
+        new Table("FIELD", "VALUE")
+            .row("broker", broker.getBrokerId())
+            .row("state", state(broker.getState()))
+            .row("reachable", broker.getReachable() ? "yes" : "NO")
+            .row("last heard", Units.instant(broker.getLastHeardMs()))
+            .row("zone", orDash(broker.getZone()))
+            .row("version", broker.getVersion())
+            .row("public address", broker.getEndpoint())
+            .row("internal address", broker.getInternalEndpoint())
+            .row("http address", orDash(broker.getHttpEndpoint()));
+    if (!broker.getKafkaEndpoint().isEmpty()) {
+      table.row("kafka address", broker.getKafkaEndpoint());
+    }
+    return table
         .row("metadata", broker.getMetadataVoter() ? "voter" : "learner")
         .row("replicas", broker.getReplicas())
         .row("replicas that leave", broker.getLeavingReplicas())
