@@ -51,6 +51,9 @@ final class GrowthWorkload {
   /** The partitions that a stream has read to their end after the last write. */
   private final Set<Integer> finished = new TreeSet<>();
 
+  /** The highest count that was requested. A request that timed out may still take effect. */
+  private int requested;
+
   private boolean isOver;
 
   GrowthWorkload(SimCluster cluster, Supplier<Caller> callers) {
@@ -107,13 +110,11 @@ final class GrowthWorkload {
     if (caller.world().isStopping() || partitions() >= PARTITIONS_MAX) {
       return;
     }
+    requested = Math.max(requested, partitions() + caller.random().between(1, 2));
     caller.call(
         TopicServiceGrpc.getUpdateTopicMethod(),
         UpdateTopicRequest.newBuilder()
-            .setTopic(
-                Topic.newBuilder()
-                    .setTopic(TOPIC)
-                    .setPartitions(partitions() + caller.random().between(1, 2)))
+            .setTopic(Topic.newBuilder().setTopic(TOPIC).setPartitions(requested))
             .setUpdateMask(FieldMask.newBuilder().addPaths("partitions"))
             .build(),
         ask("UpdateTopic"),
