@@ -31,7 +31,7 @@ public final class Vacuity {
     if (totals.done() == 0 && result.failures().isEmpty()) {
       reasons.add("no seed was run to its end");
     }
-    if (totals.vacuous() > totals.done() / VACUOUS_ONE_IN) {
+    if (hasTooManyVacuous(totals.vacuous(), totals.done())) {
       reasons.add(
           String.format(
               Locale.ROOT,
@@ -55,6 +55,17 @@ public final class Vacuity {
       }
     }
     return reasons;
+  }
+
+  /**
+   * Some seeds draw so many crashes that most operations fail, and a short search can meet several
+   * by chance. So it may exceed the tenth by three standard deviations, as long as most of its runs
+   * count.
+   */
+  static boolean hasTooManyVacuous(long vacuous, long runs) {
+    double share = 1.0 / VACUOUS_ONE_IN;
+    double chance = runs < RUNS_EXPECTED ? 3 * Math.sqrt(runs * share * (1 - share)) : 0;
+    return vacuous > runs * share + chance || (vacuous > 0 && 2 * vacuous >= runs);
   }
 
   /** Lowest seeds whose run was vacuous, as text. */

@@ -218,6 +218,15 @@ class SearchTest {
   }
 
   @Test
+  void onlyAShortSearchMayExceedATenthOfVacuousRunsByChance() {
+    assertThat(Vacuity.hasTooManyVacuous(2, 15)).isFalse();
+    assertThat(Vacuity.hasTooManyVacuous(5, 15)).isTrue();
+    assertThat(Vacuity.hasTooManyVacuous(1, 1)).isTrue();
+    assertThat(Vacuity.hasTooManyVacuous(20, 200)).isFalse();
+    assertThat(Vacuity.hasTooManyVacuous(21, 200)).isTrue();
+  }
+
+  @Test
   void aFaultThatIsNeverThereProvesNothing() throws Exception {
     RunSpec run = RunSpec.of(0).withFaultKinds(List.of("crash", "flood"));
     SearchSpec spec = SearchSpec.of(new SeedRange(1, 250), run).withFailuresMax(1_000).withJobs(4);
