@@ -14,8 +14,6 @@ import javax.net.ssl.SSLSessionContext;
  * engines of {@code newHandler}. Any thread.
  */
 final class BulkContext extends SslContext {
-  /** Plaintext per call of the engine. Netty's default is one record of 16 KiB. */
-  static final int WRAP_BYTES = 256 << 10;
 
   private final SslContext context;
 

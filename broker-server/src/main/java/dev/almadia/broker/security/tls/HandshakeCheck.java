@@ -49,7 +49,7 @@ final class HandshakeCheck extends ChannelInboundHandlerAdapter {
     if (tls == null) {
       var unused = after.close();
     } else {
-      ((SslHandler) tls.handler()).setWrapDataSize(BulkContext.WRAP_BYTES);
+      ((SslHandler) tls.handler()).setWrapDataSize(BulkTransfer.PIECE_BYTES);
       after.pipeline().addAfter(tls.name(), null, this);
     }
   }

@@ -52,6 +52,10 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
       @Override
       public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ProtocolNegotiationEvent) {
+          BulkTransfer.useLargeBuffers(context.channel(), grpc);
+          if (peers != null) {
+            BulkTransfer.allowLargeFrames(context.channel(), grpc);
+          }
           accept(context, grpc);
           context.pipeline().remove(this);
         }

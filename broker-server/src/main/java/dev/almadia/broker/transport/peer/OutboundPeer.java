@@ -5,6 +5,7 @@ import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.security.tls.BulkTransfer;
 import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -26,6 +27,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.ChannelOption;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -98,6 +100,7 @@ final class OutboundPeer {
         .disableRetry()
         .maxInboundMessageSize(GrpcServers.INTERNAL_MESSAGE_BYTES_MAX)
         .flowControlWindow(WINDOW_BYTES)
+        .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, BulkTransfer.WRITE_MARKS)
         .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .keepAliveWithoutCalls(true)

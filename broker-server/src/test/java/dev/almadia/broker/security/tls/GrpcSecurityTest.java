@@ -27,17 +27,27 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.NettySslContextServerCredentials;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.FixedLengthFrameDecoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.ssl.SslProvider;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -164,6 +174,47 @@ class GrpcSecurityTest {
     }
     assertThat(call(connect(server, PLAIN))).isNotEqualTo("OK");
     assertThat(accepted).containsExactly("plain", "", "spiffe://almadia/client/billing");
+  }
+
+  @Test
+  void theInternalPortAnnouncesLargeFrames() throws Exception {
+    Server server = serve(security(ca.requestBroker(1).write()).internalPort());
+    try (Socket socket = new Socket("127.0.0.1", server.getPort())) {
+      socket.setSoTimeout(30_000);
+      socket
+          .getOutputStream()
+          .write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+      DataInputStream frames = new DataInputStream(socket.getInputStream());
+      int oneSetting = Http2CodecUtil.SETTING_ENTRY_LENGTH << 8 | Http2FrameTypes.SETTINGS;
+      for (int head = frames.readInt(); head != oneSetting; head = frames.readInt()) {
+        frames.skipNBytes(5 + (head >>> 8));
+      }
+      frames.skipNBytes(5);
+      assertThat(frames.readChar()).isEqualTo(Http2CodecUtil.SETTINGS_MAX_FRAME_SIZE);
+      assertThat(frames.readInt()).isEqualTo(BulkTransfer.PIECE_BYTES);
+    }
+  }
+
+  @Test
+  void framesThatAreStillInUseSurviveLaterReadsOfAnySize() {
+    Random random = new Random(1);
+    byte[] sent = new byte[2_000_000];
+    random.nextBytes(sent);
+    FixedLengthFrameDecoder decoder = new FixedLengthFrameDecoder(20_000);
+    decoder.setCumulator(BulkTransfer::cumulate);
+    EmbeddedChannel channel = new EmbeddedChannel(decoder);
+    List<ByteBuf> reads = new ArrayList<>();
+    for (int at = 0, bytes; at < sent.length; at += bytes) {
+      bytes = Math.min(sent.length - at, 1 + random.nextInt(random.nextBoolean() ? 100 : 30_000));
+      reads.add(Unpooled.buffer(2 * bytes).writeBytes(sent, at, bytes));
+    }
+    channel.writeInbound(reads.toArray());
+
+    ByteBuf received = Unpooled.buffer();
+    channel.inboundMessages().forEach(frame -> received.writeBytes((ByteBuf) frame));
+    channel.finishAndReleaseAll();
+    assertThat(ByteBufUtil.getBytes(received)).isEqualTo(sent);
+    assertThat(reads).allMatch(read -> read.refCnt() == 0);
   }
 
   @Test
