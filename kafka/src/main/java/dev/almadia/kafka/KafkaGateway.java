@@ -29,7 +29,7 @@ public final class KafkaGateway implements KafkaModule {
             listen,
             "almadia-" + config.brokerId() + "-kafka",
             host,
-            PortLimits.of(config.memory().inflightBytes()));
+            PortLimits.of(config.memory().inflightBytes(), config.limits().maxConnectionsPerAddress()));
     try {
       var cluster =
           new ClusterView(

@@ -38,7 +38,7 @@ public final class TestPort implements PortHost {
   public volatile Charge charge = Charge.FREE;
 
   public static KafkaPort start(List<Api> apis) throws IOException {
-    return new TestPort().start(apis, PortLimits.of(64 << 20));
+    return new TestPort().start(apis, PortLimits.of(64 << 20, 0));
   }
 
   public KafkaPort start(List<Api> apis, PortLimits limits) throws IOException {

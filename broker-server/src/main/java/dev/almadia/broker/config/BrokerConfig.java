@@ -139,7 +139,8 @@ public record BrokerConfig(
    * @param maxRecordIdsPerPartition record ids that each partition remembers
    * @param transactionTimeoutMaxMs longest timeout of a transaction
    * @param maxConnections connections on the public port; 0: as many as the process can hold
-   * @param maxConnectionsPerAddress connections from one address on the public port; 0: no limit
+   * @param maxConnectionsPerAddress connections from one address on the public or Kafka port; 0: no
+   *     limit
    */
   public record Limits(
       int maxPartitions,

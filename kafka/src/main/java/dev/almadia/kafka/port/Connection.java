@@ -325,7 +325,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     session.admit(api, isHandshake);
     if (!isEstablished && !isHandshake) {
       isEstablished = true;
-      port.onEstablished(this);
+      port.onEstablished(channel);
     }
   }
 

@@ -2,6 +2,7 @@
 package dev.almadia.kafka.port;
 
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.security.tls.ConnectionLimits;
 import dev.almadia.broker.server.KafkaModule;
 import dev.almadia.kafka.api.Api;
 import io.netty.bootstrap.ServerBootstrap;
@@ -18,7 +19,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.EnumMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,12 +39,10 @@ public final class KafkaPort implements KafkaModule.Port {
 
   private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A TLS engine takes native memory for a peer that has proved nothing. */
-  private static final int TLS_NEWCOMERS_MAX = 2_048;
-
   private final PortHost host;
   private final PortLimits limits;
   private final PortMemory memory;
+  private final ConnectionLimits admission;
   private final EventLoopGroup loops;
   private final Channel listener;
   private final int port;
@@ -53,10 +51,7 @@ public final class KafkaPort implements KafkaModule.Port {
   private volatile ApiTable apis;
 
   // All below: under this object's lock.
-  private final Set<Connection> established = new HashSet<>();
-
-  /** Connections that have not got beyond the handshake, oldest first. */
-  private final Set<Connection> newcomers = new LinkedHashSet<>();
+  private final Set<Connection> open = new HashSet<>();
 
   private final Map<Refusal.Reason, Long> loggedNanos = new EnumMap<>(Refusal.Reason.class);
 
@@ -65,6 +60,8 @@ public final class KafkaPort implements KafkaModule.Port {
       throws IOException {
     this.host = host;
     this.limits = limits;
+    admission =
+        new ConnectionLimits(limits.connectionsMax(), limits.perAddressMax(), host.hasTls());
     memory = new PortMemory(limits.heldBytesMax());
     apis = new ApiTable(List.of(), host);
     loops =
@@ -105,30 +102,27 @@ public final class KafkaPort implements KafkaModule.Port {
     listener.config().setAutoRead(true);
   }
 
-  /** At the limit the oldest newcomer makes room, so silent connections cannot lock clients out. */
   private void accept(Channel channel) {
     Connection connection = new Connection(this, channel);
     channel.pipeline().addLast(connection);
     synchronized (this) {
-      newcomers.add(connection);
-      if (connections() > limits.connectionsMax()
-          || (host.hasTls() && newcomers.size() > TLS_NEWCOMERS_MAX)) {
-        Connection oldest = newcomers.iterator().next();
-        newcomers.remove(oldest);
-        oldest.evict(new Refusal(Refusal.Reason.CONNECTIONS, "the port has too many connections"));
-      }
+      open.add(connection);
+    }
+    if (!admission.admit(
+        channel,
+        connection.clientHost(),
+        reason -> connection.evict(new Refusal(Refusal.Reason.CONNECTIONS, reason)))) {
+      // The eviction is queued, and no request may be read before it.
+      var unused = channel.close();
     }
   }
 
-  synchronized void onEstablished(Connection connection) {
-    if (newcomers.remove(connection)) {
-      established.add(connection);
-    }
+  void onEstablished(Channel channel) {
+    admission.endHandshake(channel);
   }
 
   synchronized void onClosed(Connection connection) {
-    newcomers.remove(connection);
-    established.remove(connection);
+    open.remove(connection);
   }
 
   /** Counts a refusal, and logs one of each reason in ten seconds. */
@@ -168,8 +162,8 @@ public final class KafkaPort implements KafkaModule.Port {
   }
 
   @Override
-  public synchronized int connections() {
-    return newcomers.size() + established.size();
+  public int connections() {
+    return admission.connections();
   }
 
   /** The bytes of requests and responses in memory. */
@@ -184,8 +178,7 @@ public final class KafkaPort implements KafkaModule.Port {
   }
 
   private synchronized void drainConnections() {
-    newcomers.forEach(Connection::drain);
-    established.forEach(Connection::drain);
+    open.forEach(Connection::drain);
   }
 
   @Override

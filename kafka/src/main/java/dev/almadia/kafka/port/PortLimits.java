@@ -5,13 +5,15 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
 /**
- * The bounds of the Kafka port that depend on the machine or that tests shorten.
+ * The bounds of the Kafka port that depend on the machine or on settings, or that tests shorten.
  *
+ * @param perAddressMax connections from one IP address; 0: no limit
  * @param heldBytesMax bytes of requests and responses of all connections; see {@link PortMemory}
  * @param tickMs interval at which each connection checks its progress
  * @param idleTicksMax silence after which a connection is closed
  */
-public record PortLimits(int connectionsMax, long heldBytesMax, long tickMs, int idleTicksMax) {
+public record PortLimits(
+    int connectionsMax, int perAddressMax, long heldBytesMax, long tickMs, int idleTicksMax) {
   private static final int CONNECTIONS_MAX = 10_000;
 
   /** The room for responses to fetches. */
@@ -24,13 +26,14 @@ public record PortLimits(int connectionsMax, long heldBytesMax, long tickMs, int
    * The limits of a broker. A small heap lowers the bytes. Half of the process's file descriptors
    * stay free for the store and the other ports.
    */
-  public static PortLimits of(long inflightBytes) {
+  public static PortLimits of(long inflightBytes, int perAddressMax) {
     long files =
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
             ? unix.getMaxFileDescriptorCount()
             : Long.MAX_VALUE;
     return new PortLimits(
         (int) Math.min(CONNECTIONS_MAX, files / 2),
+        perAddressMax,
         Math.min(inflightBytes + RESPONSE_BYTES, Runtime.getRuntime().maxMemory() / 4),
         1000,
         IDLE_SECONDS);

@@ -71,7 +71,7 @@ class KafkaPortTest {
   private KafkaPort port;
 
   private void start() throws IOException {
-    start(new PortLimits(100, 64 * MIB, 1000, 600));
+    start(new PortLimits(100, 0, 64 * MIB, 1000, 600));
   }
 
   private void start(PortLimits limits) throws IOException {
@@ -288,7 +288,7 @@ class KafkaPortTest {
 
   @Test
   void silentConnectionsMakeRoomForClients() throws IOException {
-    start(new PortLimits(2, MIB, 1000, 600));
+    start(new PortLimits(2, 0, MIB, 1000, 600));
     RawClient first = connect();
     assertServed(first);
     RawClient silent = connect();
@@ -300,8 +300,20 @@ class KafkaPortTest {
   }
 
   @Test
+  void limitsTheConnectionsOfAnAddress() throws IOException {
+    start(new PortLimits(100, 1, MIB, 1000, 600));
+    RawClient first = connect();
+    assertServed(first);
+    assertThat(connect().isClosedByBroker()).isTrue();
+    assertServed(first);
+    first.close();
+    until(() -> port.connections() == 0);
+    assertServed(connect());
+  }
+
+  @Test
   void closesIdleConnections() throws IOException {
-    start(new PortLimits(2, MIB, 5, 3));
+    start(new PortLimits(2, 0, MIB, 5, 3));
     assertThat(connect().isClosedByBroker()).isTrue();
   }
 
@@ -317,7 +329,7 @@ class KafkaPortTest {
 
   @Test
   void requestsThatTogetherExceedTheMemoryAllFinish() throws Exception {
-    start(new PortLimits(100, 4 * MIB, 60_000, 600));
+    start(new PortLimits(100, 0, 4 * MIB, 60_000, 600));
     byte[] frame =
         RawClient.encode(new RequestHeader(ApiKeys.PRODUCE, (short) 9, "", 1), produce(1, MIB / 2));
     int most = frame.length - 10;
@@ -339,14 +351,14 @@ class KafkaPortTest {
 
   @Test
   void closesAStalledSenderWhenMemoryIsShort() throws IOException {
-    start(new PortLimits(100, MIB, 20, 60_000));
+    start(new PortLimits(100, 0, MIB, 20, 60_000));
     connect().sendBytes(ByteBuffer.allocate(MIB + 4).putInt(8 * MIB).array());
     until(() -> host.refusals.contains(Reason.STALLED));
   }
 
   @Test
   void closesAClientThatDoesNotRead() throws IOException {
-    start(new PortLimits(100, 64 * MIB, 2, 60_000));
+    start(new PortLimits(100, 0, 64 * MIB, 2, 60_000));
     connect().send(new FetchRequestData().setMaxBytes(40), 12);
     until(() -> host.refusals.contains(Reason.STALLED));
   }
@@ -433,7 +445,7 @@ class KafkaPortTest {
               return CompletableFuture.completedFuture(new FetchResponseData());
             },
             Permission.PERMISSION_TOPIC_READ);
-    port = host.start(List.of(fetch), PortLimits.of(MIB));
+    port = host.start(List.of(fetch), PortLimits.of(MIB, 0));
     RawClient client = connect();
     client.send(new FetchRequestData(), 12);
     assertThat(client.isClosedByBroker()).isTrue();

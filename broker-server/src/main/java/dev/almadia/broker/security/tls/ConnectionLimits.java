@@ -7,15 +7,18 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import dev.almadia.broker.config.Setting;
 import io.netty.channel.Channel;
 import java.lang.management.ManagementFactory;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
- * Counts the connections of a port, and those that have not finished their handshake. Any thread.
+ * Admits the connections of one port. At a limit of the whole port, the oldest unfinished handshake
+ * makes room: refusing the newest would let silent sockets lock everyone out. Any thread.
  */
-final class ConnectionLimits {
-  /** An unfinished handshake holds memory for a peer that has proved nothing. */
+public final class ConnectionLimits {
+  /** An unfinished TLS handshake holds memory for a peer that has proved nothing. */
   static final int HANDSHAKES_MAX = 2_048;
 
   /** Less than a connection needs, so the automatic limit refuses nothing that would have fit. */
@@ -26,11 +29,21 @@ final class ConnectionLimits {
 
   private final long connectionsMax;
   private final int perAddressMax;
+  private final int handshakesMax;
   private final Multiset<String> addresses = HashMultiset.create();
-  private final Set<Channel> handshakes = new LinkedHashSet<>();
+  private final Map<Channel, Admitted> connections = new HashMap<>();
+  private final Set<Admitted> handshakes = new LinkedHashSet<>();
 
-  /** Takes the values of max-client-connections and max-connections-per-address. */
-  ConnectionLimits(int connectionsMax, int perAddressMax) {
+  private record Admitted(Channel channel, String address, Consumer<String> close) {}
+
+  /**
+   * Creates the limits of a port.
+   *
+   * @param connectionsMax 0: as many as the process can hold
+   * @param perAddressMax 0: no limit
+   */
+  public ConnectionLimits(int connectionsMax, int perAddressMax, boolean hasTls) {
+    this.handshakesMax = hasTls ? HANDSHAKES_MAX : Integer.MAX_VALUE;
     this.connectionsMax = connectionsMax == 0 ? processCapacity() : connectionsMax;
     this.perAddressMax = perAddressMax == 0 ? Integer.MAX_VALUE : perAddressMax;
   }
@@ -44,39 +57,51 @@ final class ConnectionLimits {
     return files <= 0 ? byHeap : Math.min(byHeap, files - Math.min(files / 8, RESERVED_FILES));
   }
 
-  /** Counts a connection until it closes, or returns the setting that has no room for it. */
-  synchronized Optional<Setting> admit(Channel channel, String address) {
-    if (addresses.count(address) >= perAddressMax) {
-      return Optional.of(Setting.MAX_CONNECTIONS_PER_ADDRESS);
-    }
-    if (addresses.size() >= connectionsMax) {
-      return Optional.of(Setting.MAX_CLIENT_CONNECTIONS);
-    }
-    addresses.add(address);
-    var unused = channel.closeFuture().addListener(closed -> release(channel, address));
-    return Optional.empty();
-  }
-
-  private synchronized void release(Channel channel, String address) {
-    addresses.remove(address);
-    handshakes.remove(channel);
-  }
-
   /**
-   * Returns the oldest handshake if it must make room. Refusing the newest instead would let silent
-   * sockets lock everyone out.
+   * Counts a connection until it closes, and its handshake until {@link #endHandshake}.
+   *
+   * @param close gets the reason if the connection is refused, or later must make room; it must not
+   *     block
+   * @return whether the connection is admitted
    */
-  synchronized Optional<Channel> beginHandshake(Channel channel) {
-    handshakes.add(channel);
-    if (handshakes.size() <= HANDSHAKES_MAX) {
-      return Optional.empty();
+  public synchronized boolean admit(Channel channel, String address, Consumer<String> close) {
+    if (addresses.count(address) >= perAddressMax) {
+      close.accept("the limit " + Setting.MAX_CONNECTIONS_PER_ADDRESS.key() + " is reached");
+      return false;
     }
-    Channel oldest = handshakes.iterator().next();
-    handshakes.remove(oldest);
-    return Optional.of(oldest);
+    Admitted admitted = new Admitted(channel, address, close);
+    addresses.add(address);
+    connections.put(channel, admitted);
+    handshakes.add(admitted);
+    var unused = channel.closeFuture().addListener(closed -> release(admitted));
+    if (connections.size() > connectionsMax) {
+      closeOldestHandshake("the port's limit of " + connectionsMax + " connections is reached");
+    } else if (handshakes.size() > handshakesMax) {
+      closeOldestHandshake("too many handshakes are unfinished");
+    }
+    return connections.containsKey(channel);
   }
 
-  synchronized void endHandshake(Channel channel) {
-    handshakes.remove(channel);
+  private void closeOldestHandshake(String reason) {
+    Admitted oldest = handshakes.iterator().next();
+    release(oldest);
+    oldest.close.accept(reason);
+  }
+
+  private synchronized void release(Admitted admitted) {
+    if (connections.remove(admitted.channel) != null) {
+      addresses.remove(admitted.address);
+      handshakes.remove(admitted);
+    }
+  }
+
+  /** From now on the connection makes room for no other. */
+  public synchronized void endHandshake(Channel channel) {
+    handshakes.remove(connections.get(channel));
+  }
+
+  /** The number of admitted connections that are open. */
+  public synchronized int connections() {
+    return connections.size();
   }
 }

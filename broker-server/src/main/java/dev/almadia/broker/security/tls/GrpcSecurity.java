@@ -40,7 +40,8 @@ public final class GrpcSecurity {
   /** Credentials for the public port. */
   public ServerCredentials publicPort(BrokerConfig.Limits limits) {
     ConnectionLimits connections =
-        new ConnectionLimits(limits.maxConnections(), limits.maxConnectionsPerAddress());
+        new ConnectionLimits(
+            limits.maxConnections(), limits.maxConnectionsPerAddress(), tls.isEnabled());
     return InternalNettyServerCredentials.create(
         new PortSecurity(tls, connections, publicLog, null));
   }
@@ -48,7 +49,7 @@ public final class GrpcSecurity {
   /** Credentials for the internal port. The limits for clients never keep brokers apart. */
   public ServerCredentials internalPort() {
     return InternalNettyServerCredentials.create(
-        new PortSecurity(tls, new ConnectionLimits(0, 0), internalLog, peers));
+        new PortSecurity(tls, new ConnectionLimits(0, 0, tls.isEnabled()), internalLog, peers));
   }
 
   /** Credentials for channels to the internal ports of other brokers. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.security.tls;
 
-import dev.almadia.broker.config.Setting;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalGracefulServerCloseCommand;
 import io.grpc.netty.InternalProtocolNegotiator;
@@ -65,15 +64,14 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
 
   private void accept(ChannelHandlerContext context, GrpcHttp2ConnectionHandler grpc) {
     Channel channel = context.channel();
-    Optional<Setting> exceeded = limits.admit(channel, ConnectionLog.addressOf(channel));
-    if (exceeded.isPresent()) {
-      log.close(channel, "the limit " + exceeded.get().key() + " is reached");
-    } else if (!tls.isEnabled()) {
+    if (!limits.admit(
+        channel, ConnectionLog.addressOf(channel), reason -> log.close(channel, reason))) {
+      return;
+    }
+    if (!tls.isEnabled()) {
       acceptPlain(context, grpc);
     } else {
-      limits
-          .beginHandshake(channel)
-          .ifPresent(oldest -> log.close(oldest, "too many handshakes are unfinished"));
+
       TlsDetector.Listener start =
           (detector, isTls) -> {
             if (isTls) {

@@ -3,36 +3,57 @@ package dev.almadia.broker.security.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.config.Setting;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Which connection gives way at each limit. */
 class ConnectionLimitsTest {
+  private final Map<Channel, String> closed = new HashMap<>();
+
+  private Channel connect(ConnectionLimits limits, String address) {
+    Channel channel = new EmbeddedChannel();
+    boolean isAdmitted = limits.admit(channel, address, reason -> closed.put(channel, reason));
+    assertThat(isAdmitted).isNotEqualTo(closed.containsKey(channel));
+    return channel;
+  }
+
   @Test
   void refusesAtALimitUntilAConnectionCloses() {
-    ConnectionLimits limits = new ConnectionLimits(2, 1);
-    Channel first = new EmbeddedChannel();
-    assertThat(limits.admit(first, "a")).isEmpty();
-    assertThat(limits.admit(new EmbeddedChannel(), "a"))
-        .contains(Setting.MAX_CONNECTIONS_PER_ADDRESS);
-    assertThat(limits.admit(new EmbeddedChannel(), "b")).isEmpty();
-    assertThat(limits.admit(new EmbeddedChannel(), "c")).contains(Setting.MAX_CLIENT_CONNECTIONS);
+    ConnectionLimits limits = new ConnectionLimits(2, 1, false);
+    Channel first = connect(limits, "a");
+    limits.endHandshake(first);
+    assertThat(closed.get(connect(limits, "a"))).contains("max-connections-per-address");
+    limits.endHandshake(connect(limits, "b"));
+    assertThat(closed.get(connect(limits, "c"))).contains("limit of 2 connections");
     var unused = first.close();
-    assertThat(limits.admit(new EmbeddedChannel(), "a")).isEmpty();
+    connect(limits, "a");
+    assertThat(closed).hasSize(2);
+  }
+
+  @Test
+  void aSilentConnectionMakesRoomOnAFullPortAndIsReleasedOnce() {
+    ConnectionLimits limits = new ConnectionLimits(1, 0, false);
+    Channel silent = connect(limits, "a");
+    connect(limits, "a");
+    assertThat(closed).containsOnlyKeys(silent);
+    var unused = silent.close();
+    assertThat(limits.connections()).isOne();
   }
 
   @Test
   void theOldestUnfinishedHandshakeMakesRoom() {
-    ConnectionLimits limits = new ConnectionLimits(0, 0);
-    List<EmbeddedChannel> channels =
-        Stream.generate(EmbeddedChannel::new).limit(ConnectionLimits.HANDSHAKES_MAX).toList();
-    channels.forEach(channel -> assertThat(limits.beginHandshake(channel)).isEmpty());
+    ConnectionLimits limits = new ConnectionLimits(10_000, 0, true);
+    List<Channel> channels =
+        Stream.generate(() -> connect(limits, "a")).limit(ConnectionLimits.HANDSHAKES_MAX).toList();
     limits.endHandshake(channels.get(0));
-    assertThat(limits.beginHandshake(new EmbeddedChannel())).isEmpty();
-    assertThat(limits.beginHandshake(new EmbeddedChannel())).containsSame(channels.get(1));
+    connect(limits, "a");
+    assertThat(closed).isEmpty();
+    connect(limits, "a");
+    assertThat(closed).containsOnlyKeys(channels.get(1));
   }
 }
