@@ -50,6 +50,9 @@ initial-brokers: 1=127.0.0.1:9401
 # Partitions of a topic that is created when a Kafka client asks for it. 0 creates none.
 # kafka-auto-create-partitions: 0
 
+# Id of broker 1 for Kafka's clients, 0 or 1; the others follow. The same on all brokers.
+# kafka-first-node-id: 1
+
 # Console and HTTP API: on, read (no changes) or off. auto is on if http-listen is a loopback address, and off otherwise.
 # http-api: auto
 
@@ -170,7 +173,7 @@ initial-brokers: 1=127.0.0.1:9401
 # Maximum number of connections on the public port. 0: as many as the limit of open files and the heap allow.
 # max-client-connections: 0
 
-# Maximum number of connections from one IP address on the public port. 0: no limit, for clients behind a NAT or proxy.
+# Maximum number of connections from one IP address on the public or Kafka port. 0: no limit, for clients behind a NAT or proxy.
 # max-connections-per-address: 0
 
 # Replication factor of topics that specify none; 0 means 3, or all brokers if there are fewer.

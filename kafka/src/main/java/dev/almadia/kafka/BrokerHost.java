@@ -28,6 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
 final class BrokerHost implements PortHost, ClusterView.Source {
   private final RunningBroker running;
   private final boolean isProxy;
+  private final int firstNodeId;
   private final LocalCalls calls;
   private final Map<Outcome, Timer> timers = new ConcurrentHashMap<>();
 
@@ -36,6 +37,7 @@ final class BrokerHost implements PortHost, ClusterView.Source {
   BrokerHost(KafkaModule.Parts parts) {
     running = parts.running();
     isProxy = parts.config().kafka().isProxy();
+    firstNodeId = parts.config().kafka().firstNodeId();
     calls = new LocalCalls(parts.publicApi());
   }
 
@@ -65,7 +67,7 @@ final class BrokerHost implements PortHost, ClusterView.Source {
   @Override
   public boolean isNode(String clusterId, int nodeId) {
     return clusterId.equals(image().clusterId())
-        && nodeId == (isProxy ? ClusterView.PROXY_ID : brokerId());
+        && nodeId == (isProxy ? ClusterView.PROXY_ID : brokerId() - 1 + firstNodeId);
   }
 
   @Override

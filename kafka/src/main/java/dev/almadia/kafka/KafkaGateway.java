@@ -29,11 +29,14 @@ public final class KafkaGateway implements KafkaModule {
             listen,
             "almadia-" + config.brokerId() + "-kafka",
             host,
-            PortLimits.of(config.memory().inflightBytes(), config.limits().maxConnectionsPerAddress()));
+            PortLimits.of(
+                config.memory().inflightBytes(), config.limits().maxConnectionsPerAddress()));
     try {
       var cluster =
           new ClusterView(
-              host, config.kafka().isProxy() ? config.kafka().advertised(port.port()) : null);
+              host,
+              config.kafka().isProxy() ? config.kafka().advertised(port.port()) : null,
+              config.kafka().firstNodeId());
       Metric.KAFKA_CONNECTIONS.read(parts.running().meters(), port, KafkaPort::connections);
       Metric.KAFKA_HELD_BYTES.read(parts.running().meters(), port, KafkaPort::heldBytes);
       port.serve(apis(cluster, parts));

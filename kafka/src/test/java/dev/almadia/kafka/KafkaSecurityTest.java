@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -48,7 +49,9 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -315,6 +318,18 @@ class KafkaSecurityTest {
     assertFails(
         shop.describeConfigs(List.of(new ConfigResource(ConfigResource.Type.BROKER, "1"))).all(),
         Errors.CLUSTER_AUTHORIZATION_FAILED);
+    Stream.of(
+            shop.alterPartitionReassignments(
+                    Map.of(new TopicPartition("shop.1", 0), Optional.empty()))
+                .all(),
+            shop.electLeaders(ElectionType.PREFERRED, null).all(),
+            shop.describeMetadataQuorum().quorumInfo(),
+            shop.unregisterBroker(1).all(),
+            shop.listConfigResources().all(),
+            shop.incrementalAlterConfigs(
+                    Map.of(new ConfigResource(ConfigResource.Type.BROKER, "1"), edit))
+                .all())
+        .forEach(call -> assertFails(call, Errors.CLUSTER_AUTHORIZATION_FAILED));
     assertThat(report()).contains("kafka/DeleteTopics ACCESS_DENIED");
 
     setQuota(PrincipalQuota.newBuilder().setPrincipal("key:shop").setMaxTopics(2));

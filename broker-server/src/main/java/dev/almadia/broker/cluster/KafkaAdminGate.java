@@ -7,8 +7,17 @@ import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.AwaitAccessRequest;
 import dev.almadia.internal.v1.BrokerAccessServiceGrpc;
+import dev.almadia.internal.v1.FollowerReport;
+import dev.almadia.internal.v1.ReplicaReport;
+import dev.almadia.raft.core.config.GroupConfig;
+import dev.almadia.raft.core.config.GroupConfigCodec;
+import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.store.StoreSpace;
+import dev.almadia.v1.ReplicaRole;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -22,6 +31,20 @@ public final class KafkaAdminGate {
   private final DiskGuard disk;
   private final LogSizes sizes;
   private final Forwarder forwarder;
+  private final ReplicaReports reports;
+
+  /**
+   * The metadata group as its leader sees it.
+   *
+   * @param voters the last known index of each, by broker; likewise the learners
+   */
+  public record Quorum(
+      int leaderId,
+      long term,
+      long commitIndex,
+      Map<Integer, Long> voters,
+      Map<Integer, Long> learners,
+      long timeMs) {}
 
   /** Creates the gate of one broker. */
   public KafkaAdminGate(ControlParts parts) {
@@ -29,6 +52,7 @@ public final class KafkaAdminGate {
     disk = parts.disk();
     forwarder = parts.forwarder();
     sizes = new LogSizes(parts);
+    reports = new ReplicaReports(parts);
   }
 
   /**
@@ -61,6 +85,35 @@ public final class KafkaAdminGate {
         context.image().partitionsByGroup().keySet().stream()
             .filter(group -> context.groups().view(group) != null)
             .toList());
+  }
+
+  /** Asks the metadata leader. Empty if that broker does not answer or no longer leads. */
+  public CompletableFuture<Optional<Quorum>> quorum(int leaderId) {
+    long groupId = MetadataImage.METADATA_GROUP;
+    return reports
+        .ask(List.of(leaderId), List.of(groupId))
+        .thenApply(
+            answers ->
+                Optional.ofNullable(answers.of(leaderId, groupId))
+                    .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_LEADER)
+                    .map(report -> quorumOf(leaderId, report)));
+  }
+
+  private Quorum quorumOf(int leaderId, ReplicaReport leader) {
+    GroupConfig config = GroupConfigCodec.decode(leader.getConfig().toByteArray());
+    Map<Integer, Long> voters = new TreeMap<>(Map.of(leaderId, leader.getLastIndex()));
+    Map<Integer, Long> learners = new TreeMap<>();
+    for (FollowerReport follower : leader.getFollowersList()) {
+      (config.learners().contains(follower.getReplicaId()) ? learners : voters)
+          .put(ReplicaId.broker(follower.getReplicaId()), follower.getMatchIndex());
+    }
+    return new Quorum(
+        leaderId,
+        leader.getTerm(),
+        leader.getCommitIndex(),
+        voters,
+        learners,
+        context.wallMillis());
   }
 
   /** The size and free space of the disk. */

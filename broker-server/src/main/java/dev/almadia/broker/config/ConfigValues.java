@@ -129,13 +129,14 @@ final class ConfigValues {
           default -> throw wrong(Setting.KAFKA_ROUTE, "is neither leaders nor proxy");
         };
     int partitions = (int) number(Setting.KAFKA_AUTO_CREATE_PARTITIONS, 0, 1_000);
+    int firstNodeId = (int) number(Setting.KAFKA_FIRST_NODE_ID, 0, 1);
     if (required(Setting.KAFKA_LISTEN).equalsIgnoreCase("off")) {
       return KafkaConfig.OFF;
     }
     Endpoint listen = endpoint(Setting.KAFKA_LISTEN);
     Endpoint advertise = optionalEndpoint(Setting.KAFKA_ADVERTISE);
     demandAddress(Setting.KAFKA_LISTEN, listen, Setting.KAFKA_ADVERTISE, advertise);
-    return new KafkaConfig(listen, advertise, isProxy, partitions);
+    return new KafkaConfig(listen, advertise, isProxy, partitions, firstNodeId);
   }
 
   private HttpAccess httpAccess(Endpoint listen) throws ConfigException {

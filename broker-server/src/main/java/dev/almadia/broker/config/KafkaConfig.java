@@ -12,14 +12,16 @@ import org.jspecify.annotations.Nullable;
  * @param isProxy whether clients stay at one address instead of going to the leaders
  * @param autoCreatePartitions partitions of a topic that is created because a client asked for it;
  *     0: none is
+ * @param firstNodeId the id by which clients know broker 1
  */
 public record KafkaConfig(
     @Nullable Endpoint listen,
     @Nullable Endpoint advertise,
     boolean isProxy,
-    int autoCreatePartitions) {
+    int autoCreatePartitions,
+    int firstNodeId) {
   /** No Kafka port. */
-  public static final KafkaConfig OFF = new KafkaConfig(null, null, false, 0);
+  public static final KafkaConfig OFF = new KafkaConfig(null, null, false, 0, 1);
 
   /** The address told to the clients of an open port. */
   public Endpoint advertised(int boundPort) {

@@ -43,6 +43,10 @@ public enum Setting {
       "kafka-auto-create-partitions",
       "0",
       "partitions of a topic that is created when a Kafka client asks for it; 0: none is created"),
+  KAFKA_FIRST_NODE_ID(
+      "kafka-first-node-id",
+      "1",
+      "id of broker 1 for Kafka's clients, 0 or 1; the others follow. The same on all brokers"),
   INITIAL_BROKERS(
       "initial-brokers",
       "",
@@ -109,7 +113,7 @@ public enum Setting {
   MAX_CONNECTIONS_PER_ADDRESS(
       "max-connections-per-address",
       "0",
-      "maximum number of connections from one IP address on the public port; 0: no limit"),
+      "maximum number of connections from one IP address on the public or Kafka port; 0: no limit"),
   DEFAULT_REPLICATION_FACTOR(
       "default-replication-factor",
       "0",
@@ -169,6 +173,7 @@ public enum Setting {
       case JWT_ISSUER, JWT_AUDIENCE, JWT_KEYS, JWT_CONSOLE_CLIENT -> true;
       case MAX_CLIENT_CONNECTIONS, MAX_CONNECTIONS_PER_ADDRESS -> true;
       case KAFKA_LISTEN, KAFKA_ADVERTISE, KAFKA_ROUTE, KAFKA_AUTO_CREATE_PARTITIONS -> true;
+      case KAFKA_FIRST_NODE_ID -> true;
       default -> false;
     };
   }

@@ -2,6 +2,7 @@
 package dev.almadia.kafka.admin;
 
 import static dev.almadia.v1.Permission.PERMISSION_CLUSTER_DESCRIBE;
+import static dev.almadia.v1.Permission.PERMISSION_CLUSTER_OPERATE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_MANAGE;
 
@@ -9,16 +10,23 @@ import dev.almadia.broker.cluster.KafkaAdminGate;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeQuorumRequestData;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.ListConfigResourcesRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.UnregisterBrokerRequestData;
 
 /** The table of the admin APIs. */
 public final class AdminApis {
@@ -26,6 +34,31 @@ public final class AdminApis {
 
   /** The APIs of one broker. */
   public static List<Api> of(ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate) {
+    List<Api> apis = new ArrayList<>(basic(cluster, settings, gate));
+    // The clients of a proxy know no real broker.
+    if (!cluster.isProxy()) {
+      apis.addAll(placement(cluster, gate));
+    }
+    return apis;
+  }
+
+  private static List<Api> placement(ClusterView cluster, KafkaAdminGate gate) {
+    var moves = new ReassignmentHandlers(cluster, gate);
+    var members = new MembershipHandlers(cluster, gate);
+    return List.of(
+        Api.of(ListPartitionReassignmentsRequestData.class, moves::list, PERMISSION_TOPIC_DESCRIBE),
+        Api.of(
+            AlterPartitionReassignmentsRequestData.class, moves::alter, PERMISSION_CLUSTER_OPERATE),
+        Api.of(
+            ElectLeadersRequestData.class,
+            new ElectionHandler(cluster),
+            PERMISSION_CLUSTER_OPERATE),
+        Api.of(
+            DescribeQuorumRequestData.class, members::describeQuorum, PERMISSION_CLUSTER_DESCRIBE),
+        Api.of(UnregisterBrokerRequestData.class, members::unregister, PERMISSION_CLUSTER_OPERATE));
+  }
+
+  private static List<Api> basic(ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate) {
     var configs = new TopicConfigMapping(settings.limits().maxBatchBytes());
     var topics = new TopicHandlers(cluster, settings, gate, configs);
     var metadata = new MetadataHandler(cluster, topics);
@@ -50,7 +83,16 @@ public final class AdminApis {
             editor::describe,
             PERMISSION_TOPIC_DESCRIBE,
             PERMISSION_CLUSTER_DESCRIBE),
-        Api.of(AlterConfigsRequestData.class, editor::replace, PERMISSION_TOPIC_MANAGE),
-        Api.of(IncrementalAlterConfigsRequestData.class, editor::edit, PERMISSION_TOPIC_MANAGE));
+        Api.of(ListConfigResourcesRequestData.class, editor::list, PERMISSION_CLUSTER_DESCRIBE),
+        Api.of(
+            AlterConfigsRequestData.class,
+            editor::replace,
+            PERMISSION_TOPIC_MANAGE,
+            PERMISSION_CLUSTER_OPERATE),
+        Api.of(
+            IncrementalAlterConfigsRequestData.class,
+            editor::edit,
+            PERMISSION_TOPIC_MANAGE,
+            PERMISSION_CLUSTER_OPERATE));
   }
 }

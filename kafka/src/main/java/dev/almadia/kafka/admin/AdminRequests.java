@@ -3,6 +3,9 @@ package dev.almadia.kafka.admin;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.kafka.api.KafkaErrors;
@@ -17,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
@@ -77,6 +81,20 @@ final class AdminRequests {
     if (!context.allows(permission, topic)) {
       throw Errors.TOPIC_AUTHORIZATION_FAILED.exception();
     }
+  }
+
+  static void requireClusterAccess(RequestContext context, Permission permission) {
+    if (!context.allows(permission, "")) {
+      throw Errors.CLUSTER_AUTHORIZATION_FAILED.exception();
+    }
+  }
+
+  static PartitionOfTopic requirePartition(MetadataImage image, TopicPartition name) {
+    TopicImage topic = TopicNames.isInternal(name.topic()) ? null : image.topic(name.topic());
+    if (topic == null || name.partition() < 0 || name.partition() >= topic.partitions().size()) {
+      throw Errors.UNKNOWN_TOPIC_OR_PARTITION.exception();
+    }
+    return new PartitionOfTopic(topic, topic.partitions().get(name.partition()));
   }
 
   static void requireValidName(String topic) {

@@ -31,10 +31,12 @@ final class AuthorizedOperations {
             AclOperation.DESCRIBE,
             AclOperation.DESCRIBE_CONFIGS)
         | bits(
+            context.shows(Permission.PERMISSION_CLUSTER_OPERATE, ""),
+            AclOperation.ALTER,
+            AclOperation.ALTER_CONFIGS)
+        | bits(
             context.shows(Permission.PERMISSION_CLUSTER_ADMINISTER, ""),
             AclOperation.CREATE,
-            AclOperation.ALTER,
-            AclOperation.ALTER_CONFIGS,
             AclOperation.CLUSTER_ACTION,
             AclOperation.IDEMPOTENT_WRITE);
   }

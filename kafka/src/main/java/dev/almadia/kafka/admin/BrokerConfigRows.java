@@ -30,7 +30,7 @@ final class BrokerConfigRows {
             INT,
             Math.min(brokers, factor == 0 ? TopicCommands.REPLICATION_FACTOR_DEFAULT : factor)),
         row("delete.topic.enable", BOOLEAN, true),
-        row("log.dirs", LIST, config.data()),
+        row("log.dirs", LIST, config.data().toAbsolutePath()),
         row("node.id", INT, cluster.nodeId()),
         row("num.partitions", INT, config.kafka().defaultPartitions()),
         topicDefault("compression.type", "compression.type"),

@@ -89,7 +89,7 @@ final class ClusterHandlers {
               StoreSpace space = gate.space();
               var directory =
                   new DescribeLogDirsResult()
-                      .setLogDir(settings.data().toString())
+                      .setLogDir(settings.data().toAbsolutePath().toString())
                       .setTotalBytes(space.deviceBytes())
                       .setUsableBytes(space.freeBytes());
               for (TopicImage topic : cluster.topics()) {

@@ -21,6 +21,7 @@ import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.UpdateTopicResponse;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,6 +29,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
@@ -45,13 +47,14 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
-import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.message.ListConfigResourcesRequestData;
+import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 
 /**
- * Answers DescribeConfigs, AlterConfigs and IncrementalAlterConfigs. Only the configs of topics can
- * change.
+ * Answers ListConfigResources, DescribeConfigs, AlterConfigs and IncrementalAlterConfigs. Only the
+ * configs of topics can change.
  */
 final class ConfigHandlers {
   /** Attempts of a change that races with other changes of its topic. */
@@ -87,6 +90,31 @@ final class ConfigHandlers {
     this.configs = configs;
   }
 
+  /** Only topics and brokers have configs. Version 0 asks for client metrics alone. */
+  CompletableFuture<ListConfigResourcesResponseData> list(
+      RequestContext context, ListConfigResourcesRequestData request) {
+    AdminRequests.requireClusterAccess(context, Permission.PERMISSION_CLUSTER_DESCRIBE);
+    Set<Byte> types = new HashSet<>(request.resourceTypes());
+    Stream<Resource> topics =
+        cluster.topics().stream()
+            .filter(topic -> context.shows(Permission.PERMISSION_TOPIC_DESCRIBE, topic.name()))
+            .map(topic -> new Resource(ConfigResource.Type.TOPIC.id(), topic.name()));
+    Stream<Resource> brokers =
+        cluster.nodes().stream()
+            .map(node -> new Resource(ConfigResource.Type.BROKER.id(), node.idString()));
+    var listed =
+        Stream.concat(topics, brokers)
+            .filter(one -> context.version() > 0 && (types.isEmpty() || types.contains(one.type)))
+            .map(
+                one ->
+                    new ListConfigResourcesResponseData.ConfigResource()
+                        .setResourceType(one.type)
+                        .setResourceName(one.name))
+            .toList();
+    return CompletableFuture.completedFuture(
+        new ListConfigResourcesResponseData().setConfigResources(listed));
+  }
+
   /** A repeated resource is described once, so the response is bounded by the number of topics. */
   CompletableFuture<DescribeConfigsResponseData> describe(
       RequestContext context, DescribeConfigsRequestData request) {
@@ -120,17 +148,21 @@ final class ConfigHandlers {
       AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_DESCRIBE, name);
       return configs.describe(topic(name));
     }
-    if (asked.resourceType() != ConfigResource.Type.BROKER.id()) {
-      throw new InvalidRequestException("Only topics and brokers have configs.");
-    }
-    if (!context.allows(Permission.PERMISSION_CLUSTER_DESCRIBE, "")) {
-      throw Errors.CLUSTER_AUTHORIZATION_FAILED.exception();
-    }
-    if (!name.isEmpty() && !name.equals(Integer.toString(cluster.nodeId()))) {
-      throw new InvalidRequestException("This is broker " + cluster.nodeId() + ", not " + name);
-    }
+    requireThisBroker(
+        context, new Resource(asked.resourceType(), name), Permission.PERMISSION_CLUSTER_DESCRIBE);
     // The empty name asks for the cluster's dynamic defaults, and there are none.
     return name.isEmpty() ? List.of() : BrokerConfigRows.of(settings, cluster);
+  }
+
+  private void requireThisBroker(RequestContext context, Resource resource, Permission permission) {
+    if (resource.type != ConfigResource.Type.BROKER.id()) {
+      throw new InvalidRequestException("Only topics and brokers have configs.");
+    }
+    AdminRequests.requireClusterAccess(context, permission);
+    if (!resource.name.isEmpty() && !resource.name.equals(Integer.toString(cluster.nodeId()))) {
+      throw new InvalidRequestException(
+          "This is broker " + cluster.nodeId() + ", not " + resource.name);
+    }
   }
 
   private Topic topic(String name) {
@@ -238,7 +270,12 @@ final class ConfigHandlers {
               if (duplicates.contains(change.resource)) {
                 throw new InvalidRequestException("Each resource must appear at most once.");
               }
-              check(context, change);
+              if (change.resource.type != ConfigResource.Type.TOPIC.id()) {
+                checkBrokerChange(context, change);
+                return CompletableFuture.completedFuture(
+                    resultOf.apply(change.resource, ApiError.NONE));
+              }
+              checkTopicChange(context, change);
               return attempt(context, change, validateOnly, 1)
                   .thenApply(changed -> resultOf.apply(change.resource, ApiError.NONE));
             },
@@ -246,11 +283,23 @@ final class ConfigHandlers {
         .thenCompose(results -> gate.awaitPropagation().thenApply(known -> results));
   }
 
-  private static void check(RequestContext context, Change change) {
-    if (change.resource.type != ConfigResource.Type.TOPIC.id()) {
-      throw new InvalidRequestException(
-          "Only the configs of topics can be changed while a broker runs.");
+  /**
+   * A broker has no dynamic configs, so deleting one succeeds. Kafka's tool deletes the throttles
+   * after each reassignment.
+   */
+  private void checkBrokerChange(RequestContext context, Change change) {
+    requireThisBroker(context, change.resource, Permission.PERMISSION_CLUSTER_OPERATE);
+    List<String> written =
+        change.edits.stream()
+            .filter(edit -> edit.configOperation() != OpType.DELETE.id())
+            .map(AlterableConfig::name)
+            .toList();
+    if (!written.isEmpty()) {
+      throw new InvalidRequestException("Cannot update these configs dynamically: " + written);
     }
+  }
+
+  private static void checkTopicChange(RequestContext context, Change change) {
     AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_MANAGE, change.resource.name);
     if (!AdminRequests.duplicates(change.edits, AlterableConfig::name).isEmpty()) {
       throw new InvalidRequestException("Error due to duplicate config keys");

@@ -8,11 +8,13 @@ import dev.almadia.kafka.api.ApiHandler;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -93,31 +95,42 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
       }
       return CompletableFuture.completedFuture(ids.stream().map(id -> byId(context, id)).toList());
     }
-    List<String> names = asked.stream().map(MetadataRequestTopic::name).distinct().toList();
-    if (!request.allowAutoTopicCreation() || !topics.createsAutomatically()) {
-      return CompletableFuture.completedFuture(
-          names.stream().map(name -> byName(context, name)).toList());
+    List<MetadataResponseTopic> found =
+        asked.stream()
+            .map(MetadataRequestTopic::name)
+            .distinct()
+            .map(name -> byName(context, name))
+            .toList();
+    List<String> missing =
+        found.stream()
+            .filter(topic -> topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
+            .map(MetadataResponseTopic::name)
+            .toList();
+    if (missing.isEmpty() || !request.allowAutoTopicCreation() || !topics.createsAutomatically()) {
+      return CompletableFuture.completedFuture(found);
     }
-    return AdminRequests.eachPart(
-        context,
-        names,
-        name -> createIfUnknown(context, name),
-        (name, error) ->
-            failed(
-                name,
-                switch (error.error()) {
-                  case TOPIC_ALREADY_EXISTS, NOT_CONTROLLER, REQUEST_TIMED_OUT ->
-                      Errors.LEADER_NOT_AVAILABLE;
-                  default -> error.error();
-                }));
+    return topics
+        .createWithDefaults(context, missing)
+        .thenApply(
+            created ->
+                found.stream()
+                    .map(
+                        topic -> afterCreation(context, topic, created.topics().find(topic.name())))
+                    .toList());
   }
 
-  private CompletableFuture<MetadataResponseTopic> createIfUnknown(
-      RequestContext context, String name) {
-    MetadataResponseTopic found = byName(context, name);
-    return found.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
-        ? topics.createWithDefaults(context, name).thenApply(created -> byName(context, name))
-        : CompletableFuture.completedFuture(found);
+  /** Describes an existing topic again, because its leaders may have changed during the wait. */
+  private MetadataResponseTopic afterCreation(
+      RequestContext context,
+      MetadataResponseTopic before,
+      @Nullable CreatableTopicResult creation) {
+    Errors error = Errors.forCode(creation == null ? before.errorCode() : creation.errorCode());
+    return switch (error) {
+      case NONE -> byName(context, before.name());
+      case TOPIC_ALREADY_EXISTS, NOT_CONTROLLER, REQUEST_TIMED_OUT ->
+          failed(before.name(), Errors.LEADER_NOT_AVAILABLE);
+      default -> failed(before.name(), error);
+    };
   }
 
   private MetadataResponseTopic byName(RequestContext context, String name) {
@@ -158,23 +171,36 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
           leader.node() == null && context.version() < LISTENER_NOT_FOUND_VERSION
               ? Errors.LEADER_NOT_AVAILABLE
               : leader.error();
-      List<Integer> replicas =
-          cluster.isProxy()
-              ? List.of(ClusterView.PROXY_ID)
-              : PartitionImage.brokersOf(partition.present()).stream().distinct().toList();
+
       var row =
           new MetadataResponsePartition()
               .setPartitionIndex(partition.partition())
               .setErrorCode(error.code())
               .setLeaderId(leader.id())
-              .setLeaderEpoch(leader.epoch())
-              .setReplicaNodes(replicas);
-      for (int broker : replicas) {
-        (cluster.isProxy() || cluster.isReachable(broker) ? row.isrNodes() : row.offlineReplicas())
-            .add(broker);
+              .setLeaderEpoch(leader.epoch());
+      if (cluster.isProxy()) {
+        row.setReplicaNodes(List.of(ClusterView.PROXY_ID)).setIsrNodes(row.replicaNodes());
+      } else {
+        addReplicas(row, partition);
       }
       described.partitions().add(row);
     }
     return described;
+  }
+
+  private void addReplicas(MetadataResponsePartition row, PartitionImage partition) {
+    List<Integer> copying =
+        partition.isSettled()
+            ? List.of()
+            : Reassignment.copying(cluster.image().runningOperations(), partition);
+    for (int brokerId : new LinkedHashSet<>(PartitionImage.brokersOf(partition.present()))) {
+      int nodeId = cluster.nodeIdOf(brokerId);
+      row.replicaNodes().add(nodeId);
+      if (!cluster.isReachable(brokerId)) {
+        row.offlineReplicas().add(nodeId);
+      } else if (nodeId == row.leaderId() || !copying.contains(brokerId)) {
+        row.isrNodes().add(nodeId);
+      }
+    }
   }
 }

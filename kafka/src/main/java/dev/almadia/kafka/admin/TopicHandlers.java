@@ -77,15 +77,20 @@ final class TopicHandlers {
     return settings.kafka().autoCreatePartitions() > 0;
   }
 
-  CompletableFuture<?> createWithDefaults(RequestContext context, String name) {
-    return createOne(
-            context,
-            new CreatableTopic()
-                .setName(name)
-                .setNumPartitions(DEFAULT)
-                .setReplicationFactor(DEFAULT),
-            false)
-        .thenCompose(created -> awaitUsable(context, List.of(created), LEADERS_WAIT_MS));
+  /** Creates the topics with the defaults, and waits once for all their leaders. */
+  CompletableFuture<CreateTopicsResponseData> createWithDefaults(
+      RequestContext context, List<String> names) {
+    var request = new CreateTopicsRequestData();
+    for (String name : names) {
+      request
+          .topics()
+          .add(
+              new CreatableTopic()
+                  .setName(name)
+                  .setNumPartitions(DEFAULT)
+                  .setReplicationFactor(DEFAULT));
+    }
+    return create(context, request);
   }
 
   CompletableFuture<CreateTopicsResponseData> create(
@@ -167,7 +172,8 @@ final class TopicHandlers {
       // The clients of a proxy know no real broker, so the cluster places the replicas.
       if (!cluster.isProxy()) {
         request.addAssignments(
-            ReplicaAssignment.newBuilder().addAllBrokerIds(replicas.brokerIds()));
+            ReplicaAssignment.newBuilder()
+                .addAllBrokerIds(cluster.brokerIdsOf(replicas.brokerIds())));
       }
     }
     request.getTopicBuilder().setPartitions(wanted.assignments().size());
@@ -256,7 +262,9 @@ final class TopicHandlers {
               return growOne(context, topic, request.validateOnly())
                   .thenApply(
                       updated -> {
-                        grown.add(ClusterView.uuidOf(updated.getTopic().getTopicId()));
+                        if (!request.validateOnly()) {
+                          grown.add(ClusterView.uuidOf(updated.getTopic().getTopicId()));
+                        }
                         return new CreatePartitionsTopicResult().setName(topic.name());
                       });
             },
@@ -295,7 +303,10 @@ final class TopicHandlers {
         wanted
             .assignments()
             .forEach(
-                replicas -> request.addAssignmentsBuilder().addAllBrokerIds(replicas.brokerIds()));
+                replicas ->
+                    request
+                        .addAssignmentsBuilder()
+                        .addAllBrokerIds(cluster.brokerIdsOf(replicas.brokerIds())));
       }
     }
     return context.invoke(TopicServiceGrpc.getUpdateTopicMethod(), request.build());

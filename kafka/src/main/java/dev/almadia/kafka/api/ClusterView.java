@@ -25,7 +25,7 @@ public final class ClusterView {
   /** Stands for an unknown leader or leader epoch. */
   public static final int UNKNOWN = -1;
 
-  /** The id of the only node with {@code kafka-route: proxy}. No broker has it. */
+  /** The id of the only node with {@code kafka-route: proxy}. */
   public static final int PROXY_ID = 0;
 
   /** The upper half of every topic's UUID: "almadia" in ASCII. */
@@ -33,6 +33,7 @@ public final class ClusterView {
 
   private final Source source;
   private final @Nullable Node proxy;
+  private final int firstNodeId;
 
   // Any thread replaces it; each index is complete for its own map of topics.
   private volatile TopicIndex index = new TopicIndex(Map.of(), Map.of());
@@ -79,8 +80,10 @@ public final class ClusterView {
    * Creates a view.
    *
    * @param proxy the one address that clients use; null if they go to the leaders
+   * @param firstNodeId the id by which clients know broker 1
    */
-  public ClusterView(Source source, @Nullable Endpoint proxy) {
+  public ClusterView(Source source, @Nullable Endpoint proxy, int firstNodeId) {
+    this.firstNodeId = firstNodeId;
     this.source = source;
     this.proxy = proxy == null ? null : new Node(PROXY_ID, proxy.host(), proxy.port());
   }
@@ -97,7 +100,27 @@ public final class ClusterView {
 
   /** The id by which clients know this broker. */
   public int nodeId() {
-    return isProxy() ? PROXY_ID : source.brokerId();
+    return nodeIdOf(source.brokerId());
+  }
+
+  /** The id by which clients know a broker. */
+  public int nodeIdOf(int brokerId) {
+    return isProxy() ? PROXY_ID : brokerId - 1 + firstNodeId;
+  }
+
+  /** The broker that a client means; it may not exist. Not for a proxy. */
+  public int brokerIdOf(int nodeId) {
+    return nodeId + 1 - firstNodeId;
+  }
+
+  /** Applies {@link #nodeIdOf} to each broker. */
+  public List<Integer> nodeIdsOf(List<Integer> brokerIds) {
+    return brokerIds.stream().map(this::nodeIdOf).toList();
+  }
+
+  /** Applies {@link #brokerIdOf} to each node. */
+  public List<Integer> brokerIdsOf(List<Integer> nodeIds) {
+    return nodeIds.stream().map(this::brokerIdOf).toList();
   }
 
   /** Whether the links to a broker are up. */
@@ -111,7 +134,7 @@ public final class ClusterView {
    */
   public List<Node> nodes() {
     return registeredNodes().stream()
-        .filter(node -> isProxy() || source.isCutOff() || isReachable(node.id()))
+        .filter(node -> isProxy() || source.isCutOff() || isReachable(brokerIdOf(node.id())))
         .toList();
   }
 
@@ -136,12 +159,16 @@ public final class ClusterView {
     }
     Endpoint endpoint = Endpoint.parse(source.endpointOf(broker));
     return new Node(
-        brokerId, endpoint.host(), endpoint.port(), broker.zone().isEmpty() ? null : broker.zone());
+        nodeIdOf(brokerId),
+        endpoint.host(),
+        endpoint.port(),
+        broker.zone().isEmpty() ? null : broker.zone());
   }
 
-  /** The node that serves for a Raft group's leader; null if there is none. */
-  public @Nullable Node leaderNode(long groupId) {
-    return node(source.leaderOf(groupId).brokerId());
+  /** The broker that leads a Raft group; 0 if no reachable one is known. */
+  public int leaderBrokerOf(long groupId) {
+    int brokerId = source.leaderOf(groupId).brokerId();
+    return brokerId != 0 && isReachable(brokerId) ? brokerId : 0;
   }
 
   /**

@@ -7,15 +7,21 @@ import static org.awaitility.Awaitility.await;
 
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
+import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.GetTopicRequest;
+import dev.almadia.v1.SetBalancingRequest;
 import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.TopicServiceGrpc;
+import dev.almadia.v1.TransferLeadershipRequest;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -23,11 +29,15 @@ import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.CreatePartitionsOptions;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.PartitionReassignment;
+import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicCollection;
@@ -139,7 +149,102 @@ class AdminClientTest {
                               .containsKey(new TopicPartition("sized", 0));
                           assertThat(disk.totalBytes().orElseThrow()).isPositive();
                         }));
-    assertFails(admin.describeMetadataQuorum().quorumInfo(), Errors.UNSUPPORTED_VERSION);
+    assertFails(admin.describeDelegationToken().delegationTokens(), Errors.UNSUPPORTED_VERSION);
+    alter(broker, OpType.DELETE, "leader.replication.throttled.rate", null).get();
+    assertThat(admin.listConfigResources().all().get()).contains(broker, resource("sized"));
+    QuorumInfo quorum = admin.describeMetadataQuorum().quorumInfo().get();
+    assertThat(quorum.highWatermark()).isPositive();
+    assertThat(quorum.voters())
+        .extracting(QuorumInfo.ReplicaState::replicaId)
+        .containsExactly(1, 2, 3)
+        .contains(quorum.leaderId());
+  }
+
+  /** Without brokers, it cancels the partition's move. */
+  private static KafkaFuture<Void> move(TopicPartition partition, Integer... brokers) {
+    return admin
+        .alterPartitionReassignments(
+            Map.of(
+                partition,
+                brokers.length == 0
+                    ? Optional.empty()
+                    : Optional.of(new NewPartitionReassignment(List.of(brokers)))))
+        .all();
+  }
+
+  private static Map<TopicPartition, PartitionReassignment> moves() throws Exception {
+    return admin.listPartitionReassignments().reassignments().get();
+  }
+
+  private static KafkaFuture<Void> elect(ElectionType type, TopicPartition partition) {
+    return admin.electLeaders(type, Set.of(partition)).all();
+  }
+
+  @Test
+  void movesReplicasAndElectsThePreferredLeader() throws Exception {
+    var operator = ClusterServiceGrpc.newBlockingStub(cluster.brokers().channel(1));
+    operator.setBalancing(SetBalancingRequest.newBuilder().setLeaderBalancing(false).build());
+    create(new NewTopic("shifted", Map.of(0, List.of(1, 2)))).get();
+    var partition = new TopicPartition("shifted", 0);
+    move(partition, 1, 2).get();
+    assertFails(move(partition), Errors.NO_REASSIGNMENT_IN_PROGRESS);
+    assertFails(move(partition, 1, 9), Errors.INVALID_REPLICA_ASSIGNMENT);
+    assertFails(move(partition, 1, 2, 3), Errors.INVALID_REPLICATION_FACTOR);
+    assertFails(move(new TopicPartition("shifted", 1), 1, 3), Errors.UNKNOWN_TOPIC_OR_PARTITION);
+
+    move(partition, 3, 1).get();
+    await().until(() -> moves().isEmpty());
+    assertThat(describe("shifted").partitions().get(0).isr())
+        .extracting(Node::id)
+        .containsExactly(3, 1);
+
+    operator.transferLeadership(
+        TransferLeadershipRequest.newBuilder().setTopic("shifted").setToBrokerId(1).build());
+    awaitLeader("shifted", 1);
+    assertFails(elect(ElectionType.UNCLEAN, partition), Errors.ELECTION_NOT_NEEDED);
+    assertThat(admin.electLeaders(ElectionType.PREFERRED, null).partitions().get())
+        .containsEntry(partition, Optional.empty());
+    awaitLeader("shifted", 3);
+    assertFails(elect(ElectionType.PREFERRED, partition), Errors.ELECTION_NOT_NEEDED);
+  }
+
+  private static void awaitLeader(String topic, int leader) {
+    for (int broker : List.of(1, 2, 3)) {
+      await()
+          .pollDelay(Duration.ZERO)
+          .until(
+              () ->
+                  metadata(broker, topic, 12).topics().find(topic).partitions().get(0).leaderId()
+                      == leader);
+    }
+  }
+
+  /** The moves cannot finish, because broker 3 is stopped. */
+  private static void assertMovesAreCancelledTogether() throws Exception {
+    create(new NewTopic("stuck", Map.of(0, List.of(1), 1, List.of(2)))).get();
+    var first = new TopicPartition("stuck", 0);
+    var second = new TopicPartition("stuck", 1);
+    var target = Optional.of(new NewPartitionReassignment(List.of(3)));
+    admin.alterPartitionReassignments(Map.of(first, target, second, target)).all().get();
+    assertThat(moves().get(first))
+        .extracting(
+            PartitionReassignment::replicas,
+            PartitionReassignment::addingReplicas,
+            PartitionReassignment::removingReplicas)
+        .containsExactly(List.of(3, 1), List.of(3), List.of(1));
+    move(first, 3).get();
+    assertFails(move(first, 2), Errors.REASSIGNMENT_IN_PROGRESS);
+    assertFails(move(first), Errors.INVALID_REQUEST);
+
+    admin
+        .alterPartitionReassignments(Map.of(first, Optional.empty(), second, Optional.empty()))
+        .all()
+        .get();
+
+    await().until(() -> moves().isEmpty());
+    assertThat(describe("stuck").partitions().get(0).replicas())
+        .extracting(Node::id)
+        .containsExactly(1);
   }
 
   @Test
@@ -308,6 +413,14 @@ class AdminClientTest {
                           partition.leaderId() > 0
                               && partition.offlineReplicas().equals(List.of(3)));
             });
+
+    assertMovesAreCancelledTogether();
+    assertFails(
+        elect(ElectionType.PREFERRED, new TopicPartition("moved", 0)),
+        Errors.PREFERRED_LEADER_NOT_AVAILABLE);
+    assertFails(admin.unregisterBroker(1).all(), Errors.INVALID_REQUEST);
+    assertFails(admin.unregisterBroker(3).all(), Errors.INVALID_REPLICATION_FACTOR);
+    assertFails(admin.unregisterBroker(9).all(), Errors.BROKER_ID_NOT_REGISTERED);
 
     cluster.brokers().with(3, "kafka-route", "proxy").start(3);
     cluster.brokers().awaitReady();
