@@ -106,6 +106,9 @@ class KafkaCluster(Cluster):
             self.wait_ready()
             self.wait_healthy()
 
+    def ports(self) -> set[int]:
+        return {*self.public.values(), *self.internal.values(), *self.http.values(), *self.kafka.values()}
+
     def bootstrap(self) -> str:
         return ",".join(f"127.0.0.1:{port}" for port in self.kafka.values())
 

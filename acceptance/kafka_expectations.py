@@ -59,6 +59,8 @@ class Expectations:
         selected = set(self.selected())
         counts = collections.Counter("" if self.kinds[name] == PASS and name not in selected else self.kinds[name] for name in tests)
         total = sum(counts.values()) - counts[LEFT_OUT]
+        possible = total - counts[CANNOT]
         unselected = f", {counts['']} not selected" if counts[""] else ""
         return (f"{counts[PASS]} of {total} pass ({100 * counts[PASS] // total} %), {counts[CANNOT]} cannot, "
-                f"{counts[FAILS]} fail{unselected}; {counts[LEFT_OUT]} more are left out")
+                f"{counts[FAILS]} fail{unselected}; {counts[LEFT_OUT]} more are left out. "
+                f"Without those that cannot: {counts[PASS]} of {possible} ({100 * counts[PASS] // max(1, possible)} %)")

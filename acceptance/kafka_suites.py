@@ -4,6 +4,7 @@
 import argparse
 import subprocess
 import time
+import traceback
 from typing import Callable, NamedTuple
 
 from cluster import Cluster, Failed, demand
@@ -41,6 +42,8 @@ def run_part(name: str, brokers: KafkaCluster, args: argparse.Namespace) -> bool
         passed, result = True, PARTS[name].run(brokers, args)
     except (Failed, subprocess.SubprocessError, OSError) as problem:
         passed, result = False, str(problem)
+    except Exception:  # A defect of one part must not hide the results of the others.
+        passed, result = False, traceback.format_exc()
     print(f"  {name} ({time.monotonic() - started:.0f} s): {'ok' if passed else 'FAILED'}: {result}", flush=True)
     return passed
 
@@ -57,5 +60,5 @@ def kafka(cluster: Cluster, args: argparse.Namespace) -> str:
             failed += [name for name in together if not run_part(name, brokers, args)]
         finally:
             brokers.stop()
-    demand(not failed, ", ".join(failed))
+    demand(not failed, f"failed: {', '.join(failed)}; passed: {', '.join(name for name in names if name not in failed) or 'none'}")
     return ", ".join(names)

@@ -42,8 +42,7 @@ import org.apache.kafka.test.TestUtils;
 /**
  * Running Almadia brokers as a test's cluster. The property {@code almadia.ports} has their ports.
  *
- * <p>Kafka's tests number brokers from 0, and Almadia numbers them from 1. A test that stops broker
- * 0 stops the last one. Requests and responses are not translated.
+ * <p>All ids are node ids, which start at 0 as Kafka's tests expect.
  */
 record AlmadiaCluster(ClusterConfig config) implements ClusterInstance {
   private static final int WAIT_MS = 150_000;
@@ -85,7 +84,7 @@ record AlmadiaCluster(ClusterConfig config) implements ClusterInstance {
   @Override
   public Map<Integer, KafkaBroker> brokers() {
     Map<Integer, KafkaBroker> brokers = new TreeMap<>();
-    for (int id = 1; id <= PORTS.size(); id++) {
+    for (int id = 0; id < PORTS.size(); id++) {
       brokers.put(id, broker(id));
     }
     return brokers;
@@ -131,7 +130,7 @@ record AlmadiaCluster(ClusterConfig config) implements ClusterInstance {
     MetadataRequest request = MetadataRequest.Builder.allTopics().build();
     var header = new RequestHeader(request.apiKey(), request.version(), "tools-tests", 1);
     ByteBuffer body = request.serializeWithHeader(header);
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), PORTS.get(id - 1))) {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), PORTS.get(id))) {
       socket.setSoTimeout(WAIT_MS);
       socket
           .getOutputStream()
@@ -165,20 +164,16 @@ record AlmadiaCluster(ClusterConfig config) implements ClusterInstance {
 
   @Override
   public void shutdownBroker(int id) {
-    if (STOPPED.add(almadiaId(id))) {
-      ToolsTests.request("stop " + almadiaId(id));
+    if (STOPPED.add(id)) {
+      ToolsTests.request("stop " + id);
     }
   }
 
   @Override
   public void startBroker(int id) {
-    if (STOPPED.remove(almadiaId(id))) {
-      ToolsTests.request("start " + almadiaId(id));
+    if (STOPPED.remove(id)) {
+      ToolsTests.request("start " + id);
     }
-  }
-
-  private static int almadiaId(int id) {
-    return id == 0 ? PORTS.size() : id;
   }
 
   @Override

@@ -69,12 +69,8 @@ public final class AlmadiaExtension implements TestTemplateInvocationContextProv
     Map<String, String> properties = config.serverProperties();
     boolean creates = !"false".equals(properties.get("auto.create.topics.enable"));
     String partitions = creates ? properties.getOrDefault("num.partitions", "1") : "0";
-    return IntStream.rangeClosed(1, config.numBrokers())
-        .mapToObj(
-            id ->
-                config
-                    .perServerOverrideProperties()
-                    .getOrDefault(id % config.numBrokers(), Map.of()))
+    return IntStream.range(0, config.numBrokers())
+        .mapToObj(id -> config.perServerOverrideProperties().getOrDefault(id, Map.of()))
         .map(overrides -> overrides.getOrDefault("broker.rack", ""))
         .collect(Collectors.joining(",", partitions + ",", ""));
   }

@@ -9,6 +9,7 @@ import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
+import java.time.LocalTime;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.kafka.common.test.api.ClusterTemplate;
@@ -48,7 +49,7 @@ public final class ToolsTests {
                     throw new IllegalStateException(nameOf(test), failure.getException());
                   });
         } else if (nameOf(test).equals(name)) {
-          System.err.println("==== " + name);
+          System.err.println("==== " + LocalTime.now() + " " + name);
           OUT.println("result " + name + " " + problemOf(execute(launcher, test)));
         }
       }
