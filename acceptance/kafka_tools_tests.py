@@ -27,7 +27,7 @@ CLUSTERS_AT_ONCE = 4
 TESTS_PER_CLUSTER_MAX = 50
 # These tests leave their cluster unusable.
 ALONE = {"ClusterToolTest#testUnregister"}
-SETTINGS = {"ALMADIA_KAFKA_FIRST_NODE_ID": "0", "ALMADIA_HEAP_OPTS": "-Xms128m -Xmx512m"}
+SETTINGS = {"ALMADIA_KAFKA_FIRST_NODE_ID": "0", "ALMADIA_KAFKA_SESSION_TIMEOUT_MIN_MS": "0", "ALMADIA_HEAP_OPTS": "-Xms128m -Xmx512m"}
 # Starting brokers takes all processors, and the running tests have time limits.
 LAUNCHING = threading.Lock()
 # Signals reach only the main thread.

@@ -53,6 +53,9 @@ initial-brokers: 1=127.0.0.1:9401
 # Id of broker 1 for Kafka's clients, 0 or 1; the others follow. The same on all brokers.
 # kafka-first-node-id: 1
 
+# Shortest session timeout that a Kafka consumer may ask for.
+# kafka-session-timeout-min-ms: 6000
+
 # Console and HTTP API: on, read (no changes) or off. auto is on if http-listen is a loopback address, and off otherwise.
 # http-api: auto
 

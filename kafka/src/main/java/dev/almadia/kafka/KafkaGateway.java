@@ -51,7 +51,11 @@ public final class KafkaGateway implements KafkaModule {
     List<Api> apis = new ArrayList<>();
     apis.addAll(AdminApis.of(cluster, parts.config(), parts.services().kafkaAdmin()));
     apis.addAll(DataApis.of(cluster, parts.services().kafkaData()));
-    apis.addAll(GroupApis.of(cluster, parts.services().kafkaGroups(cluster.isProxy())));
+    apis.addAll(
+        GroupApis.of(
+            cluster,
+            parts.services().kafkaGroups(cluster.isProxy()),
+            parts.config().kafka().sessionTimeoutMsMin()));
     return apis;
   }
 }

@@ -130,13 +130,14 @@ final class ConfigValues {
         };
     int partitions = (int) number(Setting.KAFKA_AUTO_CREATE_PARTITIONS, 0, 1_000);
     int firstNodeId = (int) number(Setting.KAFKA_FIRST_NODE_ID, 0, 1);
+    int sessionMs = (int) number(Setting.KAFKA_SESSION_TIMEOUT_MIN_MS, 0, 1_800_000);
     if (required(Setting.KAFKA_LISTEN).equalsIgnoreCase("off")) {
       return KafkaConfig.OFF;
     }
     Endpoint listen = endpoint(Setting.KAFKA_LISTEN);
     Endpoint advertise = optionalEndpoint(Setting.KAFKA_ADVERTISE);
     demandAddress(Setting.KAFKA_LISTEN, listen, Setting.KAFKA_ADVERTISE, advertise);
-    return new KafkaConfig(listen, advertise, isProxy, partitions, firstNodeId);
+    return new KafkaConfig(listen, advertise, isProxy, partitions, firstNodeId, sessionMs);
   }
 
   private HttpAccess httpAccess(Endpoint listen) throws ConfigException {

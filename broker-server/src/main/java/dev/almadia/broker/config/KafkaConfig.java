@@ -13,15 +13,17 @@ import org.jspecify.annotations.Nullable;
  * @param autoCreatePartitions partitions of a topic that is created because a client asked for it;
  *     0: none is
  * @param firstNodeId the id by which clients know broker 1
+ * @param sessionTimeoutMsMin the shortest session timeout that a Kafka consumer may ask for
  */
 public record KafkaConfig(
     @Nullable Endpoint listen,
     @Nullable Endpoint advertise,
     boolean isProxy,
     int autoCreatePartitions,
-    int firstNodeId) {
+    int firstNodeId,
+    int sessionTimeoutMsMin) {
   /** No Kafka port. */
-  public static final KafkaConfig OFF = new KafkaConfig(null, null, false, 0, 1);
+  public static final KafkaConfig OFF = new KafkaConfig(null, null, false, 0, 1, 0);
 
   /** The address told to the clients of an open port. */
   public Endpoint advertised(int boundPort) {

@@ -47,6 +47,10 @@ public enum Setting {
       "kafka-first-node-id",
       "1",
       "id of broker 1 for Kafka's clients, 0 or 1; the others follow. The same on all brokers"),
+  KAFKA_SESSION_TIMEOUT_MIN_MS(
+      "kafka-session-timeout-min-ms",
+      "6000",
+      "shortest session timeout that a Kafka consumer may ask for"),
   INITIAL_BROKERS(
       "initial-brokers",
       "",
@@ -173,7 +177,7 @@ public enum Setting {
       case JWT_ISSUER, JWT_AUDIENCE, JWT_KEYS, JWT_CONSOLE_CLIENT -> true;
       case MAX_CLIENT_CONNECTIONS, MAX_CONNECTIONS_PER_ADDRESS -> true;
       case KAFKA_LISTEN, KAFKA_ADVERTISE, KAFKA_ROUTE, KAFKA_AUTO_CREATE_PARTITIONS -> true;
-      case KAFKA_FIRST_NODE_ID -> true;
+      case KAFKA_FIRST_NODE_ID, KAFKA_SESSION_TIMEOUT_MIN_MS -> true;
       default -> false;
     };
   }

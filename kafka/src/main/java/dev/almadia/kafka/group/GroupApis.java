@@ -46,16 +46,18 @@ public final class GroupApis {
   private final ClusterView cluster;
   private final KafkaGroupCalls calls;
   private final GroupGate gate;
+  private final int sessionTimeoutMsMin;
 
-  private GroupApis(ClusterView cluster, KafkaGroupCalls calls) {
+  private GroupApis(ClusterView cluster, KafkaGroupCalls calls, int sessionTimeoutMsMin) {
+    this.sessionTimeoutMsMin = sessionTimeoutMsMin;
     this.cluster = cluster;
     this.calls = calls;
     this.gate = new GroupGate(calls);
   }
 
   /** The APIs, with the permissions that they check. */
-  public static List<Api> of(ClusterView cluster, KafkaGroupCalls calls) {
-    GroupApis groups = new GroupApis(cluster, calls);
+  public static List<Api> of(ClusterView cluster, KafkaGroupCalls calls, int sessionTimeoutMsMin) {
+    GroupApis groups = new GroupApis(cluster, calls, sessionTimeoutMsMin);
     GroupQueries queries = new GroupQueries(calls, groups.gate);
     OffsetWrites writes = new OffsetWrites(cluster, groups.gate);
     OffsetReads reads = new OffsetReads(cluster, groups.gate);
@@ -157,8 +159,9 @@ public final class GroupApis {
       RequestContext context, JoinGroupRequestData request) {
     var client =
         new MemberMessages.Client(context.clientId(), context.clientHost(), UUID.randomUUID());
-    return gate.send(
-            context, PERMISSION_GROUP_USE, MemberMessages.join(request, context.version(), client))
+    var join = MemberMessages.join(request, context.version(), client).toBuilder();
+    join.getJoinBuilder().setSessionTimeoutMinMs(sessionTimeoutMsMin);
+    return gate.send(context, PERMISSION_GROUP_USE, join.build())
         .thenApplyAsync(
             response -> MemberMessages.joined(response, context.version()), context.executor());
   }

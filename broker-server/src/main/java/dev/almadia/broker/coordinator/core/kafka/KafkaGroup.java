@@ -123,7 +123,9 @@ public final class KafkaGroup {
 
   private GroupCode checkJoin(KafkaIdentity sender, KafkaJoin join) {
     KafkaMemberRecord joining = join.getMember();
-    if (joining.getSessionTimeoutMs() < SESSION_TIMEOUT_MS_MIN
+    int timeoutMsMin =
+        join.hasSessionTimeoutMinMs() ? join.getSessionTimeoutMinMs() : SESSION_TIMEOUT_MS_MIN;
+    if (joining.getSessionTimeoutMs() < timeoutMsMin
         || joining.getSessionTimeoutMs() > SESSION_TIMEOUT_MS_MAX) {
       return GroupCode.INVALID_SESSION_TIMEOUT;
     }
