@@ -57,12 +57,36 @@ public final class ReplicaPlacement {
           replicationFactor + " replicas on " + active.size() + " brokers");
     }
     ReplicaPlacement placement = new ReplicaPlacement(image, active, reachable);
-    List<Assignment> assignments = new ArrayList<>(partitions);
+    List<List<Integer>> placed = new ArrayList<>(partitions);
     for (int i = 0; i < partitions; i++) {
-      assignments.add(
-          Assignment.newBuilder().addAllBrokerIds(placement.next(replicationFactor)).build());
+      placed.add(placement.next(replicationFactor));
     }
-    return assignments;
+    placed.forEach(placement::evenOut);
+    return placed.stream()
+        .map(ids -> Assignment.newBuilder().addAllBrokerIds(ids).build())
+        .toList();
+  }
+
+  /**
+   * Moves followers to emptier brokers of their zone. The greedy choice can leave a gap of two
+   * replicas, because a leader is chosen by its leaderships.
+   */
+  private void evenOut(List<Integer> replicas) {
+    for (int place = 1; place < replicas.size(); place++) {
+      int from = loads.indexOf(replicas.get(place));
+      for (int to = 0; to < loads.ids.length; to++) {
+        if (usable[to]
+            && preferred[to]
+            && loads.zones[to] == loads.zones[from]
+            && loads.holds[to] + 1 < loads.holds[from]
+            && !replicas.contains(loads.ids[to])) {
+          loads.count(replicas, -1);
+          replicas.set(place, loads.ids[to]);
+          loads.count(replicas, 1);
+          from = to;
+        }
+      }
+    }
   }
 
   /** Brokers that may be given replicas. */

@@ -60,6 +60,15 @@ class ReplicaPlacementTest {
   }
 
   @Test
+  void brokersOfEqualZonesGetEqualNumbersOfReplicas() {
+    MetadataImage image = Images.brokers(0);
+    for (int id = 1; id <= 6; id++) {
+      image = Images.register(image, id, "i" + id, "abbacc".substring(id - 1, id));
+    }
+    assertThat(new BrokerLoads(Images.with(image, "t", 18, 3)).holds).containsOnly(9);
+  }
+
+  @Test
   void equalImagesGiveEqualPlacements() {
     MetadataImage image = Images.with(Images.brokers(6), "t", 11, 3);
 
