@@ -47,6 +47,12 @@ public final class GroupMachine implements StateMachine, KafkaCoordinator.Stored
   /** Most offsets in the kept results, to bound memory: twice what one shard turn can apply. */
   static final int OFFSETS_KEPT = 500_000;
 
+  /**
+   * The result of a Kafka offset is only an error code, and one shard turn can apply 620,000 of
+   * them.
+   */
+  private static final int KAFKA_CODES_PER_OFFSET = 4;
+
   private final GroupListener listener;
 
   /** Recent results by log index, oldest first; not part of the checkpoint. */
@@ -241,7 +247,8 @@ public final class GroupMachine implements StateMachine, KafkaCoordinator.Stored
   }
 
   private static int offsetsIn(GroupResult result) {
-    return result.getOffsetsCount() + result.getKafka().getItemErrorsCount();
+    return result.getOffsetsCount()
+        + result.getKafka().getItemErrorsCount() / KAFKA_CODES_PER_OFFSET;
   }
 
   @Override

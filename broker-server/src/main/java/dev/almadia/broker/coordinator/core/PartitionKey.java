@@ -9,7 +9,7 @@ import dev.almadia.internal.v1.GroupSource;
  * @param topicId id of the topic
  * @param partition number, from 0
  */
-record PartitionKey(long topicId, int partition) implements Comparable<PartitionKey> {
+public record PartitionKey(long topicId, int partition) implements Comparable<PartitionKey> {
   static PartitionKey of(GroupSource source) {
     return new PartitionKey(source.getTopicId(), source.getPartition());
   }

@@ -14,6 +14,7 @@ import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.CommitGroupOffsets;
 import dev.almadia.internal.v1.DropGroup;
 import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.KafkaAssignment;
 import dev.almadia.internal.v1.KafkaGroupChange;
 import dev.almadia.internal.v1.KafkaGroupRequest;
@@ -30,6 +31,7 @@ import dev.almadia.internal.v1.PauseDeliveries;
 import dev.almadia.internal.v1.ResetGroupOffsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -201,6 +203,72 @@ class KafkaCoordinatorTest {
     send(large.setGroup("two"));
     send(large.setGroup("three"));
     assertThat(call(large.setGroup("four"))).isEqualTo(GroupCode.COORDINATOR_NOT_AVAILABLE);
+  }
+
+  @Test
+  void theGroupsOfAFullCoordinatorStillRebalance() {
+    var large = join("a");
+    large
+        .getJoinBuilder()
+        .getMemberBuilder()
+        .getProtocolsBuilder(0)
+        .setMetadata(ByteString.copyFrom(new byte[KafkaGroup.BYTES_MAX - 1_000]));
+    List.of("one", "two", GROUP).forEach(group -> send(large.setGroup(group)));
+    pass(KafkaGroup.GATHER_MS);
+    assertThat(call(sync("a"))).isEqualTo(GroupCode.NONE);
+
+    assertThat(call(large.setSender(identity("a")))).isEqualTo(GroupCode.NONE);
+    assertThat(call(sync("a").setGeneration(2))).isEqualTo(GroupCode.NONE);
+  }
+
+  @Test
+  void overlappingRetriesDoNotKeepAGroupClosed() {
+    startGeneration("a");
+    send(sync("a"));
+    var retry = send(from("a").setHeartbeat(true));
+    uncommitted.remove().end(GroupCode.NOT_COORDINATOR.response());
+
+    for (int i = 0; i < 3; i++) {
+      retry = send(from("a").setHeartbeat(true));
+      uncommitted.remove().end(GroupCode.NONE.response());
+    }
+    commitLog();
+
+    assertThat(codeOf(retry)).isEqualTo(GroupCode.REBALANCE_IN_PROGRESS);
+  }
+
+  @Test
+  void theProtocolTypeAndTheNumberOfProtocolsAreBounded() {
+    var longType = join("a");
+    longType.getJoinBuilder().setProtocolType("t".repeat(256));
+    var many = join("a");
+    many.getJoinBuilder()
+        .getMemberBuilder()
+        .addAllProtocols(Collections.nCopies(32, KafkaProtocol.getDefaultInstance()));
+
+    assertThat(List.of(call(longType), call(many)))
+        .containsOnly(GroupCode.INCONSISTENT_GROUP_PROTOCOL);
+  }
+
+  @Test
+  void theResultsOfAShardTurnOfTheSmallestOffsetsAreKept() {
+    applyCommit("", -1);
+    var offsets =
+        KafkaOffsets.newBuilder()
+            .addAllOffsets(
+                Collections.nCopies(
+                    FrozenLimits.PARTITIONS_OF_GROUP_MAX,
+                    KafkaOffset.newBuilder().setTopicId(99).setTopic("t").build()));
+    var command =
+        command().setKafka(KafkaGroupChange.newBuilder().setDeleteOffsets(offsets)).build();
+    GroupResult first = replica.apply(command);
+    long firstIndex = replica.machine.revisionOf(GROUP);
+
+    for (int bytes = 0; bytes < 4 << 20; bytes += command.getSerializedSize()) {
+      replica.apply(command);
+    }
+
+    assertThat(replica.machine.resultOf(firstIndex)).isSameAs(first);
   }
 
   private void startGeneration(String... memberIds) {

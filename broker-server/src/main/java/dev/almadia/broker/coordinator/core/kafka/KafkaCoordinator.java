@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaCoordinator {
   /**
    * Most bytes of the members of all groups, because a checkpoint travels in one message of 16 MiB.
-   * Further joins and syncs are refused with a retriable error.
+   * A join or sync that would exceed it gets a retriable error.
    */
   static final long BYTES_MAX = 12L << 20;
 
@@ -103,7 +103,7 @@ public final class KafkaCoordinator {
    */
   public Step handle(KafkaGroupRequest request, Consumer<KafkaGroupResponse> reply) {
     Loaded loaded = load(request.getGroup());
-    loaded.steps++;
+
     Consumer<KafkaGroupResponse> held = response -> outbox.add(new Reply(reply, response));
     GroupCode error =
         loaded.closedBy == GroupCode.NONE
@@ -120,19 +120,26 @@ public final class KafkaCoordinator {
   }
 
   private GroupCode admit(KafkaGroupRequest request, KafkaGroup group) {
-    boolean hasRoom =
-        bytes + request.getSerializedSize() <= BYTES_MAX
-            && (!group.isEmpty() || groups.size() <= FrozenLimits.GROUPS_OF_COORDINATOR_MAX);
+
     return switch (request.getApiCase()) {
       case JOIN ->
-          hasRoom ? stored.checkJoin(request.getGroup()) : GroupCode.COORDINATOR_NOT_AVAILABLE;
-      case SYNC -> hasRoom ? GroupCode.NONE : GroupCode.COORDINATOR_NOT_AVAILABLE;
+          hasRoom(request, group)
+              ? stored.checkJoin(request.getGroup())
+              : GroupCode.COORDINATOR_NOT_AVAILABLE;
+      case SYNC -> hasRoom(request, group) ? GroupCode.NONE : GroupCode.COORDINATOR_NOT_AVAILABLE;
       // Without members, the state machine decides alone: it knows whether the group exists.
       case COMMIT ->
           group.isEmpty() ? GroupCode.NONE : group.admitCommit(request, clockMs.getAsLong());
       case DELETE_GROUP -> group.isEmpty() ? GroupCode.NONE : GroupCode.NON_EMPTY_GROUP;
       case HEARTBEAT, LEAVE, DELETE_OFFSETS, API_NOT_SET -> GroupCode.NONE;
     };
+  }
+
+  /** Only growth needs room, so the groups of a full coordinator can still rebalance. */
+  private boolean hasRoom(KafkaGroupRequest request, KafkaGroup group) {
+    long addedBytes = group.addedBytes(request);
+    return (addedBytes <= 0 || bytes + addedBytes <= BYTES_MAX)
+        && (!group.isEmpty() || groups.size() <= FrozenLimits.GROUPS_OF_COORDINATOR_MAX);
   }
 
   private @Nullable KafkaGroupChange decide(
@@ -217,6 +224,12 @@ public final class KafkaCoordinator {
     private final Consumer<KafkaGroupResponse> sender;
     private final List<Reply> replies = takeReplies();
 
+    /**
+     * False if the group was already closed. Otherwise overlapping retries could keep it closed
+     * forever.
+     */
+    private final boolean holdsGroup;
+
     private Step(
         String name,
         Loaded loaded,
@@ -226,6 +239,8 @@ public final class KafkaCoordinator {
       this.loaded = loaded;
       this.change = change;
       this.sender = sender;
+      holdsGroup = loaded.closedBy == GroupCode.NONE;
+      loaded.steps += holdsGroup ? 1 : 0;
     }
 
     /** The change to append; null if the step only waits for the earlier entries. */
@@ -254,7 +269,8 @@ public final class KafkaCoordinator {
       replies.forEach(
           reply ->
               reply.to().accept(instead == GroupCode.NONE ? reply.response() : instead.response()));
-      if (--loaded.steps == 0) {
+      loaded.steps -= holdsGroup ? 1 : 0;
+      if (loaded.steps == 0 && loaded.equals(groups.get(name))) {
         unloadIfOver();
       }
     }

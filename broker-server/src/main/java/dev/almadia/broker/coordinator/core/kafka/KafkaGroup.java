@@ -58,6 +58,12 @@ public final class KafkaGroup {
   /** Approximate memory of an offered member id. */
   private static final int OFFERED_ID_BYTES = 256;
 
+  /** An empty group keeps its protocol type, and no limit of bytes counts that. */
+  private static final int PROTOCOL_TYPE_CHARS_MAX = 255;
+
+  /** Each join is compared with all protocols of all members. Clients offer a handful. */
+  private static final int PROTOCOLS_MAX = 32;
+
   private static final long NEVER = Long.MAX_VALUE;
 
   private final KafkaMembers members;
@@ -133,7 +139,10 @@ public final class KafkaGroup {
         state == KAFKA_GROUP_STATE_EMPTY
             ? !join.getProtocolType().isEmpty()
             : join.getProtocolType().equals(protocolType);
-    if (!typeFits || members.commonProtocols(joining).isEmpty()) {
+    if (!typeFits
+        || join.getProtocolType().length() > PROTOCOL_TYPE_CHARS_MAX
+        || joining.getProtocolsCount() > PROTOCOLS_MAX
+        || members.commonProtocols(joining).isEmpty()) {
       return GroupCode.INCONSISTENT_GROUP_PROTOCOL;
     }
     boolean isOffered = !sender.hasInstanceId() && offeredIds.containsKey(sender.getMemberId());
@@ -144,13 +153,9 @@ public final class KafkaGroup {
     }
     KafkaMember known = members.find(sender);
     int count = members.all().size() + offeredIds.size() + (known != null || isOffered ? 0 : 1);
-    long freedBytes =
-        known == null
-            ? 0
-            : known.record().getSerializedSize()
-                - known.record().getAssignment().getSerializedSize();
+
     return count > FrozenLimits.MEMBERS_OF_GROUP_MAX
-            || members.bytes() - freedBytes + joining.getSerializedSize() > BYTES_MAX
+            || members.bytes() + addedBytes(sender, joining) > BYTES_MAX
         ? GroupCode.GROUP_MAX_SIZE_REACHED
         : GroupCode.NONE;
   }
@@ -237,10 +242,7 @@ public final class KafkaGroup {
   }
 
   private void assign(KafkaSync sync, long nowMs) {
-    for (KafkaMember member : members.all()) {
-      member.assign(
-          sync.getAssignmentsOrDefault(member.id(), KafkaAssignment.getDefaultInstance()));
-    }
+    members.all().forEach(member -> member.assign(assignmentOf(member, sync)));
     if (members.bytes() > BYTES_MAX) {
       cancelAssignment(GroupCode.GROUP_MAX_SIZE_REACHED, nowMs);
       rebalance(nowMs);
@@ -249,6 +251,10 @@ public final class KafkaGroup {
     setState(KAFKA_GROUP_STATE_STABLE);
     unstored = record();
     members.all().forEach(member -> member.answerSync(synced(member), nowMs));
+  }
+
+  private static KafkaAssignment assignmentOf(KafkaMember member, KafkaSync sync) {
+    return sync.getAssignmentsOrDefault(member.id(), KafkaAssignment.getDefaultInstance());
   }
 
   private void cancelAssignment(GroupCode error, long nowMs) {
@@ -435,6 +441,27 @@ public final class KafkaGroup {
   /** Its approximate size in memory. */
   public long bytes() {
     return members.bytes() + (long) offeredIds.size() * OFFERED_ID_BYTES;
+  }
+
+  /** The bytes that a join or sync adds to the group if it succeeds; negative if it frees some. */
+  long addedBytes(KafkaGroupRequest request) {
+    if (request.hasJoin()) {
+      return addedBytes(request.getSender(), request.getJoin().getMember());
+    }
+    return members.all().stream()
+        .mapToLong(
+            member ->
+                assignmentOf(member, request.getSync()).getSerializedSize()
+                    - (long) member.record().getAssignment().getSerializedSize())
+        .sum();
+  }
+
+  private long addedBytes(KafkaIdentity sender, KafkaMemberRecord joining) {
+    KafkaMember known = members.find(sender);
+    return known == null
+        ? joining.getSerializedSize()
+        : known.recordAfter(joining).getSerializedSize()
+            - (long) known.record().getSerializedSize();
   }
 
   /** The current generation with its members. */

@@ -70,12 +70,15 @@ final class KafkaMember {
 
   /** Takes the protocols and timeouts of a later join. */
   void update(KafkaMemberRecord joining) {
-    record =
-        joining.toBuilder()
-            .setIdentity(record.getIdentity())
-            .setAssignment(record.getAssignment())
-            .setJoinTimeMs(record.getJoinTimeMs())
-            .build();
+    record = recordAfter(joining);
+  }
+
+  KafkaMemberRecord recordAfter(KafkaMemberRecord joining) {
+    return joining.toBuilder()
+        .setIdentity(record.getIdentity())
+        .setAssignment(record.getAssignment())
+        .setJoinTimeMs(record.getJoinTimeMs())
+        .build();
   }
 
   void assign(KafkaAssignment assignment) {
