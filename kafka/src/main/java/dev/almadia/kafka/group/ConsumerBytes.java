@@ -3,8 +3,10 @@ package dev.almadia.kafka.group;
 
 import dev.almadia.internal.v1.KafkaPartitions;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import org.apache.kafka.common.message.ConsumerProtocolAssignment;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
@@ -15,37 +17,52 @@ import org.apache.kafka.common.protocol.MessageUtil;
  * Reads and writes the subscriptions and assignments of the protocol type "consumer". It uses
  * version 0, which is a prefix of all later versions. Clients may send any bytes; unreadable ones
  * name no topics.
+ *
+ * <p>An instance reads the bytes of one request. Kafka's own parser has no bound, and takes
+ * quadratic time if a topic is repeated.
  */
 final class ConsumerBytes {
   private static final short VERSION = 0;
 
-  private ConsumerBytes() {}
+  /** Most topics and partitions read from one request. Three bytes can become a string of fifty. */
+  private static final int ITEMS_MAX = 250_000;
 
-  static List<String> topicsOf(byte[] subscription) {
-    return read(subscription, in -> new ConsumerProtocolSubscription(in, VERSION).topics());
+  private int itemsLeft = ITEMS_MAX;
+
+  List<String> topicsOf(byte[] subscription) {
+    return read(subscription, ConsumerBytes::readString);
   }
 
-  static List<KafkaPartitions> partitionsOf(byte[] assignment) {
+  List<KafkaPartitions> partitionsOf(byte[] assignment) {
     return read(
         assignment,
         in ->
-            new ConsumerProtocolAssignment(in, VERSION)
-                .assignedPartitions().stream()
-                    .map(
-                        topic ->
-                            KafkaPartitions.newBuilder()
-                                .setTopic(topic.topic())
-                                .addAllPartitions(topic.partitions())
-                                .build())
-                    .toList());
+            KafkaPartitions.newBuilder()
+                .setTopic(readString(in))
+                .addAllPartitions(readArray(in, ByteBufferAccessor::readInt))
+                .build());
   }
 
-  private static <T> List<T> read(byte[] bytes, Function<ByteBufferAccessor, List<T>> parse) {
+  private <T> List<T> read(byte[] bytes, Function<ByteBufferAccessor, T> item) {
     try {
-      return parse.apply(new ByteBufferAccessor(ByteBuffer.wrap(bytes).position(Short.BYTES)));
+      return readArray(new ByteBufferAccessor(ByteBuffer.wrap(bytes).position(Short.BYTES)), item);
     } catch (RuntimeException unreadable) {
       return List.of();
     }
+  }
+
+  private <T> List<T> readArray(ByteBufferAccessor in, Function<ByteBufferAccessor, T> item) {
+    int count = Objects.checkIndex(in.readInt(), itemsLeft + 1);
+    itemsLeft -= count;
+    List<T> items = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      items.add(item.apply(in));
+    }
+    return items;
+  }
+
+  private static String readString(ByteBufferAccessor in) {
+    return in.readString(in.readShort());
   }
 
   static byte[] subscription(List<String> topics) {

@@ -189,12 +189,13 @@ public final class GroupApis {
   private CompletableFuture<DeleteGroupsResponseData> delete(
       RequestContext context, DeleteGroupsRequestData request) {
     return GroupGate.forEach(context, request.groupsNames(), group -> deleteOne(context, group))
-        .thenApply(
+        .thenApplyAsync(
             results -> {
               var response = new DeleteGroupsResponseData();
               response.results().addAll(results);
               return response;
-            });
+            },
+            context.executor());
   }
 
   private CompletableFuture<DeletableGroupResult> deleteOne(RequestContext context, String group) {

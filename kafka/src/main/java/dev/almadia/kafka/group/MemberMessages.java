@@ -85,13 +85,14 @@ final class MemberMessages {
             .setSessionTimeoutMs(request.sessionTimeoutMs())
             .setRebalanceTimeoutMs(
                 version == 0 ? request.sessionTimeoutMs() : request.rebalanceTimeoutMs());
+    var bytes = new ConsumerBytes();
     boolean isConsumer = request.protocolType().equals(KafkaGroup.CONSUMER);
     for (var protocol : request.protocols()) {
       member.addProtocols(
           KafkaProtocol.newBuilder()
               .setName(protocol.name())
               .setMetadata(ByteString.copyFrom(protocol.metadata()))
-              .addAllTopics(isConsumer ? ConsumerBytes.topicsOf(protocol.metadata()) : List.of()));
+              .addAllTopics(isConsumer ? bytes.topicsOf(protocol.metadata()) : List.of()));
     }
     return from(request.groupId(), -1, request.memberId(), request.groupInstanceId())
         .setJoin(
@@ -144,12 +145,13 @@ final class MemberMessages {
       }
       sync.setProtocolType(request.protocolType()).setProtocol(request.protocolName());
     }
+    var bytes = new ConsumerBytes();
     for (var one : request.assignments()) {
       sync.putAssignments(
           one.memberId(),
           KafkaAssignment.newBuilder()
               .setData(ByteString.copyFrom(one.assignment()))
-              .addAllTopics(ConsumerBytes.partitionsOf(one.assignment()))
+              .addAllTopics(bytes.partitionsOf(one.assignment()))
               .build());
     }
     return from(
