@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 /**
  * One request on the Kafka port. Any thread, unless a method says otherwise.
  *
- * <p>A connection's requests start in order. Consecutive Produce requests overlap. Any other
- * request runs alone, as in Kafka.
+ * <p>A connection's requests start in order. Consecutive Produce requests overlap, and so do
+ * consecutive OffsetCommits. Any other request runs alone, as in Kafka.
  */
 public interface RequestContext {
   /** The version of the request and of its response. */

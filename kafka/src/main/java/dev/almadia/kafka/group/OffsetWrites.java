@@ -5,7 +5,6 @@ import static dev.almadia.v1.Permission.PERMISSION_GROUP_MANAGE;
 import static dev.almadia.v1.Permission.PERMISSION_GROUP_USE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 
-import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
@@ -108,15 +107,25 @@ final class OffsetWrites {
             request.generationIdOrMemberEpoch(),
             request.memberId(),
             request.groupInstanceId());
-    return gate.sendAllowed(commit.setCommit(batch.offsets).build())
+    return queueOf(context)
+        .add(commit.setCommit(batch.offsets).build())
         .thenApply(
-            answer -> {
+            error -> {
               boolean isUnknownCode =
-                  answer.getError() == Errors.GROUP_ID_NOT_FOUND.code()
+                  error == Errors.GROUP_ID_NOT_FOUND
                       && context.version() < COMMIT_REPORTS_NOT_FOUND;
-              batch.complete(isUnknownCode ? GroupCode.ILLEGAL_GENERATION.response() : answer);
+              short code = (isUnknownCode ? Errors.ILLEGAL_GENERATION : error).code();
+              batch.results.forEach(result -> result.accept(code));
               return response;
             });
+  }
+
+  private CommitQueue queueOf(RequestContext context) {
+    return context.connectionState(
+        CommitQueue.class,
+        () ->
+            new CommitQueue(
+                gate::sendAllowed, context.executor(), context.call().context()::isCancelled));
   }
 
   private static KafkaOffset.Builder offsetOf(OffsetCommitRequestPartition partition) {

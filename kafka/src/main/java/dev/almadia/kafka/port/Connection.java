@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Every event ends in {@link #advance}, which sends finished responses in order, starts the
  * requests whose turn has come, and decides whether to read on. Consecutive Produce requests
- * overlap, because each waits for a synced majority. Any other request runs alone. The connection
- * reads at most one request ahead.
+ * overlap, because each waits for a synced majority. So do consecutive OffsetCommits. Any other
+ * request runs alone. The connection reads at most one request ahead.
  */
 final class Connection extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
@@ -267,8 +267,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private boolean hasTurn(RequestParser.Parsed request) {
     return running.isEmpty()
-        || (request.body().apiKey() == ApiKeys.PRODUCE
-            && running.element().api() == ApiKeys.PRODUCE
+        || (running.element().isWrite()
+            && running.element().api() == request.body().apiKey()
             && running.size() < OVERLAPPING_MAX
             && runningBytes < OVERLAPPING_BYTES_MAX
             && !memory.isFull());
@@ -404,7 +404,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     Exchange oldest = running.peek();
     boolean awaitsBroker = oldest != null && !oldest.isAnswered();
     // Closing the connection would not free the bytes of a running write.
-    boolean isWriting = oldest != null && awaitsBroker && oldest.api() == ApiKeys.PRODUCE;
+    boolean isWriting = oldest != null && awaitsBroker && oldest.isWrite();
     boolean isStalled =
         heldBytes > PortMemory.FREE_BYTES
             && !isWriting

@@ -64,6 +64,11 @@ final class Exchange implements RequestContext {
     return refusal == null ? null : refusal.data();
   }
 
+  /** Whether it waits for a synced majority. Its handler keeps overlapping requests in order. */
+  boolean isWrite() {
+    return api() == ApiKeys.PRODUCE || api() == ApiKeys.OFFSET_COMMIT;
+  }
+
   boolean expectsResponse() {
     return !(request.body().data() instanceof ProduceRequestData produce && produce.acks() == 0);
   }

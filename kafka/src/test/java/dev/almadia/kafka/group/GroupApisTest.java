@@ -55,6 +55,7 @@ import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssi
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -187,6 +188,24 @@ class GroupApisTest {
         .extracting(ListedGroup::groupId)
         .contains("my team/b")
         .doesNotContain("theirs");
+  }
+
+  @Test
+  void aFetchBehindOverlappingCommitsSeesTheLastOne() throws IOException {
+    List<RequestHeader> commits = new ArrayList<>();
+    for (int offset = 200; offset > 0; offset--) {
+      var commit = commit("eager", "open");
+      commit.topics().get(0).partitions().get(0).setCommittedOffset(offset);
+      commits.add(owner.send(commit, 9));
+    }
+    RequestHeader fetch = owner.send(fetch("eager", "open", 7), 7);
+
+    for (RequestHeader commit : commits) {
+      assertThat(AbstractResponse.parseResponse(owner.receiveFrame(), commit).errorCounts())
+          .containsOnlyKeys(Errors.NONE);
+    }
+    OffsetFetchResponseData found = owner.receive(fetch);
+    assertThat(found.topics().get(0).partitions().get(0).committedOffset()).isEqualTo(1);
   }
 
   @Test

@@ -39,6 +39,8 @@ import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -78,13 +80,11 @@ class KafkaPortTest {
     port =
         host.start(
             List.of(
+                Api.forAnyPrincipal(ProduceRequestData.class, (context, request) -> startWrite()),
                 Api.forAnyPrincipal(
-                    ProduceRequestData.class,
-                    (context, request) -> {
-                      var written = new CompletableFuture<ProduceResponseData>();
-                      writes.add(written);
-                      return written;
-                    }),
+                    OffsetCommitRequestData.class,
+                    (context, request) ->
+                        startWrite().thenApply(written -> new OffsetCommitResponseData())),
                 Api.forAnyPrincipal(
                     HeartbeatRequestData.class,
                     (context, request) -> {
@@ -104,6 +104,12 @@ class KafkaPortTest {
                           new FetchResponseData().setResponses(List.of(topic)));
                     })),
             limits);
+  }
+
+  private CompletableFuture<ProduceResponseData> startWrite() {
+    var written = new CompletableFuture<ProduceResponseData>();
+    writes.add(written);
+    return written;
   }
 
   @AfterEach
@@ -162,7 +168,7 @@ class KafkaPortTest {
     ApiVersionsResponseData response = connect().call(new ApiVersionsRequestData(), 0);
     assertThat(response.apiKeys())
         .extracting(api -> (int) api.apiKey())
-        .containsExactly(0, 1, 12, 17, 18, 36);
+        .containsExactly(0, 1, 8, 12, 17, 18, 36);
     assertThat(response.apiKeys().find((short) 0).minVersion()).isZero();
   }
 
@@ -234,6 +240,25 @@ class KafkaPortTest {
     assertServed(connect());
     assertThat(heartbeats).hasValue(1);
     first.complete(new ProduceResponseData());
+    for (RequestHeader header : sent) {
+      client.receive(header);
+    }
+  }
+
+  @Test
+  void commitsOverlapButWaitForAnEarlierProduce() throws Exception {
+    start();
+    RawClient client = connect();
+    List<RequestHeader> sent =
+        List.of(
+            client.send(produce(1, 10), 9),
+            client.send(new OffsetCommitRequestData(), 9),
+            client.send(new OffsetCommitRequestData(), 9));
+    var produced = nextWrite();
+    assertServed(connect());
+    assertThat(writes).isEmpty();
+    produced.complete(new ProduceResponseData());
+    List.of(nextWrite(), nextWrite()).forEach(commit -> commit.complete(new ProduceResponseData()));
     for (RequestHeader header : sent) {
       client.receive(header);
     }

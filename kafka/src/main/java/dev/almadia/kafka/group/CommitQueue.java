@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.group;
+
+import dev.almadia.broker.coordinator.core.PartitionKey;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.internal.v1.KafkaGroupResponse;
+import dev.almadia.internal.v1.KafkaOffset;
+import dev.almadia.internal.v1.KafkaOffsets;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Sends the overlapping OffsetCommits of one connection in order. Its event loop only.
+ *
+ * <p>One request is in flight, because a forwarded or retried call could be overtaken. The commits
+ * that arrive meanwhile are merged into the next request, so they share one synced write. The
+ * connection bounds their number and size.
+ */
+final class CommitQueue {
+  private record Commit(KafkaGroupRequest request, CompletableFuture<Errors> result) {}
+
+  private final Function<KafkaGroupRequest, CompletableFuture<KafkaGroupResponse>> coordinator;
+  private final Executor eventLoop;
+  private final BooleanSupplier isDisconnected;
+
+  /** Unanswered commits, oldest first. The first ones are in flight. */
+  private final Deque<Commit> commits = new ArrayDeque<>();
+
+  /** The coordinator's futures must not fail. */
+  CommitQueue(
+      Function<KafkaGroupRequest, CompletableFuture<KafkaGroupResponse>> coordinator,
+      Executor eventLoop,
+      BooleanSupplier isDisconnected) {
+    this.coordinator = coordinator;
+    this.eventLoop = eventLoop;
+    this.isDisconnected = isDisconnected;
+  }
+
+  /** Queues a commit. The result applies to all its offsets. */
+  CompletableFuture<Errors> add(KafkaGroupRequest request) {
+    var commit = new Commit(request, new CompletableFuture<>());
+    commits.add(commit);
+    if (commits.size() == 1) {
+      send(1);
+    }
+    return commit.result();
+  }
+
+  private void send(int countMax) {
+    KafkaGroupRequest first = commits.element().request();
+    List<KafkaGroupRequest> requests =
+        commits.stream()
+            .map(Commit::request)
+            .limit(countMax)
+            .takeWhile(request -> haveSameSender(first, request))
+            .toList();
+    var unused =
+        coordinator
+            .apply(merge(requests))
+            .thenAcceptAsync(
+                response ->
+                    onResponse(requests.size(), Errors.forCode((short) response.getError())),
+                eventLoop);
+  }
+
+  private static boolean haveSameSender(KafkaGroupRequest one, KafkaGroupRequest other) {
+    return one.getGroup().equals(other.getGroup())
+        && one.getSender().equals(other.getSender())
+        && one.getGeneration() == other.getGeneration();
+  }
+
+  /** Keeps the last offset of each partition. */
+  private static KafkaGroupRequest merge(List<KafkaGroupRequest> requests) {
+    Map<PartitionKey, KafkaOffset> offsets = new TreeMap<>();
+    for (KafkaGroupRequest request : requests) {
+      for (KafkaOffset offset : request.getCommit().getOffsetsList()) {
+        offsets.put(new PartitionKey(offset.getTopicId(), offset.getPartition()), offset);
+      }
+    }
+    return requests.get(0).toBuilder()
+        .setCommit(KafkaOffsets.newBuilder().addAllOffsets(offsets.values()))
+        .build();
+  }
+
+  private void onResponse(int count, Errors error) {
+    if (error == Errors.NOT_COORDINATOR || isDisconnected.getAsBoolean()) {
+      // The client continues on a new connection. The waiting commits could overwrite newer ones.
+      answer(commits.size(), Errors.NOT_COORDINATOR);
+    } else if (error == Errors.INVALID_COMMIT_OFFSET_SIZE && count > 1) {
+      // A commit that fits must not fail because of its neighbours.
+      send(count / 2);
+    } else {
+      answer(count, error);
+      if (!commits.isEmpty()) {
+        send(commits.size());
+      }
+    }
+  }
+
+  private void answer(int count, Errors error) {
+    for (int i = 0; i < count; i++) {
+      commits.remove().result().complete(error);
+    }
+  }
+}
