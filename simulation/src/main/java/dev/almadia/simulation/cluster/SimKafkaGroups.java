@@ -7,8 +7,11 @@ import dev.almadia.broker.server.BrokerServices;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.internal.v1.CoordinatorServiceGrpc;
+import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
+import dev.almadia.internal.v1.ReadGroupsRequest;
+import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.simulation.kernel.SimProcess;
 import dev.almadia.simulation.net.SimChannel;
 import dev.almadia.simulation.net.SimNetwork;
@@ -16,6 +19,7 @@ import dev.almadia.simulation.net.SimServer;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Stands in for a broker's Kafka port. It passes group requests to the same {@link KafkaGroupCalls}
@@ -39,8 +43,25 @@ public final class SimKafkaGroups {
             Answers.sendWhenDone(
                 out, Later.ifAccepted(running.checkServing(), serving -> calls.send(request)));
           }
+
+          /** Reads one group, as OffsetFetch does. */
+          @Override
+          public void readGroups(
+              ReadGroupsRequest request, StreamObserver<ReadGroupsResponse> out) {
+            Answers.sendWhenDone(
+                out,
+                Later.ifAccepted(
+                        running.checkServing(), serving -> calls.describe(request.getGroups(0)))
+                    .thenApply(SimKafkaGroups::responseOf));
+          }
         };
     var unused = new SimServer(network, process, PORT, List.of(service.bindService())).start();
+  }
+
+  private static ReadGroupsResponse responseOf(Optional<GroupRecord> group) {
+    return ReadGroupsResponse.newBuilder()
+        .addGroups(group.orElse(GroupRecord.getDefaultInstance()))
+        .build();
   }
 
   /** Connects a client to a broker's Kafka port. */

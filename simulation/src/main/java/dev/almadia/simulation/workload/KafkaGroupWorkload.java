@@ -88,7 +88,7 @@ final class KafkaGroupWorkload implements WorkloadClient {
     TopicPartition partition = TopicPartition.newBuilder().setTopic(topic.name()).build();
     if (steadyMember.hasJoined() && caller.random().chance(0.1)) {
       intrude(partition);
-    } else {
+    } else if (!caller.world().topics().isRecreated(topic)) {
       read(caller.random().chance(0.7) ? changing : steady, topic, partition);
     }
   }

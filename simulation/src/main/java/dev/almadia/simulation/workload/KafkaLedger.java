@@ -2,8 +2,10 @@
 package dev.almadia.simulation.workload;
 
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
+import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaOffset;
+import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.v1.CommittedOffset;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -106,6 +108,19 @@ final class KafkaLedger {
       check(!commit.isStale, "a former Kafka member commits nothing", commit + " was accepted");
     }
     commit.isRefused = error != GroupCode.NONE && error != GroupCode.NOT_COORDINATOR;
+  }
+
+  /** Checks the offsets of all topics, from an OffsetFetch that began at this time. */
+  void fetched(GroupRecord found, long sentNanos) {
+    for (KnownTopic topic : world.topics().open()) {
+      CommittedOffset.Builder offset = CommittedOffset.newBuilder();
+      for (PartitionRecord partition : found.getPartitionsList()) {
+        if (partition.getSource().getTopicId() == topic.topicId()) {
+          offset.setOffset(partition.getCommittedOffset()).setNote(partition.getNote());
+        }
+      }
+      read(topic, offset.build(), sentNanos);
+    }
   }
 
   /** Checks the offset of a topic's first partition, from a read that began at this time. */

@@ -16,9 +16,10 @@ import dev.almadia.internal.v1.KafkaOffset;
 import dev.almadia.internal.v1.KafkaOffsets;
 import dev.almadia.internal.v1.KafkaProtocol;
 import dev.almadia.internal.v1.KafkaSync;
+import dev.almadia.internal.v1.ReadGroupsRequest;
+import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.simulation.cluster.SimKafkaGroups;
 import dev.almadia.simulation.net.SimNetwork;
-import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
@@ -26,19 +27,24 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a Kafka group. It joins, syncs, sends heartbeats and commits arbitrary offsets, one
- * request at a time. Unless it is steady, it also leaves, restarts, falls silent, and commits under
- * an identity that it had earlier.
+ * A member of a Kafka group. It joins, syncs, sends heartbeats, commits arbitrary offsets and
+ * fetches them, one request at a time. Unless it is steady, it also leaves, restarts, falls silent,
+ * and commits under an identity that it had earlier.
  */
 final class KafkaMemberClient implements WorkloadClient {
   private static final int TIMEOUT_MILLIS = 6_000;
   private static final int STEADY_TIMEOUT_MILLIS = 1_800_000;
   private static final long CALL_MILLIS = 2_000;
   private static final long PAUSE_MILLIS_MAX = 600;
+
+  /** A commit that takes longer may have met a failover. */
+  private static final long SLOW_COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   private static final int OFFSET_MAX = 1_000;
 
   /** How a member behaves. */
@@ -173,12 +179,45 @@ final class KafkaMemberClient implements WorkloadClient {
         request().setSync(sync).build(),
         response -> {
           if (response.getError() == 0) {
-            ledger.assigned(generation, response.getAssignment().getData().toStringUtf8());
-            later(this::work);
+            assigned(response);
+            later(this::fetchOffsets);
           } else {
             rejoin(GroupCode.of(response.getError()));
           }
         });
+  }
+
+  /**
+   * Repeats a sync as if its response was lost. Only this shows the assignment that a new
+   * coordinator has.
+   */
+  private void syncAgain() {
+    send(
+        request().setSync(KafkaSync.getDefaultInstance()).build(),
+        response -> {
+          if (response.getError() == 0) {
+            assigned(response);
+          }
+          later(this::work);
+        });
+  }
+
+  private void assigned(KafkaGroupResponse response) {
+    ledger.assigned(generation, response.getAssignment().getData().toStringUtf8());
+  }
+
+  /** Retries until it succeeds, because the next commit would hide a lost one. */
+  private void fetchOffsets() {
+    long sentNanos = caller.world().nowNanos();
+    var request = ReadGroupsRequest.newBuilder().addGroups(ledger.group()).build();
+    this.<ReadGroupsResponse>call(
+        CALL_MILLIS,
+        (stub, out) -> stub.readGroups(request, out),
+        response -> {
+          ledger.fetched(response.getGroups(0), sentNanos);
+          work();
+        },
+        () -> later(this::fetchOffsets));
   }
 
   private void rejoin(GroupCode error) {
@@ -194,6 +233,8 @@ final class KafkaMemberClient implements WorkloadClient {
     boolean isRestless = style != Style.STEADY && healthy.isEmpty();
     if (isRestless && caller.random().chance(0.08)) {
       disturb();
+    } else if (caller.random().chance(0.1)) {
+      syncAgain();
     } else if (topic != null && caller.random().chance(0.6)) {
       commit(
           isRestless && previous != null && caller.random().chance(0.2)
@@ -243,6 +284,7 @@ final class KafkaMemberClient implements WorkloadClient {
     KafkaGroupRequest request =
         sender.setCommit(KafkaOffsets.newBuilder().addOffsets(offset)).build();
     KafkaLedger.Commit commit = ledger.sent(request);
+    long sentNanos = caller.world().nowNanos();
     send(
         request,
         response -> {
@@ -257,7 +299,8 @@ final class KafkaMemberClient implements WorkloadClient {
           if (error == GroupCode.NONE) {
             caller.world().counts().add("kafka commit", "applied");
           }
-          later(this::work);
+          boolean wasSlow = caller.world().nowNanos() - sentNanos > SLOW_COMMIT_NANOS;
+          later(error == GroupCode.NONE && wasSlow ? this::fetchOffsets : this::work);
         });
   }
 
@@ -267,6 +310,18 @@ final class KafkaMemberClient implements WorkloadClient {
 
   /** A failed call becomes NOT_COORDINATOR, as on the real port. */
   private void send(KafkaGroupRequest request, Consumer<KafkaGroupResponse> answered) {
+    call(
+        CALL_MILLIS + (request.hasJoin() || request.hasSync() ? TIMEOUT_MILLIS : 0),
+        (stub, out) -> stub.kafkaGroup(request, out),
+        answered,
+        () -> answered.accept(GroupCode.NOT_COORDINATOR.response()));
+  }
+
+  private <R> void call(
+      long millis,
+      BiConsumer<CoordinatorServiceGrpc.CoordinatorServiceStub, StreamObserver<R>> invoke,
+      Consumer<R> answered,
+      Runnable failed) {
     if (caller.world().isStopping()) {
       return;
     }
@@ -279,29 +334,27 @@ final class KafkaMemberClient implements WorkloadClient {
         channels.computeIfAbsent(
             broker, id -> SimKafkaGroups.connect(network, caller.process(), id));
     channel.resetConnectBackoff();
-    long millis = CALL_MILLIS + (request.hasJoin() || request.hasSync() ? TIMEOUT_MILLIS : 0);
+
     isWaiting = true;
-    CoordinatorServiceGrpc.newStub(channel)
-        .withDeadline(
-            Deadline.after(
-                millis,
-                TimeUnit.MILLISECONDS,
-                caller.world().environment().ticker(caller.process())))
-        .kafkaGroup(request, new Answer(broker, answered));
+    invoke.accept(
+        CoordinatorServiceGrpc.newStub(channel).withDeadline(caller.deadlineAfter(millis)),
+        new Answer<>(broker, answered, failed));
   }
 
-  private final class Answer implements StreamObserver<KafkaGroupResponse> {
+  private final class Answer<R> implements StreamObserver<R> {
     private final int broker;
-    private final Consumer<KafkaGroupResponse> answered;
-    private KafkaGroupResponse response = GroupCode.NOT_COORDINATOR.response();
+    private final Consumer<R> answered;
+    private final Runnable failed;
+    private @Nullable R response;
 
-    Answer(int broker, Consumer<KafkaGroupResponse> answered) {
+    Answer(int broker, Consumer<R> answered, Runnable failed) {
       this.broker = broker;
       this.answered = answered;
+      this.failed = failed;
     }
 
     @Override
-    public void onNext(KafkaGroupResponse received) {
+    public void onNext(R received) {
       response = received;
     }
 
@@ -318,7 +371,11 @@ final class KafkaMemberClient implements WorkloadClient {
     @Override
     public void onCompleted() {
       isWaiting = false;
-      answered.accept(response);
+      if (response == null) {
+        failed.run();
+      } else {
+        answered.accept(response);
+      }
     }
   }
 }

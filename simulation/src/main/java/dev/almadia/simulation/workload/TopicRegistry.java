@@ -4,14 +4,23 @@ package dev.almadia.simulation.workload;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Topics that the clients know of. */
 final class TopicRegistry {
   private final List<KnownTopic> topics = new ArrayList<>();
+  private final SortedMap<String, Long> firstIdByName = new TreeMap<>();
 
   void add(KnownTopic topic) {
     topics.add(topic);
+    firstIdByName.putIfAbsent(topic.name(), topic.topicId());
+  }
+
+  /** Whether an earlier topic had its name. A broker with old metadata may still mean that one. */
+  boolean isRecreated(KnownTopic topic) {
+    return firstIdByName.getOrDefault(topic.name(), topic.topicId()) != topic.topicId();
   }
 
   void remove(KnownTopic topic) {
