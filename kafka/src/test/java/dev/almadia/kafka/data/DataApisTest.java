@@ -130,6 +130,23 @@ class DataApisTest {
   }
 
   @Test
+  void producerOlderThanItsTopicContinuesAtItsOldestBatch() throws Exception {
+    // The retry of 12 may not start: 10 arrived in between.
+    for (int sequence : List.of(12, 14, 14, 10, 12)) {
+      assertError(
+          topic.write(client, numbered(7, 0, sequence, 2)).errorCode(),
+          Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    for (int sequence : List.of(10, 12, 10, 14)) {
+      assertThat(topic.write(client, numbered(7, 0, sequence, 2)).baseOffset())
+          .isEqualTo(sequence - 10);
+    }
+    assertError(
+        topic.write(client, numbered(7, 0, 8, 2)).errorCode(), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+  }
+
+  @Test
   void idempotentProducerGetsKafkasAnswers() throws Exception {
     var init = new InitProducerIdRequestData().setTransactionalId(null).setTransactionTimeoutMs(1);
     long id = client.<InitProducerIdResponseData>call(init).producerId();

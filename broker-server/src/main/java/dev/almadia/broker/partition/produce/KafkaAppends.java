@@ -65,6 +65,11 @@ public final class KafkaAppends {
         & Long.MAX_VALUE;
   }
 
+  /** When a producer id was issued, in milliseconds since 1970. */
+  static long issueTimeMs(long producerId) {
+    return producerId >> (COUNT_BITS + BROKER_BITS);
+  }
+
   /** Starts a write. Older brokers cannot apply it, so it needs the feature. */
   void write(PartitionAppend part) {
     if (Features.isUsed(Feature.KAFKA, broker.image())) {
@@ -81,6 +86,7 @@ public final class KafkaAppends {
         AppendKafkaRequest.newBuilder()
             .setGroupId(part.topic().partitions().get(part.partition()).groupId())
             .setBatches(ByteSlices.share(part.batch().records()))
+            .setOldest(KafkaProducers.isOldest(part.conditions().producer()))
             .setSomeWithoutTimestamp(part.batch().someWithoutTimestamp())
             .build();
     Forwarder.Effect effect =
@@ -110,7 +116,11 @@ public final class KafkaAppends {
     }
     ProducedBatch joined = KafkaBatches.join(batches, request.getSomeWithoutTimestamp());
     var conditions =
-        new AppendConditions(KafkaProducers.writeOf(batches, false), AppendConditions.ANY);
+        new AppendConditions(
+            KafkaProducers.writeOf(
+                batches,
+                request.getOldest() ? KafkaProducers.Order.OLDEST : KafkaProducers.Order.UNKNOWN),
+            AppendConditions.ANY);
     int bytes = request.getBatches().size();
     if (!budget.tryTake(CallContext.BROKERS, bytes)) {
       return Later.refused(Errors.throttled("produce buffer", budget.bytesMax()));

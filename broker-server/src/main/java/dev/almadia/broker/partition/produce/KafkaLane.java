@@ -60,6 +60,7 @@ final class KafkaLane {
 
   private final Consumer<PartitionAppend> appender;
   private final Executor executor;
+  private final KafkaRestarts restarts;
   private final Runnable onIdle;
   private final Deque<Checked> waiting = new ArrayDeque<>();
   private final Deque<Write> inFlight = new ArrayDeque<>();
@@ -67,13 +68,19 @@ final class KafkaLane {
   /** The error of the last answered write; null if it succeeded. */
   private @Nullable BrokerError lastError;
 
-  KafkaLane(Consumer<PartitionAppend> appender, Executor executor, Runnable onIdle) {
+  KafkaLane(
+      Consumer<PartitionAppend> appender,
+      Executor executor,
+      KafkaRestarts restarts,
+      Runnable onIdle) {
+    this.restarts = restarts;
     this.appender = appender;
     this.executor = executor;
     this.onIdle = onIdle;
   }
 
   void add(KafkaProduceSession.Request request, KafkaBatchCheck.Valid facts) {
+    restarts.seen(request);
     waiting.add(new Checked(request, facts));
     if (waiting.size() == 1) {
       // Deferred, so that the requests of one socket read share an entry.
@@ -119,7 +126,10 @@ final class KafkaLane {
             first.topic(),
             first.partition(),
             KafkaBatches.join(batches, someWithoutTimestamp),
-            new AppendConditions(KafkaProducers.writeOf(batches, overlaps), AppendConditions.ANY),
+            new AppendConditions(
+                KafkaProducers.writeOf(
+                    batches, overlaps ? KafkaProducers.Order.FOLLOWS : restarts.orderOf(first)),
+                AppendConditions.ANY),
             first.call(),
             true,
             result -> executor.execute(() -> ended(write, result))));
@@ -140,7 +150,7 @@ final class KafkaLane {
         start(first, false);
         continue;
       }
-      lastError = overtook ? lastError : error;
+      lastError = overtook ? lastError : restarts.ended(first.parts.get(0).request(), error);
       inFlight.remove();
       if (lastError == null) {
         acknowledge(first, first.result);
@@ -168,6 +178,7 @@ final class KafkaLane {
    */
   private void fail(Write write, BrokerError error) {
     if (Retryable.isForRepeatable(error)) {
+      waiting.forEach(part -> restarts.seen(part.request()));
       write.parts.addAll(waiting);
       waiting.clear();
     }

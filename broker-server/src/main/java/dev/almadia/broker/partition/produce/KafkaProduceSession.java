@@ -38,11 +38,16 @@ public final class KafkaProduceSession {
       int partition,
       KafkaBatch batch,
       CallContext call,
-      CompletableFuture<Decision<PartitionResult>> answer) {}
+      CompletableFuture<Decision<PartitionResult>> answer) {
+    long groupId() {
+      return topic.partitions().get(partition).groupId();
+    }
+  }
 
   private final BrokerContext broker;
   private final KafkaAppends appends;
   private final Executor executor;
+  private final KafkaRestarts restarts = new KafkaRestarts();
 
   /** The first one is on the read pool, if there is any. */
   private final Deque<Request> unchecked = new ArrayDeque<>();
@@ -133,8 +138,10 @@ public final class KafkaProduceSession {
     } else {
       lanes
           .computeIfAbsent(
-              request.topic().partitions().get(request.partition()).groupId(),
-              groupId -> new KafkaLane(appends::write, this::execute, () -> lanes.remove(groupId)))
+              request.groupId(),
+              groupId ->
+                  new KafkaLane(
+                      appends::write, this::execute, restarts, () -> lanes.remove(groupId)))
           .add(request, result.value());
     }
     unchecked.remove();

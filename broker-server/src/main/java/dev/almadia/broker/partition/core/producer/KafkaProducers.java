@@ -17,17 +17,31 @@ public final class KafkaProducers {
   /** No producer of the gRPC API can have a colon in its name. */
   private static final String PREFIX = "kafka:";
 
+  /** In place of a previous sequence: see {@link Order#OLDEST}. */
+  private static final long NOTHING_BEFORE = -1;
+
+  /** The place of a write among its producer's unacknowledged batches. */
+  public enum Order {
+    /** Nothing is known. */
+    UNKNOWN,
+    /** The previous batch is still in flight, so this write must not become the first one. */
+    FOLLOWS,
+    /** No earlier batch will come, so an unknown producer may start here. */
+    OLDEST
+  }
+
   private KafkaProducers() {}
+
+  /** Whether a write was made with {@link Order#OLDEST}. */
+  public static boolean isOldest(@Nullable ProducerWrite write) {
+    return write != null && write.parts().get(0).previousSequence() == NOTHING_BEFORE;
+  }
 
   /**
    * The write of batches that {@link #continues continue} each other; null if they have no producer
    * id.
-   *
-   * @param needsPredecessor whether the producer's previous batch is still in flight, so that this
-   *     write must not become its first one
    */
-  public static @Nullable ProducerWrite writeOf(
-      List<KafkaBatch> batches, boolean needsPredecessor) {
+  public static @Nullable ProducerWrite writeOf(List<KafkaBatch> batches, Order order) {
     KafkaBatch first = batches.get(0);
     if (first.producerId() < 0) {
       return null;
@@ -38,7 +52,11 @@ public final class KafkaProducers {
       parts.add(
           new ProducerWrite.Part(
               new Segment(last + 1, last + batch.count(), batch.count()),
-              needsPredecessor ? Math.max(1, last) : 0));
+              switch (order) {
+                case UNKNOWN -> 0;
+                case FOLLOWS -> Math.max(1, last);
+                case OLDEST -> NOTHING_BEFORE;
+              }));
       last += batch.count();
     }
     return new ProducerWrite(PREFIX + first.producerId(), first.producerEpoch(), false, 0, parts);
@@ -100,8 +118,9 @@ public final class KafkaProducers {
     boolean isUnknown = state.lastSequence() == 0;
     if (isUnknown || write.epoch() > state.epoch()) {
       ProducerWrite.Part first = write.parts().get(0);
-      boolean mayStart = first.segment().firstSequence() == 1 || (isUnknown && mayBeEvicted);
-      return mayStart && first.previousSequence() == 0
+      boolean mayStart =
+          first.segment().firstSequence() == 1 || (isUnknown && (mayBeEvicted || isOldest(write)));
+      return mayStart && first.previousSequence() <= 0
           ? new Verdict.Append(List.of())
           : new Verdict.Refused(Verdict.Refusal.GAP, state);
     }

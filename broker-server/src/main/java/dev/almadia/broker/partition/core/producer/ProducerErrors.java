@@ -65,6 +65,12 @@ public final class ProducerErrors {
     };
   }
 
+  /** Whether a write was refused for a gap by a partition that has no records of its producer. */
+  public static boolean isGapAtStart(BrokerError error) {
+    return error.reason() == ErrorReason.ERROR_REASON_SEQUENCE_GAP
+        && "0".equals(error.metadata().get("last_sequence"));
+  }
+
   /** A partition of a grown topic cannot tell what a transient producer wrote there. */
   public static BrokerError evicted(ProducerClaim claim, String topic) {
     return BrokerError.of(

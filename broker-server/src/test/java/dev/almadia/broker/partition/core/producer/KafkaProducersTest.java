@@ -54,7 +54,11 @@ class KafkaProducersTest {
     evictProducerOne();
 
     assertThat(write(batch(9, 0, 5, 1))).isEqualTo("GAP");
-    assertThat(producers.validate(1, KafkaProducers.writeOf(List.of(batch(1, 0, 5, 1)), true), 0))
+    assertThat(
+            producers.validate(
+                1,
+                KafkaProducers.writeOf(List.of(batch(1, 0, 5, 1)), KafkaProducers.Order.FOLLOWS),
+                0))
         .isInstanceOf(Verdict.Refused.class);
     assertThat(write(batch(1, 0, 5, 1))).isEqualTo("append after []");
     assertThat(write(batch(1, 0, 4, 1))).as("never stored, so no duplicate").isEqualTo("REGRESSED");
@@ -91,7 +95,8 @@ class KafkaProducersTest {
   }
 
   private String write(KafkaBatch... batches) {
-    ProducerWrite write = producers.unfold(1, KafkaProducers.writeOf(List.of(batches), false));
+    ProducerWrite write =
+        producers.unfold(1, KafkaProducers.writeOf(List.of(batches), KafkaProducers.Order.UNKNOWN));
     Verdict verdict = producers.validate(1, write, 0);
     if (!(verdict instanceof Verdict.Append append)) {
       return verdict instanceof Verdict.Duplicate duplicate
