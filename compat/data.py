@@ -124,6 +124,8 @@ def check() -> str:
             demand(all(found[kind].keys() == names.keys() for kind, names in expected.items()), "there is more than was stored")
             for topic in expected["topics"]:
                 cluster.cli("partitions", "verify", topic)
+            growth = cluster.cli("topics", "alter", min(expected["topics"]), "--partitions", "50", "--yes", check=False)
+            demand(growth.returncode != 0 and "FEATURE_NOT_ENABLED" in growth.stderr, f"a growth before the end of the upgrade: {growth.stderr}")
         finally:
             cluster.stop()
     count = sum(len(topic["records"]) for topic in expected["topics"].values())

@@ -48,6 +48,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.KafkaFuture;
@@ -309,6 +310,7 @@ class KafkaSecurityTest {
               shop.describeTopics(List.of(name)).allTopicNames(),
               shop.createTopics(List.of(new NewTopic(name, 1, (short) 1))).all(),
               shop.deleteTopics(List.of(name)).all(),
+              shop.createPartitions(Map.of(name, NewPartitions.increaseTo(9))).all(),
               shop.describeConfigs(List.of(resource)).all(),
               shop.incrementalAlterConfigs(Map.of(resource, edit)).all())
           .forEach(call -> assertFails(call, Errors.TOPIC_AUTHORIZATION_FAILED));
