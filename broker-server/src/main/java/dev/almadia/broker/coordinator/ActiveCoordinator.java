@@ -4,7 +4,9 @@ package dev.almadia.broker.coordinator;
 import dev.almadia.broker.coordinator.core.GroupMachine;
 import dev.almadia.broker.coordinator.core.GroupReconciler;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.MemberRecord;
@@ -20,12 +22,16 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The unreplicated state of a coordinator's leader: waiting watches, the members' last reports, and
  * the reconciler. It ends with the leadership. Shard thread only.
  */
 final class ActiveCoordinator {
+  private static final Logger LOG = LoggerFactory.getLogger(ActiveCoordinator.class);
+
   /** A member's broker that waits for news. */
   private record Watch(
       String memberId, long memberEpoch, CompletableFuture<WatchMemberResponse> answer) {}
@@ -117,7 +123,17 @@ final class ActiveCoordinator {
 
   List<GroupCommand> turn(GroupMachine machine, MetadataImage image, GroupReconciler.Now now) {
     isReconcileDue = false;
-    return reconciler.turn(machine, image, now);
+    List<GroupCommand> commands = reconciler.turn(machine, image, now);
+    reconciler
+        .overLimit()
+        .forEach(
+            (group, leftOut) ->
+                LOG.error(
+                    "Group '{}' does not read its {} newest partitions: its limit is {}. Divide its topics among several groups",
+                    SafeText.of(group),
+                    leftOut,
+                    FrozenLimits.PARTITIONS_OF_GROUP_MAX));
+    return commands;
   }
 
   /** Renews a member's lease, stores its report, and returns its partitions. */

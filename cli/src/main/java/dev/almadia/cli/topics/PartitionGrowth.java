@@ -2,6 +2,7 @@
 package dev.almadia.cli.topics;
 
 import com.google.protobuf.FieldMask;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.Console;
@@ -75,7 +76,7 @@ final class PartitionGrowth {
         "about "
             + movedPercent(from, to)
             + "% of the keys move to another partition, and their stored records stay; readers may get a key's newer records first");
-    showUnread(groupWait != null);
+    showGroups(to - from, groupWait != null);
     if (isDryRun) {
       console.say("valid; nothing was changed");
       return planned;
@@ -102,9 +103,12 @@ final class PartitionGrowth {
   }
 
   /** The growth needs neither the partitions' leaders nor rights on groups, so this may fail. */
-  private void showUnread(boolean waits) {
+  private void showGroups(int added, boolean waits) {
     try {
-      Map<String, Long> unread = unread(groups(), ends());
+      List<GroupSummary> reading = admin.groups().reading(before.getTopic());
+      limitWarnings(reading, added).forEach(console::say);
+      Map<String, Long> unread =
+          unread(reading.stream().map(GroupSummary::getGroup).toList(), ends());
       unread.forEach(
           (group, records) ->
               console.say("group '" + group + "' has not read " + Units.records(records)));
@@ -114,6 +118,19 @@ final class PartitionGrowth {
     if (!waits) {
       console.say("to keep each key's order, pause the producers and add --wait-for-groups");
     }
+  }
+
+  static List<String> limitWarnings(List<GroupSummary> groups, int added) {
+    return groups.stream()
+        .filter(group -> group.getPartitions() + added > FrozenLimits.PARTITIONS_OF_GROUP_MAX)
+        .map(
+            group ->
+                "warning: group '%s' cannot consume the new partitions; it has %s, and its limit is %s"
+                    .formatted(
+                        group.getGroup(),
+                        group.getPartitions(),
+                        FrozenLimits.PARTITIONS_OF_GROUP_MAX))
+        .toList();
   }
 
   private void awaitGroups(Duration atMost) {

@@ -5,7 +5,6 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.AssignPartitions;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.PartitionRecord;
@@ -36,6 +35,8 @@ final class AssignmentPlan {
   /** Topics that somebody reads, by id. */
   private final Map<Long, ReadTopic> topics = new TreeMap<>();
 
+  private int leftOut;
+
   /**
    * A topic that is read.
    *
@@ -58,12 +59,21 @@ final class AssignmentPlan {
     members = List.copyOf(group.members());
   }
 
-  /** Returns the assignment that the group should have; null if it has that one already. */
-  static @Nullable AssignPartitions of(ConsumerGroup group, MetadataImage image) {
+  static AssignmentPlan of(ConsumerGroup group, MetadataImage image) {
     AssignmentPlan plan = new AssignmentPlan(group, image);
     plan.findReaders();
     plan.chooseMembers();
-    return plan.isChanged() ? plan.command() : null;
+    return plan;
+  }
+
+  /** The number of subscribed partitions beyond the group's limit. */
+  int leftOut() {
+    return leftOut;
+  }
+
+  /** Returns the assignment that the group should have; null if it has that one already. */
+  @Nullable AssignPartitions change() {
+    return isChanged() ? command() : null;
   }
 
   private void findReaders() {
@@ -83,7 +93,7 @@ final class AssignmentPlan {
           readersBySubscription.add(those);
           subscription.among(image).forEach(topic -> addTopic(topic, number));
         });
-    dropTopicsOverLimit();
+    keepWithinLimit();
   }
 
   private void addTopic(TopicImage topic, int subscription) {
@@ -95,15 +105,16 @@ final class AssignmentPlan {
         .add(subscription);
   }
 
-  /** Beyond the limit no topic is read; the oldest topics come first. */
-  private void dropTopicsOverLimit() {
-    int partitions = 0;
-    for (ReadTopic read : List.copyOf(topics.values())) {
-      partitions += read.targets().length;
-      if (partitions > FrozenLimits.PARTITIONS_OF_GROUP_MAX) {
-        topics.remove(read.topic().topicId());
-      }
-    }
+  private void keepWithinLimit() {
+    var allowance = PartitionAllowance.of(topics.values().stream().map(ReadTopic::topic).toList());
+    leftOut = allowance.leftOut();
+    topics.keySet().retainAll(allowance.counts().keySet());
+    topics.replaceAll(
+        (id, read) ->
+            new ReadTopic(
+                read.topic(),
+                read.subscriptions(),
+                new int[allowance.counts().getOrDefault(id, 0)]));
   }
 
   private void chooseMembers() {

@@ -5,6 +5,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.internal.v1.GroupCommand;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -69,6 +71,8 @@ public final class GroupReconciler {
   /** Raised whenever rights, topics or partitions change; 0 before the first turn. */
   private long topicsVersion;
 
+  private final Map<String, Integer> overLimit = new TreeMap<>();
+
   /**
    * What time it is.
    *
@@ -113,6 +117,7 @@ public final class GroupReconciler {
       changed.add(dues.first().group());
       dues.remove(dues.first());
     }
+    overLimit.clear();
     List<GroupCommand> commands = new ArrayList<>();
     int work = 0;
     Iterator<String> names = changed.iterator();
@@ -128,10 +133,22 @@ public final class GroupReconciler {
       }
       work += 1 + group.memberCount();
       work += timers.isPlanned(group, topicsVersion) ? 0 : group.partitionCount() + topics.size();
+      int leftOut = timers.leftOut();
       commands.addAll(timers.review(group, image, topicsVersion, now));
+      if (timers.leftOut() > leftOut) {
+        overLimit.put(name, timers.leftOut());
+      }
       dues.add(new Due(timers.dueMs(), name));
     }
     return commands;
+  }
+
+  /**
+   * The groups that the last turn found further beyond their limit, with their numbers of
+   * unassigned partitions.
+   */
+  public Map<String, Integer> overLimit() {
+    return Collections.unmodifiableMap(overLimit);
   }
 
   /** Whether topics or partitions were added or removed. Replica moves do not count. */

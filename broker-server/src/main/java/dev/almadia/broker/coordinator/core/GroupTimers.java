@@ -51,6 +51,8 @@ final class GroupTimers {
   /** Version of the topics at that moment. */
   private long plannedTopics;
 
+  private int leftOut;
+
   /**
    * How a member is.
    *
@@ -58,6 +60,11 @@ final class GroupTimers {
    * @param sinceMs since when it is away, or when it was heard last
    */
   private record Presence(long memberEpoch, boolean isAway, long sinceMs) {}
+
+  /** The number of partitions that the last plan left out because of the limit. */
+  int leftOut() {
+    return leftOut;
+  }
 
   /** When to look again if nothing changes. */
   long dueMs() {
@@ -216,7 +223,7 @@ final class GroupTimers {
   }
 
   /** Follows members and topics; whether there was something to do. */
-  private static boolean plan(ConsumerGroup group, MetadataImage image, List<GroupCommand> wanted) {
+  private boolean plan(ConsumerGroup group, MetadataImage image, List<GroupCommand> wanted) {
     TreeSet<Long> gone = new TreeSet<>();
     for (PartitionRecord partition : group.partitions()) {
       if (isGone(partition.getSource(), image)) {
@@ -227,7 +234,9 @@ final class GroupTimers {
       wanted.add(
           command(group).setForgetTopics(ForgetTopics.newBuilder().addAllTopicIds(gone)).build());
     }
-    AssignPartitions assignment = AssignmentPlan.of(group, image);
+    AssignmentPlan plan = AssignmentPlan.of(group, image);
+    leftOut = plan.leftOut();
+    AssignPartitions assignment = plan.change();
     if (assignment != null) {
       wanted.add(command(group).setAssign(assignment).build());
     }

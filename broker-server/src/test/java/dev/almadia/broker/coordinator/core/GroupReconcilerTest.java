@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.core.Commands;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.internal.v1.AddPartitions;
+import dev.almadia.internal.v1.Assignment;
 import dev.almadia.internal.v1.DeleteTopic;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.JoinGroup;
@@ -61,6 +64,24 @@ class GroupReconcilerTest {
     settle();
 
     assertThat(countOf("a")).isEqualTo(8);
+  }
+
+  @Test
+  void aGrowthBeyondTheLimitTakesNothingAwayAndIsReported() {
+    int limit = FrozenLimits.PARTITIONS_OF_GROUP_MAX;
+    image = Images.with(Images.with(image, "orders-2", limit / 2, 1), "orders-3", limit / 2 - 6, 1);
+    toy.apply(command().setJoin(reader("a").setTopicGlob("or*")).build());
+    settle();
+
+    var growth =
+        AddPartitions.newBuilder()
+            .setTopic("orders")
+            .addAssignments(Assignment.newBuilder().addAllBrokerIds(List.of(1, 2, 3)));
+    image = Images.apply(image, MetadataCommand.newBuilder().setAddPartitions(growth).build());
+
+    assertThat(turn()).isEmpty();
+    assertThat(keeper.overLimit().values()).containsExactly(1);
+    assertThat(countOf("a")).isEqualTo(limit);
   }
 
   @Test
