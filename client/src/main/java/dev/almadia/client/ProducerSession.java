@@ -192,7 +192,11 @@ final class ProducerSession {
   /** Opens it; {@link #opened} or {@link #refused} is next. */
   OpenProducerRequest begin() {
     become(State.OPENING);
-    return OpenProducerRequest.newBuilder().setTopic(topic).setProducerId(id).build();
+    return OpenProducerRequest.newBuilder()
+        .setTopic(topic)
+        .setProducerId(id)
+        .setKnowsAddedLater(true)
+        .build();
   }
 
   /** It was opened. */

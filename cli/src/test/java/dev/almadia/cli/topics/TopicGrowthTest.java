@@ -14,20 +14,29 @@ import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ConsumerOptions;
 import dev.almadia.client.GroupConsumer;
+import dev.almadia.client.KeyHash;
 import dev.almadia.client.Producer;
 import dev.almadia.client.ProducerOptions;
 import dev.almadia.client.Stretch;
 import dev.almadia.client.Subscription;
 import dev.almadia.client.Transaction;
+import dev.almadia.v1.AtomicPart;
+import dev.almadia.v1.BeginTransactionRequest;
+import dev.almadia.v1.GroupSummary;
 import dev.almadia.v1.Latest;
 import dev.almadia.v1.PartitionOffset;
+import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.Position;
+import dev.almadia.v1.ProduceAtomicRequest;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
 import dev.almadia.v1.ResolvedOffset;
 import dev.almadia.v1.TopicPartition;
+import dev.almadia.v1.TransactionServiceGrpc;
+import dev.almadia.v1.WriteOutcome;
+import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URL;
@@ -41,6 +50,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntBinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -91,11 +101,14 @@ class TopicGrowthTest {
   }
 
   private static ProduceRequest.Builder batch(String topic, String prefix) {
+    return batch(topic, records(prefix));
+  }
+
+  private static ProduceRequest.Builder batch(String topic, List<Record> records) {
     return ProduceRequest.newBuilder()
         .setTopic(topic)
         .setBatch(
-            RecordBatch.newBuilder()
-                .setRecords(RecordSet.newBuilder().addAllRecords(records(prefix))));
+            RecordBatch.newBuilder().setRecords(RecordSet.newBuilder().addAllRecords(records)));
   }
 
   private static List<Acknowledged> send(Producer producer, String prefix) {
@@ -174,6 +187,104 @@ class TopicGrowthTest {
       assertThat(send(producer, "b")).extracting(Acknowledged::partition).contains(2);
       assertThat(send(producer, "a")).allMatch(Acknowledged::duplicate);
     }
+  }
+
+  @Test
+  void aWriterThatNamesTheKeysPartitionFindsItsRecordIds() {
+    create("named");
+    client.produce(batch("named", "a").build());
+    grow("named", 3);
+    List<Record> moved =
+        Stream.concat(records("a").stream(), records("b").stream())
+            .filter(record -> KeyHash.partition(record.getKey(), 3) == 2)
+            .toList();
+    long fresh = moved.stream().filter(records("b")::contains).count();
+
+    assertThat(client.produce(batch("named", moved).setPartition(2).build()).getResultsList())
+        .extracting(PartitionResult::getOutcome)
+        .containsExactly(
+            WriteOutcome.WRITE_OUTCOME_DUPLICATE,
+            WriteOutcome.WRITE_OUTCOME_DUPLICATE,
+            WriteOutcome.WRITE_OUTCOME_APPLIED);
+    assertThat(stored("named")).isEqualTo(KEYS + fresh);
+
+    client.produce(batch("named", "a").setPartition(2).build());
+    assertThat(ends("named").get(2))
+        .as("not placed by key, so not looked up")
+        .isEqualTo(KEYS + fresh);
+  }
+
+  @Test
+  void aNumberedResendMayHaveOtherBoundaries() {
+    create("cut");
+    IntBinaryOperator write =
+        (from, to) ->
+            client
+                .produce(
+                    batch("cut", records("a").subList(from, to))
+                        .setProducerId("p")
+                        .setFirstSequence(from + 1)
+                        .build())
+                .getResultsList()
+                .stream()
+                .filter(result -> !result.hasFailure())
+                .mapToInt(PartitionResult::getRecordCount)
+                .sum();
+    assertThat(write.applyAsInt(0, 1)).isEqualTo(1);
+    grow("cut", 3);
+    assertThat(write.applyAsInt(0, 20)).isEqualTo(20);
+    grow("cut", 4);
+
+    for (int from : List.of(0, 1, 20, 30)) {
+      assertThat(write.applyAsInt(from, KEYS)).isEqualTo(KEYS - from);
+      assertThat(stored("cut")).isEqualTo(KEYS);
+    }
+  }
+
+  @Test
+  void aRepeatedAtomicWriteNamesItsFirstPartitions() {
+    create("atomic");
+    grow("atomic", 3);
+    ManagedChannel channel = AlmadiaClient.openChannel(CLUSTER.options().build());
+    try {
+      var service = TransactionServiceGrpc.newBlockingStub(channel);
+      var request =
+          ProduceAtomicRequest.newBuilder()
+              .setTransaction(
+                  service
+                      .beginTransaction(BeginTransactionRequest.getDefaultInstance())
+                      .getTransaction())
+              .addParts(
+                  AtomicPart.newBuilder()
+                      .setTopic("atomic")
+                      .setBatch(batch("atomic", "a").getBatch()));
+      var first = service.produceAtomic(request.build()).getRecordsList();
+      grow("atomic", 4);
+
+      assertThat(service.produceAtomic(request.build()).getRecordsList())
+          .hasSize(3)
+          .zipSatisfy(
+              first,
+              (again, original) ->
+                  assertThat(again)
+                      .isIn(original, original.toBuilder().setFirstOffset(-1).build()));
+      assertThatThrownBy(() -> service.produceAtomic(request.addParts(request.getParts(0)).build()))
+          .hasMessageContaining("already committed");
+      assertThat(stored("atomic")).isEqualTo(KEYS);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  @Test
+  void thePlanWarnsOfAGroupAtItsLimit() {
+    var groups = List.of(GroupSummary.newBuilder().setGroup("wide").setPartitions(19_999).build());
+
+    assertThat(PartitionGrowth.limitWarnings(groups, 1)).isEmpty();
+    assertThat(PartitionGrowth.limitWarnings(groups, 2))
+        .singleElement()
+        .asString()
+        .contains("'wide'", "20000");
   }
 
   @Test
@@ -307,24 +418,12 @@ class TopicGrowthTest {
   @Test
   void theReleasedClientGoesOnWriting() throws Exception {
     create("old");
-    try (URLClassLoader loader = new ReleasedClient()) {
-      Class<?> options = loader.loadClass(ProducerOptions.class.getName());
-      Class<?> clients = loader.loadClass(AlmadiaClient.class.getName());
-      try (var old =
-          (AutoCloseable)
-              clients.getMethod("connect", String.class).invoke(null, CLUSTER.servers())) {
-        for (int count = 2; count <= 3; count++) {
-          try (var producer =
-              (AutoCloseable)
-                  clients
-                      .getMethod("producer", String.class, options)
-                      .invoke(old, "old", options.getMethod("defaults").invoke(null))) {
-            producer.getClass().getMethod("positions").invoke(producer);
-            grow("old", count + 1);
-            for (Record record : records("a")) {
-              producer.getClass().getMethod("send", Record.class).invoke(producer, record);
-            }
-          }
+    try (ReleasedClient old = new ReleasedClient()) {
+      for (int count = 2; count <= 3; count++) {
+        try (AutoCloseable producer = old.producer("old", old.options())) {
+          call(producer, "positions");
+          grow("old", count + 1);
+          sendReleased(producer);
         }
       }
     }
@@ -333,12 +432,92 @@ class TopicGrowthTest {
     assertThat(ends("old").indexOf(0L)).isEqualTo(3);
   }
 
+  /** Its {@code produce --resume} hashes keys among the positions. */
+  @Test
+  void aNamedProducerOfTheReleasedClientKeepsItsFirstPartitions() throws Exception {
+    create("old-named");
+    try (ReleasedClient old = new ReleasedClient()) {
+      for (int count = 2; count <= 3; count++) {
+        grow("old-named", count);
+        try (AutoCloseable producer =
+            old.producer("old-named", call(old.options(), "withProducerId", "day"))) {
+          assertThat((List<?>) call(producer, "positions")).hasSize(2);
+          sendReleased(producer);
+        }
+      }
+    }
+
+    assertThat(stored("old-named")).isEqualTo(2 * KEYS);
+  }
+
+  @Test
+  void aDirectProducerOfTheReleasedClientFindsItsRecordIds() throws Exception {
+    create("old-direct");
+    client.produce(batch("old-direct", "a").build());
+    grow("old-direct", 3);
+    try (ReleasedClient old = new ReleasedClient();
+        AutoCloseable producer =
+            old.producer(
+                "old-direct",
+                call(call(old.options(), "withoutIdempotence"), "withDirect", true))) {
+      // It names partitions once its stream is open, and then moves to the leaders.
+      for (int round = 0; round < 3; round++) {
+        sendReleased(producer);
+      }
+    }
+
+    assertThat(stored("old-direct")).isEqualTo(KEYS);
+  }
+
+  private static void sendReleased(Object producer) throws Exception {
+    List<CompletableFuture<?>> sent = new ArrayList<>();
+    for (Record record : records("a")) {
+      sent.add((CompletableFuture<?>) call(producer, "send", record));
+    }
+    sent.forEach(CompletableFuture::join);
+  }
+
+  /** Calls a method of an object, or a static one of a class. */
+  private static Object call(Object target, String method, Object... arguments) throws Exception {
+    Class<?>[] types =
+        Stream.of(arguments)
+            .map(one -> one instanceof Boolean ? boolean.class : one.getClass())
+            .toArray(Class<?>[]::new);
+    return (target instanceof Class<?> type ? type : target.getClass())
+        .getMethod(method, types)
+        .invoke(target, arguments);
+  }
+
   /** Prefers the classes of the released jar. */
   private static final class ReleasedClient extends URLClassLoader {
-    ReleasedClient() throws IOException {
+    private final AutoCloseable connected;
+
+    ReleasedClient() throws Exception {
       super(
           new URL[] {Path.of("..", "compat", "almadia-client-0.1.0.jar").toUri().toURL()},
           TopicGrowthTest.class.getClassLoader());
+      connected =
+          (AutoCloseable)
+              call(loadClass(AlmadiaClient.class.getName()), "connect", CLUSTER.servers());
+    }
+
+    Object options() throws Exception {
+      return call(loadClass(ProducerOptions.class.getName()), "defaults");
+    }
+
+    AutoCloseable producer(String topic, Object options) throws Exception {
+      return (AutoCloseable) call(connected, "producer", topic, options);
+    }
+
+    @Override
+    public void close() throws IOException {
+      try {
+        connected.close();
+      } catch (Exception e) {
+        throw new IOException(e);
+      } finally {
+        super.close();
+      }
     }
 
     @Override

@@ -4,9 +4,13 @@ package dev.almadia.broker.coordinator.transaction;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.GrowthRules;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.transaction.DecisionParts;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.produce.ProduceHandler;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
@@ -17,15 +21,29 @@ import dev.almadia.v1.CommitTransactionRequest;
 import dev.almadia.v1.ProduceAtomicResponse;
 import dev.almadia.v1.TopicPartition;
 import io.grpc.StatusRuntimeException;
+import java.util.Iterator;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/** ProduceAtomic: begins, stages and commits in one call. Any thread; nothing blocks. */
+/**
+ * ProduceAtomic: begins, stages and commits in one call. Any thread; nothing blocks.
+ *
+ * <p>A <i>layout</i> is the metadata revision of the newest growth among the topics that a call
+ * routes by key, or 0. It is part of the commit's fingerprint. So a repeated call can find the
+ * layout that committed, and answer with its partitions.
+ */
 final class AtomicProduceHandler {
+  /** Each earlier layout that is tried costs an entry in the deciding log. */
+  private static final int LAYOUTS_MAX = GrowthRules.GROWTHS_MAX + 1;
+
+  private final BrokerContext broker;
   private final ProduceHandler producer;
   private final TransactionHandler transactions;
 
-  AtomicProduceHandler(ProduceHandler producer, TransactionHandler transactions) {
+  AtomicProduceHandler(
+      BrokerContext broker, ProduceHandler producer, TransactionHandler transactions) {
+    this.broker = broker;
     this.producer = producer;
     this.transactions = transactions;
   }
@@ -87,7 +105,63 @@ final class AtomicProduceHandler {
     return (isOnly ? begin.setOnly(targets.get(0)) : begin).build();
   }
 
+  /** Newest first. */
+  private List<Long> layoutsOf(List<OpaqueProduceRequest> parts) {
+    MetadataImage image = broker.image();
+    TreeSet<Long> layouts = new TreeSet<>(List.of(0L));
+    for (OpaqueProduceRequest part : parts) {
+      TopicImage topic = image.topic(part.getTopic());
+      if (topic != null && !part.hasPartition()) {
+        topic.growths().forEach(growth -> layouts.add(growth.revision()));
+      }
+    }
+    return layouts.descendingSet().stream().limit(LAYOUTS_MAX).toList();
+  }
+
   private CompletableFuture<ProduceAtomicResponse> stageAndCommit(
+      OpaqueProduceAtomicRequest request,
+      List<OpaqueProduceRequest> parts,
+      ByteString handle,
+      CallContext call) {
+    return commitIn(layoutsOf(parts).get(0), request, parts, handle, call)
+        .exceptionallyCompose(
+            thrown ->
+                committedLayout(layoutsOf(parts).iterator(), request, thrown, call)
+                    .thenCompose(layout -> commitIn(layout, request, parts, handle, call)));
+  }
+
+  /**
+   * Tries the layouts' fingerprints with empty commits. These change nothing, because they are sent
+   * only if the refusal says that the transaction is committed.
+   */
+  private CompletableFuture<Long> committedLayout(
+      Iterator<Long> layouts,
+      OpaqueProduceAtomicRequest request,
+      Throwable refusal,
+      CallContext call) {
+    if (!layouts.hasNext() || !TransactionErrors.isCommitted(Later.errorOf(refusal))) {
+      return CompletableFuture.failedFuture(refusal);
+    }
+    long layout = layouts.next();
+    return transactions
+        .commit(
+            CommitTransactionRequest.newBuilder().setTransaction(request.getTransaction()).build(),
+            fingerprintOf(request, layout),
+            call)
+        .thenApply(same -> layout)
+        .exceptionallyCompose(thrown -> committedLayout(layouts, request, thrown, call));
+  }
+
+  /**
+   * A repeated call stages again and gets other receipts, so the request itself is compared. The
+   * lowest bit stays set.
+   */
+  private static long fingerprintOf(OpaqueProduceAtomicRequest request, long layout) {
+    return TransactionRequests.fingerprint(request) ^ (layout << 1);
+  }
+
+  private CompletableFuture<ProduceAtomicResponse> commitIn(
+      long layout,
       OpaqueProduceAtomicRequest request,
       List<OpaqueProduceRequest> parts,
       ByteString handle,
@@ -98,11 +172,11 @@ final class AtomicProduceHandler {
             .addAllOffsets(request.getOffsetsList())
             .setNote(request.getNote());
     TransactionRequests.commitOf(commit.build()).require();
-    // A repeated call stages again and gets other receipts, so the request itself is compared.
-    long fingerprint = TransactionRequests.fingerprint(request);
+    long fingerprint = fingerprintOf(request, layout);
     return producer
         .produceAll(
             parts.stream().map(part -> part.toBuilder().setTransaction(handle).build()).toList(),
+            layout,
             call)
         .thenCompose(
             staged -> {

@@ -42,7 +42,7 @@ public final class TransactionServices {
     decider = new LocalDecider(broker, coordinators, new DecidingPartitions(broker, partitions));
     calls = new DecisionCalls(leaders, decider, topic, timeoutMsMax);
     handler = new TransactionHandler(broker, calls, data.offsetLookup());
-    atomic = new AtomicProduceHandler(data.produceHandler(), handler);
+    atomic = new AtomicProduceHandler(broker, data.produceHandler(), handler);
     queries = new TransactionQueries(leaders, partitions, coordinators, calls);
     checked = new TransactionAccess(broker.access(), queries, handler);
     StagedSweeper sweeper = new StagedSweeper(broker, partitions, calls);

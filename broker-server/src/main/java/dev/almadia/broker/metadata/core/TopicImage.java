@@ -71,6 +71,28 @@ public record TopicImage(
     return created;
   }
 
+  /** The same topic without the partitions that were added after a metadata index. */
+  public TopicImage grownUntil(long index) {
+    int kept = generation();
+    while (kept > 0 && growths.get(kept - 1).revision() > index) {
+      kept--;
+    }
+    return kept == generation()
+        ? this
+        : new TopicImage(
+            name,
+            topicId,
+            replicationFactor,
+            config,
+            labels,
+            partitions.subList(0, partitionsAt(kept)),
+            revision,
+            changeRevision,
+            createTimeMs,
+            createdBy,
+            growths.subList(0, kept));
+  }
+
   /** The same topic with more partitions, which shows in its etag. */
   TopicImage withAdded(List<PartitionImage> added, long index) {
     List<PartitionImage> all = new ArrayList<>(partitions);

@@ -3,14 +3,20 @@ package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.producer.ProducerClaim;
+import dev.almadia.broker.partition.core.producer.SequenceCuts;
 import dev.almadia.broker.partition.core.record.BatchChecks;
 import dev.almadia.broker.partition.core.record.KeySplitter;
+import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.ByteSlices;
+import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
 import dev.almadia.v1.PartitionResult;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -32,6 +38,15 @@ final class BatchParts {
    */
   @SuppressWarnings("ArrayRecordComponent") // equality of parts is never asked for
   record Part(int partition, ProducedBatch batch, int[] recordIndexes) {
+    /**
+     * The call that writes this part. After a growth, even a direct caller cannot know its leader.
+     */
+    CallContext callFor(TopicImage topic, CallContext call) {
+      return call.hop() == Hop.DIRECT && topic.generation() > 0 && recordIndexes.length > 0
+          ? call.ofSession()
+          : call;
+    }
+
     /** The result of the part as the caller sees it. */
     PartitionResult inRequest(PartitionResult result) {
       if (recordIndexes.length == 0) {
@@ -74,6 +89,31 @@ final class BatchParts {
   /** The only part of a batch that names its partition. */
   static List<Part> whole(ProducedBatch batch, int partition) {
     return List.of(new Part(partition, batch, ALL));
+  }
+
+  /**
+   * The parts of a numbered batch on a grown topic, ascending by partition and sequence. A part
+   * never crosses a cut: a partition would refuse one of which it has only the beginning.
+   */
+  static List<Part> acrossCuts(
+      ProducedBatch batch, TopicImage topic, ProducerClaim claim, SequenceCuts cuts) {
+    byte[] name = claim.producerId().getBytes(StandardCharsets.UTF_8);
+    ByteSlice records = batch.plainRecords();
+    int[] slots =
+        KeySplitter.hashes(
+            records, batch.count(), Murmur2.hash(name, 0, name.length) & Integer.MAX_VALUE);
+    int oldest = cuts.generationOf(claim.firstSequence());
+    int generations = topic.generation() - oldest + 1;
+    for (int i = 0; i < slots.length; i++) {
+      // A sequence that overflows is refused later.
+      int generation = Math.max(oldest, cuts.generationOf(claim.firstSequence() + i));
+      slots[i] = (slots[i] % topic.partitionsAt(generation)) * generations + generation - oldest;
+    }
+    return KeySplitter.split(records, slots, topic.partitions().size() * generations).stream()
+        .map(
+            slot ->
+                new Part(slot.partition() / generations, batch.part(slot), slot.recordIndexes()))
+        .toList();
   }
 
   /** The parts of a split batch. Those of a compressed batch are compressed again. */

@@ -9,14 +9,15 @@ import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.record.KeySplitter;
 import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
-import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -34,6 +35,7 @@ public final class BatchRouter {
    *
    * @param partition as the caller named it, null if it did not
    * @param isStaged whether it belongs to a transaction
+   * @param expectsOffset whether it has an expected next offset
    * @param keylessKey places the records without key and id; empty for a random partition
    * @param forwardedScan replaces the inflation of a forwarded batch
    */
@@ -43,6 +45,7 @@ public final class BatchRouter {
       OpaqueRecordBatch batch,
       ProducerClaim claim,
       boolean isStaged,
+      boolean expectsOffset,
       ByteString keylessKey,
       RecordSetScanner.Scan.@Nullable Sound forwardedScan) {
     /** Whether the broker chooses the partitions of records whose resends are recognized. */
@@ -52,6 +55,14 @@ public final class BatchRouter {
           && (claim.isNamed() || topic.config().getDedupWindowMs() > 0);
     }
 
+    /** Whether its record ids may be duplicates of those in other partitions. */
+    boolean seeksOriginals(CallContext call) {
+      return !isStaged
+          && !expectsOffset
+          && call.hop() != Hop.FORWARDED
+          && topic.config().getDedupWindowMs() > 0;
+    }
+
     /** The generation that sealed partitions compare with theirs. */
     int generation() {
       return isDeduplicated() ? topic.generation() : AppendConditions.ANY_GENERATION;
@@ -59,7 +70,20 @@ public final class BatchRouter {
   }
 
   @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
-  private record Hashed(RecordIds ids, int[] hashes) {}
+  private record Hashed(ProducedBatch batch, int[] hashes) {
+    /** Hashes nothing if the batch names its partition and has no ids. */
+    static Hashed of(ProducedBatch batch, boolean isNamed, int keyless) {
+      return new Hashed(
+          batch,
+          isNamed && batch.ids().size() == 0
+              ? new int[0]
+              : KeySplitter.hashes(batch.plainRecords(), batch.count(), keyless));
+    }
+
+    boolean isAllIn(int partition, int partitions) {
+      return Arrays.stream(hashes).allMatch(hash -> hash % partitions == partition);
+    }
+  }
 
   private final Leaders leaders;
   private final BrokerContext broker;
@@ -81,14 +105,18 @@ public final class BatchRouter {
       next.accept(Decision.refuse(Errors.partitionNotFound(topic.name(), partition, count)));
     } else if (topic.generation() == 0 || claim.check(1).isRefused()) {
       split(request, count, call, next);
-    } else if (claim.isNamed()) {
+    } else if (claim.isNamed() && partition != null) {
       after(
-          partition == null
-              ? grown.partitionsFor(topic, claim, call)
-              : grown.introduce(topic, claim, partition, call).thenApply(done -> count),
+          grown.introduce(topic, claim, partition, call).thenApply(done -> count),
           among -> split(request, among, call, next),
           next);
-    } else if (request.isDeduplicated() && grown.mayHoldOlderIds(topic)) {
+    } else if (claim.isNamed()) {
+      after(
+          grown.cutsOf(topic, claim, call),
+          cuts ->
+              check(request, call, batch -> BatchParts.acrossCuts(batch, topic, claim, cuts), next),
+          next);
+    } else if (request.seeksOriginals(call) && grown.mayHoldOlderIds(topic)) {
       splitByOriginals(request, call, next);
     } else {
       split(request, count, call, next);
@@ -113,36 +141,52 @@ public final class BatchRouter {
         next);
   }
 
+  /** A batch that names another partition than that of its keys is not looked up. */
   private void splitByOriginals(
       Request request, CallContext call, Consumer<Decision<List<BatchParts.Part>>> next) {
     int count = request.topic().partitions().size();
-    int keyless = keyless(request, count);
-    CompletableFuture<Decision<Hashed>> hashed = new CompletableFuture<>();
+    Integer named = request.partition();
+    int keyless = named == null ? keyless(request, count) : named;
     check(
         request,
         call,
-        batch ->
-            new Hashed(
-                batch.ids(), KeySplitter.hashes(batch.plainRecords(), batch.count(), keyless)),
-        hashed::complete);
-    CompletableFuture<int[]> found =
-        hashed
-            .thenApply(Decision::value)
-            .thenCompose(
-                all ->
-                    grown
-                        .findOriginals(request.topic(), all.ids(), all.hashes(), call)
-                        .thenApply(done -> all.hashes()));
-    after(
-        found,
-        hashes ->
-            check(
-                request,
-                call,
-                batch ->
-                    BatchParts.of(batch, KeySplitter.split(batch.plainRecords(), hashes, count)),
-                next),
-        next);
+        batch -> Hashed.of(batch, named != null, keyless),
+        checked -> {
+          if (checked.isRefused()) {
+            next.accept(Decision.refuse(checked.error()));
+            return;
+          }
+          Hashed all = checked.value();
+          if (named != null && (all.hashes().length == 0 || !all.isAllIn(named, count))) {
+            next.accept(Decision.accept(BatchParts.whole(all.batch(), named)));
+          } else {
+            after(
+                grown
+                    .findOriginals(request.topic(), all.batch().ids(), all.hashes(), call)
+                    .thenApply(done -> all),
+                found -> splitAsFound(request, found, call, next),
+                next);
+          }
+        });
+  }
+
+  private void splitAsFound(
+      Request request,
+      Hashed found,
+      CallContext call,
+      Consumer<Decision<List<BatchParts.Part>>> next) {
+    int count = request.topic().partitions().size();
+    Integer named = request.partition();
+    if (named != null && found.isAllIn(named, count)) {
+      next.accept(Decision.accept(BatchParts.whole(found.batch(), named)));
+    } else {
+      check(
+          request,
+          call,
+          batch ->
+              BatchParts.of(batch, KeySplitter.split(batch.plainRecords(), found.hashes(), count)),
+          next);
+    }
   }
 
   /** A lookup may end on a shard's thread, which must not scan a batch. */

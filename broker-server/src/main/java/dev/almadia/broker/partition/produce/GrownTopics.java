@@ -7,6 +7,7 @@ import dev.almadia.broker.partition.core.producer.EpochGenerations;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
 import dev.almadia.broker.partition.core.producer.ProducerErrors;
+import dev.almadia.broker.partition.core.producer.SequenceCuts;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.PartitionToSeal;
@@ -41,10 +42,9 @@ public final class GrownTopics {
   /**
    * A producer's past.
    *
-   * @param lastSequences for each growth, the highest routed sequence that was stored before it
-   * @param maybeEvicted a partition may have forgotten the producer, so these may be too low
+   * @param maybeEvicted a partition may have forgotten the producer, so the cuts may be too low
    */
-  private record Past(List<Long> lastSequences, boolean maybeEvicted) {}
+  private record Past(SequenceCuts cuts, boolean maybeEvicted) {}
 
   private final SealCalls seals;
   private final OpenProducerHandler openings;
@@ -66,24 +66,15 @@ public final class GrownTopics {
         : pastOf(topic, claim, call);
   }
 
-  /**
-   * The number of partitions among which a numbered batch is routed. It is the old number if the
-   * batch or a later one was stored anywhere before the growth, so all brokers split a batch alike.
-   */
-  CompletableFuture<Integer> partitionsFor(
-      TopicImage topic, ProducerClaim claim, CallContext call) {
+  /** The producer's cuts. All brokers get the same ones. */
+  CompletableFuture<SequenceCuts> cutsOf(TopicImage topic, ProducerClaim claim, CallContext call) {
     return pastOf(topic, claim, call)
         .thenApply(
             past -> {
               if (past.maybeEvicted()) {
                 throw new BrokerException(ProducerErrors.evicted(claim, topic.name()));
               }
-              int generation = 0;
-              while (generation < topic.generation()
-                  && claim.firstSequence() > past.lastSequences().get(generation)) {
-                generation++;
-              }
-              return topic.partitionsAt(generation);
+              return past.cuts();
             });
   }
 
@@ -116,7 +107,8 @@ public final class GrownTopics {
                         .max()
                         .orElse(0))
             .toList();
-    return new Past(last, reports.stream().anyMatch(SealedPartition::getMaybeEvicted));
+    return new Past(
+        new SequenceCuts(last), reports.stream().anyMatch(SealedPartition::getMaybeEvicted));
   }
 
   /**

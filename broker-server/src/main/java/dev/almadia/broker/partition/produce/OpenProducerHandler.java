@@ -75,8 +75,7 @@ public final class OpenProducerHandler {
     this.meters = new ProduceMeters(broker.meters());
   }
 
-  /** Handles a client's OpenProducer. */
-  public CompletableFuture<OpenProducerResponse> open(
+  private CompletableFuture<OpenProducerResponse> findAndOpen(
       OpenProducerRequest request, CallContext call) {
     return Later.ifAccepted(
         ProducerClaim.checkId(request.getProducerId()),
@@ -84,6 +83,28 @@ public final class OpenProducerHandler {
             topics
                 .find(request.getTopic(), request.getPartitionsList(), call)
                 .thenCompose(topic -> open(topic, request, call)));
+  }
+
+  /**
+   * Handles a client's OpenProducer. The Java client 0.1.0 hashes keys among the positions, and
+   * resumes an import by counting them. So it sees only the partitions of the producer's first
+   * opening.
+   */
+  public CompletableFuture<OpenProducerResponse> open(
+      OpenProducerRequest request, CallContext call) {
+    boolean seesAll =
+        request.getKnowsAddedLater() || request.getPartitionsCount() > 0 || !call.isOfJavaClient();
+    return findAndOpen(request, call).thenApply(opened -> seesAll ? opened : withoutAdded(opened));
+  }
+
+  private static OpenProducerResponse withoutAdded(OpenProducerResponse opened) {
+    return opened.toBuilder()
+        .clearPositions()
+        .addAllPositions(
+            opened.getPositionsList().stream()
+                .filter(position -> !position.getAddedLater())
+                .toList())
+        .build();
   }
 
   /**
@@ -161,7 +182,7 @@ public final class OpenProducerHandler {
             .setTopic(request.getTopic())
             .setProducerId(request.getProducerId())
             .build();
-    return open(opening, call)
+    return findAndOpen(opening, call)
         .thenApply(
             opened ->
                 FenceProducerResponse.newBuilder()

@@ -58,23 +58,35 @@ public final class ProduceHandler {
   /** Appends the batch of the request. */
   public CompletableFuture<ProduceResponse> produce(
       OpaqueProduceRequest request, CallContext call) {
-    return holding(request.getSerializedSize(), call, () -> findAndProduce(request, call));
+    return holding(
+        request.getSerializedSize(), call, () -> findAndProduce(request, Long.MAX_VALUE, call));
   }
 
-  /** Appends the batches of one call. They take their share of the buffer together. */
+  /**
+   * Appends the batches of one call. They take their share of the buffer together.
+   *
+   * @param revision batches without a partition are routed as at this metadata revision
+   */
   public CompletableFuture<List<ProduceResponse>> produceAll(
-      List<OpaqueProduceRequest> requests, CallContext call) {
+      List<OpaqueProduceRequest> requests, long revision, CallContext call) {
     return holding(
         requests.stream().mapToLong(OpaqueProduceRequest::getSerializedSize).sum(),
         call,
-        () -> Later.all(requests.stream().map(request -> findAndProduce(request, call)).toList()));
+        () ->
+            Later.all(
+                requests.stream()
+                    .map(request -> findAndProduce(request, revision, call))
+                    .toList()));
   }
 
   private CompletableFuture<ProduceResponse> findAndProduce(
-      OpaqueProduceRequest request, CallContext call) {
+      OpaqueProduceRequest request, long revision, CallContext call) {
     return topics
         .find(request.getTopic(), request.getPartition(), call)
-        .thenCompose(topic -> produce(topic, request, call));
+        .thenCompose(
+            topic ->
+                produce(
+                    request.hasPartition() ? topic : topic.grownUntil(revision), request, call));
   }
 
   private <R> CompletableFuture<R> holding(
@@ -109,6 +121,7 @@ public final class ProduceHandler {
             request.getBatch(),
             claim,
             !request.getTransaction().isEmpty(),
+            request.hasExpectedNextOffset(),
             request.getTransaction(),
             ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config()));
     int generation =
@@ -171,12 +184,30 @@ public final class ProduceHandler {
       return;
     }
     List<AppendConditions> all = parts.stream().map(conditions).toList();
-    ResultCollector collector = new ResultCollector(parts, all, reply);
-    for (int i = 0; i < parts.size(); i++) {
-      int place = i;
-      appender.write(
-          appendOf(incoming, parts.get(i), all.get(i), result -> collector.add(place, result)));
+    ResultCollector collector =
+        new ResultCollector(parts, all, incoming.request().hasPartition(), reply);
+    for (int place = 0; place < parts.size(); place++) {
+      if (!collector.followsInPartition(place)) {
+        writeFrom(place, incoming, collector);
+      }
     }
+  }
+
+  /** Writes one partition's parts in turn. A batch that crosses a cut can have several. */
+  private void writeFrom(int place, ProduceCall incoming, ResultCollector collector) {
+    Consumer<AppendResult> done =
+        result -> {
+          collector.add(place, result);
+          if (result instanceof AppendResult.Failed) {
+            for (int unsent = place + 1; collector.followsInPartition(unsent); unsent++) {
+              collector.add(unsent, result);
+            }
+          } else if (collector.followsInPartition(place + 1)) {
+            writeFrom(place + 1, incoming, collector);
+          }
+        };
+    appender.write(
+        appendOf(incoming, collector.parts.get(place), collector.conditions.get(place), done));
   }
 
   private static PartitionAppend appendOf(
@@ -189,7 +220,7 @@ public final class ProduceHandler {
         part.partition(),
         part.batch(),
         conditions.routedIn(incoming.generation()),
-        incoming.call(),
+        part.callFor(incoming.topic(), incoming.call()),
         false,
         done);
   }
@@ -247,6 +278,7 @@ public final class ProduceHandler {
   private static final class ResultCollector {
     private final List<BatchParts.Part> parts;
     private final List<AppendConditions> conditions;
+    private final boolean namesPartition;
     private final CompletableFuture<ProduceResponse> reply;
     private final AtomicReferenceArray<AppendResult> results;
     private final AtomicInteger missing;
@@ -254,12 +286,20 @@ public final class ProduceHandler {
     private ResultCollector(
         List<BatchParts.Part> parts,
         List<AppendConditions> conditions,
+        boolean namesPartition,
         CompletableFuture<ProduceResponse> reply) {
       this.parts = parts;
       this.conditions = conditions;
+      this.namesPartition = namesPartition;
       this.reply = reply;
       this.results = new AtomicReferenceArray<>(parts.size());
       this.missing = new AtomicInteger(parts.size());
+    }
+
+    private boolean followsInPartition(int place) {
+      return place > 0
+          && place < parts.size()
+          && parts.get(place - 1).partition() == parts.get(place).partition();
     }
 
     private void add(int place, AppendResult result) {
@@ -307,6 +347,14 @@ public final class ProduceHandler {
       // A caller that overlooked one failed part would commit the others without it.
       if (worst != null && (!applied || conditions.get(0).isStaged())) {
         reply.completeExceptionally(new BrokerException(worst));
+      } else if (worst != null && namesPartition) {
+        // Its duplicates went to former partitions. Such a caller takes success for the whole
+        // batch.
+        reply.completeExceptionally(
+            new BrokerException(
+                BrokerError.of(
+                    ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
+                    "The batch was applied in part; the rest failed: " + worst.message())));
       } else {
         reply.complete(response.build());
       }

@@ -54,7 +54,7 @@ public final class ProduceStreamOpener {
                 .thenCompose(
                     topic ->
                         isAttached
-                            ? CompletableFuture.completedFuture(attached(topic, request))
+                            ? CompletableFuture.completedFuture(attached(topic, request, call))
                             : raise(topic, request, call)));
   }
 
@@ -93,7 +93,8 @@ public final class ProduceStreamOpener {
     return new StreamNumbering.Owner(topic.name(), request.getProducerId(), epoch);
   }
 
-  private static Opened attached(TopicImage topic, OpaqueProduceStreamOpen request) {
+  private static Opened attached(
+      TopicImage topic, OpaqueProduceStreamOpen request, CallContext call) {
     long epoch = request.getProducerEpoch();
     if (EpochGenerations.opening(epoch) > topic.generation()) {
       throw new BrokerException(GrowthSeals.stale(topic.name(), topic.generation()));
@@ -101,10 +102,11 @@ public final class ProduceStreamOpener {
     ProduceStreamOpened.Builder answer = answer(topic).setProducerEpoch(epoch);
     if (epoch > 0) {
       // The Java client 0.1.0 fails its batches unless it hears the count that it started with.
-      boolean isTransient = request.getProducerId().startsWith(ProducerClaim.TRANSIENT);
+      boolean keepsFirst =
+          call.isOfJavaClient() || request.getProducerId().startsWith(ProducerClaim.TRANSIENT);
       answer.setPartitions(
           topic.partitionsAt(
-              isTransient ? EpochGenerations.first(epoch) : EpochGenerations.opening(epoch)));
+              keepsFirst ? EpochGenerations.first(epoch) : EpochGenerations.opening(epoch)));
     }
     return new Opened(
         topic,

@@ -395,7 +395,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
               partition,
               write.batch(),
               write.conditions(numbering()),
-              call,
+              write.parts().get(0).part().callFor(present, call),
               true,
               result -> sync.execute(() -> written(present, partition, write, result))));
     }

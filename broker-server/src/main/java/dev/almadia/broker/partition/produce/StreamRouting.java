@@ -87,6 +87,7 @@ final class StreamRouting {
             batch.getBatch(),
             claim,
             !batch.getTransaction().isEmpty(),
+            batch.hasExpectedNextOffset(),
             ByteString.EMPTY,
             null);
     int generation = isByKey ? topic.generation() : request.generation();

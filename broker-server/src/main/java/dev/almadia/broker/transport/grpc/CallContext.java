@@ -112,6 +112,11 @@ public record CallContext(
             hop, isChecksummed, shown, clientBytesMax, topicId, connection, known, Context.ROOT));
   }
 
+  /** Whether the user agent is that of the Java client, of any version. */
+  public boolean isOfJavaClient() {
+    return requestedBy.contains("almadia-java (");
+  }
+
   /** The call's deadline, null if it has none. */
   public @Nullable Deadline deadline() {
     return context.getDeadline();

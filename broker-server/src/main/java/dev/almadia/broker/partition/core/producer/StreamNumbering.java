@@ -182,7 +182,7 @@ public final class StreamNumbering {
   }
 
   /**
-   * Returns one partition's part of the last accepted batch. Call it once per partition, because it
+   * Returns one partition's part of the last accepted batch. Call it once per part, because it
    * advances that partition's last sequence.
    *
    * @param recordIndexes positions of the records in the batch, ascending; empty for all, if the

@@ -34,6 +34,12 @@ public final class TransactionErrors {
         "that commit stands. Only the same commit can be repeated; begin a new transaction");
   }
 
+  /** Whether an error is {@link #committed}. */
+  public static boolean isCommitted(BrokerError error) {
+    return error.reason() == ErrorReason.ERROR_REASON_TRANSACTION_OVER
+        && "committed".equals(error.metadata().get("state"));
+  }
+
   static BrokerError aborted(TransactionId id) {
     return over(id, "aborted", "nothing of it counts. Do the work again in a new transaction");
   }
