@@ -125,7 +125,7 @@ def check() -> str:
             for topic in expected["topics"]:
                 cluster.cli("partitions", "verify", topic)
             growth = cluster.cli("topics", "alter", min(expected["topics"]), "--partitions", "50", "--yes", check=False)
-            demand(growth.returncode != 0 and "FEATURE_NOT_ENABLED" in growth.stderr, f"a growth before the end of the upgrade: {growth.stderr}")
+            demand(growth.returncode != 0 and "FEATURE_NOT_ENABLED" in growth.stderr, f"a growth at feature level 0: {growth.stderr}")
         finally:
             cluster.stop()
     count = sum(len(topic["records"]) for topic in expected["topics"].values())
