@@ -137,8 +137,9 @@ class Cluster:
         self.send(broker, signal.SIGCONT)
 
     def flip_bits(self, broker, files):
-        """Flips one bit in each of a broker's largest table files, and returns those."""
-        tables = sorted((self.directory / f"data-{broker}" / "store").glob("*.sst"), key=lambda f: -f.stat().st_size)[:files]
+        """Flips one bit in each of a broker's largest table or payload files, and returns those."""
+        data = self.directory / f"data-{broker}"
+        tables = sorted([*data.glob("store/*.sst"), *data.glob("journal/*.payloads")], key=lambda f: -f.stat().st_size)[:files]
         for table in tables:
             with open(table, "r+b") as file:
                 file.seek(table.stat().st_size // 2)

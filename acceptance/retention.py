@@ -24,10 +24,10 @@ def size(text):
 
 def disk_bytes(cluster, broker):
     """All that is in the broker's directory, by kind of file."""
-    used = {"tables": 0, "journal": 0, "rest": 0}
+    used = {"tables": 0, "payloads": 0, "journal": 0, "rest": 0}
     for folder, _, names in os.walk(cluster.directory / f"data-{broker}"):
         for name in names:
-            kind = {".sst": "tables", ".journal": "journal"}.get(os.path.splitext(name)[1], "rest")
+            kind = {".sst": "tables", ".payloads": "payloads", ".journal": "journal"}.get(os.path.splitext(name)[1], "rest")
             try:
                 used[kind] += os.stat(os.path.join(folder, name)).st_size
             except FileNotFoundError:
@@ -64,7 +64,7 @@ def retention(cluster, args):
         if time.monotonic() - told >= 15:
             told = time.monotonic()
             print(f"  {told - started:4.0f} s: " + "; ".join(
-                f"broker {b} {sum(kinds.values()) >> 20} MiB (tables {kinds['tables'] >> 20}, journal {kinds['journal'] >> 20})"
+                f"broker {b} {sum(kinds.values()) >> 20} MiB (tables {kinds['tables'] >> 20}, payloads {kinds['payloads'] >> 20}, journal {kinds['journal'] >> 20})"
                 for b, kinds in used.items()), flush=True)
     answer = json.loads(load.stdout.read())
     written = float(answer["megabytesPerSecond"]) * 1_000_000 * seconds

@@ -22,8 +22,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 
@@ -65,6 +67,7 @@ public final class LogStoreBenchmark {
   private enum Part {
     APPENDS,
     SUSTAINED,
+    LAYOUTS,
     READS,
     START
   }
@@ -98,9 +101,16 @@ public final class LogStoreBenchmark {
         sustained(16);
         sustained(100);
       }
+      case LAYOUTS -> layouts();
       case READS -> reads();
       case START -> start();
     }
+  }
+
+  private RocksLogStore open(Path storeDirectory) {
+    RocksLogStore store = RocksLogStore.open(storeDirectory, options);
+    store.allowNewestFormat();
+    return store;
   }
 
   private void appends() throws IOException {
@@ -115,7 +125,7 @@ public final class LogStoreBenchmark {
       long[] fileNanos = new long[turns * TURN_ROUNDS];
       Path storeDirectory = directory.resolve("store" + payloadBytes + "x" + count);
       Path file = directory.resolve("file" + payloadBytes + "x" + count);
-      try (RocksLogStore store = RocksLogStore.open(storeDirectory, options);
+      try (RocksLogStore store = open(storeDirectory);
           FileChannel plain =
               FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
         store.write(create(GROUP));
@@ -129,7 +139,8 @@ public final class LogStoreBenchmark {
             next += count;
           }
           for (int round = 0; round < TURN_ROUNDS; round++) {
-            fileNanos[slot + round] = append(plain, entries(GROUP, 1, count, payloadBytes));
+            fileNanos[slot + round] =
+                append(plain, entries(GROUP, 1, count, payloadBytes), PLAIN_BYTES);
           }
         }
       }
@@ -147,13 +158,14 @@ public final class LogStoreBenchmark {
     return System.nanoTime() - start;
   }
 
-  private static long append(FileChannel plain, List<Entry> entries) throws IOException {
+  private static long append(FileChannel plain, List<Entry> entries, long fileBytes)
+      throws IOException {
     int bytes = 0;
     for (Entry entry : entries) {
       bytes += entry.payload().length;
     }
     ByteBuffer buffer = buffer(bytes);
-    if (plain.position() + bytes > PLAIN_BYTES) {
+    if (plain.position() + bytes > fileBytes) {
       var unused = plain.position(0);
     }
     long start = System.nanoTime();
@@ -224,7 +236,7 @@ public final class LogStoreBenchmark {
     long[] nanos = new long[rounds];
     long[] next = new long[groups];
     Arrays.fill(next, 1);
-    try (RocksLogStore store = RocksLogStore.open(storeDirectory, options)) {
+    try (RocksLogStore store = open(storeDirectory)) {
       for (int group = 0; group < groups; group++) {
         store.write(create(group));
       }
@@ -253,6 +265,132 @@ public final class LogStoreBenchmark {
     delete(storeDirectory);
   }
 
+  /**
+   * Payloads in RocksDB, in payload files and in plain files take turns: 16 groups, 128 KiB
+   * entries, synced rounds of 1 MiB.
+   */
+  private void layouts() throws IOException {
+    int turns = 2 * Integer.getInteger("gibibytes", 10);
+    int turnRounds = 512;
+    StoreOptions ofBroker = options.withMemtableBytes(32 << 20);
+    Map<String, long[]> costs = new LinkedHashMap<>();
+    try (RocksLogStore tables = RocksLogStore.open(directory.resolve("tables"), ofBroker);
+        RocksLogStore files = RocksLogStore.open(directory.resolve("files"), ofBroker);
+        FileChannel plain =
+            FileChannel.open(
+                directory.resolve("plain"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel growing =
+            FileChannel.open(
+                directory.resolve("growing"),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE)) {
+      files.allowNewestFormat();
+      fill(plain);
+      for (int group = 0; group < 16; group++) {
+        tables.write(create(group));
+        files.write(create(group));
+      }
+      // Long turns, so that a store's background work falls mostly into its own.
+      for (int turn = 0; turn < turns; turn++) {
+        List<WriteRound> rounds = new ArrayList<>();
+        for (int round = turn * turnRounds; round < (turn + 1) * turnRounds; round++) {
+          rounds.add(roundOfEight(round));
+        }
+        measure(costs, "append, in RocksDB", rounds.size(), () -> rounds.forEach(tables::write));
+        measure(costs, "append, payload files", rounds.size(), () -> rounds.forEach(files::write));
+        List<Entry> some = entries(GROUP, 1, 8, 128 << 10);
+        for (int round = 0; round < 2 * rounds.size(); round++) {
+          boolean grows = round >= rounds.size();
+          measure(
+              costs,
+              grows ? "append, growing file" : "append, overwritten file",
+              1,
+              () -> append(grows ? growing : plain, some, grows ? Long.MAX_VALUE : PLAIN_BYTES));
+        }
+      }
+      long last = (long) turns * turnRounds / 2;
+      for (int groups : new int[] {1, 1, 1, 16}) {
+        evict(directory);
+        measure(
+            costs,
+            "read " + groups + " of 16, in RocksDB",
+            groups * last / 8,
+            () -> readAll(tables, groups, last));
+        measure(
+            costs,
+            "read " + groups + " of 16, payload files",
+            groups * last / 8,
+            () -> readAll(files, groups, last));
+      }
+    }
+    costs.forEach(
+        (name, sum) ->
+            System.out.printf(
+                "%-30s %5.0f MB/s  %.2f CPU ms/MB  %.2f bytes to the device per byte%n",
+                name,
+                sum[0] * 1e9 / sum[1],
+                sum[2] / 1e6 / sum[0],
+                sum[3] / (double) (sum[0] << 20)));
+  }
+
+  private WriteRound roundOfEight(int round) {
+    List<GroupWrite> writes = new ArrayList<>();
+    for (int group = round % 2; group < 16; group += 2) {
+      writes.add(
+          new GroupWrite(
+              group, null, false, null, 0, entries(group, 1L + round / 2, 1, 128 << 10), 0));
+    }
+    return new WriteRound(0, writes, true);
+  }
+
+  private static void readAll(RocksLogStore store, int groups, long lastIndex) {
+    for (long index = 1; index <= lastIndex; index += 8) {
+      for (int group = 0; group < groups; group++) {
+        var unused = store.read(group, index, index + 7, Long.MAX_VALUE);
+      }
+    }
+  }
+
+  private interface Work {
+    void run() throws IOException;
+  }
+
+  /** Adds megabytes, time, CPU time and device bytes to a row. */
+  private static void measure(Map<String, long[]> costs, String name, long megabytes, Work work)
+      throws IOException {
+    long[] sum = costs.computeIfAbsent(name, unused -> new long[4]);
+    sum[3] -= deviceBytes();
+    sum[2] -= cpuNanos();
+    sum[1] -= System.nanoTime();
+    work.run();
+    sum[1] += System.nanoTime();
+    sum[2] += cpuNanos();
+    sum[3] += deviceBytes();
+    sum[0] += megabytes;
+  }
+
+  /** Drops the files from the page cache. Java cannot, but GNU dd can. */
+  private static void evict(Path tree) throws IOException {
+    new ProcessBuilder(
+            "find",
+            tree.toString(),
+            "-type",
+            "f",
+            "-size",
+            "+64k",
+            "-exec",
+            "dd",
+            "if={}",
+            "iflag=nocache",
+            "count=0",
+            "status=none",
+            ";")
+        .inheritIO()
+        .start()
+        .onExit()
+        .join();
+  }
+
   /** What this process has given to devices; 0 where the system does not tell. */
   private static long deviceBytes() throws IOException {
     Path counters = Path.of("/proc/self/io");
@@ -271,7 +409,7 @@ public final class LogStoreBenchmark {
     for (int payloadBytes : new int[] {1 << 10, 16 << 10, 128 << 10}) {
       Path storeDirectory = directory.resolve("read" + payloadBytes);
       int perGroup = (4 << 20) / payloadBytes;
-      try (RocksLogStore store = RocksLogStore.open(storeDirectory, options)) {
+      try (RocksLogStore store = open(storeDirectory)) {
         fill(store, perGroup, payloadBytes);
         for (int turn = 0; turn < 2; turn++) {
           long bytes = 0;
@@ -314,7 +452,7 @@ public final class LogStoreBenchmark {
 
   private void start() throws IOException {
     Path storeDirectory = directory.resolve("start");
-    try (RocksLogStore store = RocksLogStore.open(storeDirectory, options)) {
+    try (RocksLogStore store = open(storeDirectory)) {
       for (long group = 1; group <= 500; group++) {
         store.write(create(group));
         List<Entry> entries = entries(group, 1, 1000, 200);
@@ -325,7 +463,7 @@ public final class LogStoreBenchmark {
     }
     for (int turn = 0; turn < 3; turn++) {
       long start = System.nanoTime();
-      try (RocksLogStore store = RocksLogStore.open(storeDirectory, options)) {
+      try (RocksLogStore store = open(storeDirectory)) {
         long opened = System.nanoTime();
         int groups = store.restore().size();
         System.out.printf(

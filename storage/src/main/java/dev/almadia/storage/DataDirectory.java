@@ -169,11 +169,11 @@ public final class DataDirectory implements AutoCloseable {
     if (found == null) {
       return create(path, brokerId == 0 ? 1 : brokerId, points);
     }
-    if (found.format() > DirectoryIdentity.FORMAT_SECURED) {
+    if (found.format() > DirectoryIdentity.FORMAT_PAYLOAD_FILES) {
       throw new StoreException(
           Reason.WRONG_DIRECTORY,
           ("data directory " + path + " has format " + found.format())
-              + (", this version knows up to " + DirectoryIdentity.FORMAT_SECURED)
+              + (", this version knows up to " + DirectoryIdentity.FORMAT_PAYLOAD_FILES)
               + ": start the newer version that wrote it");
     }
     if (found.format() < DirectoryIdentity.FORMAT) {
@@ -343,6 +343,15 @@ public final class DataDirectory implements AutoCloseable {
   /** Whether the store was completely made before. */
   synchronized boolean isReady() {
     return identity.ready();
+  }
+
+  synchronized boolean hasPayloadFiles() {
+    return identity.format() >= DirectoryIdentity.FORMAT_PAYLOAD_FILES;
+  }
+
+  /** Raises the format for good, so that versions without payload files refuse the directory. */
+  synchronized void setPayloadFiles() {
+    save(identity.withPayloadFiles());
   }
 
   /** From now on a missing store is damage. */

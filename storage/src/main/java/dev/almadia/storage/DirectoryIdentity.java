@@ -39,6 +39,9 @@ record DirectoryIdentity(
   /** The same layout with the line {@code secured}. Versions without security refuse it. */
   static final int FORMAT_SECURED = 6;
 
+  /** Format 6 with rows that point into the journal's files. */
+  static final int FORMAT_PAYLOAD_FILES = 7;
+
   private static final String CHECKSUM = "checksum";
 
   DirectoryIdentity withClusterId(String id) {
@@ -58,11 +61,22 @@ record DirectoryIdentity(
 
   DirectoryIdentity withSecuredRevision(long revision) {
     return new DirectoryIdentity(
-        FORMAT_SECURED, brokerId, incarnation, clusterId, formedWith, ready, revision);
+        Math.max(format, FORMAT_SECURED),
+        brokerId,
+        incarnation,
+        clusterId,
+        formedWith,
+        ready,
+        revision);
+  }
+
+  DirectoryIdentity withPayloadFiles() {
+    return new DirectoryIdentity(
+        FORMAT_PAYLOAD_FILES, brokerId, incarnation, clusterId, formedWith, ready, securedRevision);
   }
 
   static boolean isKnown(int format) {
-    return format == FORMAT || format == FORMAT_SECURED;
+    return format >= FORMAT && format <= FORMAT_PAYLOAD_FILES;
   }
 
   byte[] encode() {
@@ -73,7 +87,7 @@ record DirectoryIdentity(
             + ("incarnation=" + incarnation + "\n")
             + ("cluster.id=" + clusterId + "\n")
             + ("formed.with=" + show(formedWith) + "\n")
-            + (format == FORMAT_SECURED ? "secured=" + securedRevision + "\n" : "")
+            + (format >= FORMAT_SECURED ? "secured=" + securedRevision + "\n" : "")
             + ("store=" + (ready ? "ready" : "new") + "\n");
     return (body + CHECKSUM + "=" + checksum(body) + "\n").getBytes(StandardCharsets.UTF_8);
   }
@@ -108,7 +122,7 @@ record DirectoryIdentity(
         value(values, "cluster.id"),
         parse(values.getOrDefault("formed.with", "")),
         value(values, "store").equals("ready"),
-        format == FORMAT_SECURED ? Long.parseLong(value(values, "secured")) : 0);
+        format >= FORMAT_SECURED ? Long.parseLong(value(values, "secured")) : 0);
   }
 
   private static String show(SortedMap<Integer, String> brokers) {

@@ -96,6 +96,11 @@ final class DiskSpaceManager {
     return files.memoryBytes() + compactionBytes + journalBytes();
   }
 
+  /** Whether the journal and then a flush have space for so many more bytes of rows. */
+  boolean canTake(long bytes) throws RocksDBException {
+    return freeBytes() > files.memoryBytes() + 2 * bytes + sizes.journalFileBytes();
+  }
+
   private long journalBytes() {
     return 2 * sizes.journalFileBytes();
   }
@@ -112,12 +117,14 @@ final class DiskSpaceManager {
     maybeFlushEarly(groups);
   }
 
-  /** Writes memtables to files while they still fit, so that the journal can let go of its own. */
+  /** Flushes memtables while they still fit, or when large payloads have made the journal long. */
   private void maybeFlushEarly(Map<Long, GroupState> groups) throws RocksDBException {
     long memoryBytes = files.memoryBytes();
     // Twice as much in memory, and it would not fit any more.
     isScarce = freeBytes() < 2 * memoryBytes + 2 * journalBytes();
-    if (isScarce && memoryBytes > sizes.journalFileBytes()) {
+    long placedBytes = files.placedBytes();
+    if ((isScarce && memoryBytes + placedBytes > sizes.journalFileBytes())
+        || placedBytes >= sizes.memtableTotalBytes()) {
       maybeFlush(groups);
     }
   }

@@ -2,7 +2,6 @@
 package dev.almadia.storage;
 
 import dev.almadia.raft.core.Entry;
-import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
@@ -41,7 +40,8 @@ final class EntryReader {
    */
   List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes) {
     ByteBuffer buffer = buffers.take();
-    try (Slice bound = new Slice(Keys.entry(groupId, toIndex + 1));
+    try (PayloadReader payloads = new PayloadReader(files.journalFolder());
+        Slice bound = new Slice(Keys.entry(groupId, toIndex + 1));
         ReadOptions options = upTo(bound);
         RocksIterator rows = files.db().newIterator(files.log(groupId), options)) {
       List<Entry> entries = new ArrayList<>();
@@ -50,7 +50,7 @@ final class EntryReader {
       for (long index = fromIndex; index <= toIndex; index++) {
         checkPlace(rows, groupId, index);
         buffer = RowBuffers.value(rows, buffer);
-        Entry entry = decode(buffer, groupId, index);
+        Entry entry = decode(buffer, groupId, index, payloads);
         costBytes += entry.costBytes();
         if (costBytes > maxBytes && !entries.isEmpty()) {
           break;
@@ -132,16 +132,39 @@ final class EntryReader {
     }
   }
 
-  private static Entry decode(ByteBuffer row, long groupId, long index) {
+  /** One row of a log family; empty if there is none. */
+  ByteBuffer row(long groupId, long index) {
+    try {
+      byte[] row = files.db().get(files.log(groupId), Keys.entry(groupId, index));
+      return ByteBuffer.wrap(row == null ? new byte[0] : row);
+    } catch (RocksDBException e) {
+      throw StoreErrors.reading(groupId, index, e);
+    }
+  }
+
+  private static byte[] payloadOf(
+      ByteBuffer row, long groupId, long index, PayloadReader payloads) {
+    if (row.remaining() < HeaderCodec.HEADER_BYTES) {
+      throw StoreErrors.corrupt(groupId, index, "row of " + row.remaining() + " bytes");
+    }
+    JournalPlace place = HeaderCodec.placeOf(row);
+    if (place != null) {
+      return payloads.read(groupId, index, place, HeaderCodec.payloadBytes(row));
+    }
+    byte[] payload = new byte[row.remaining() - HeaderCodec.HEADER_BYTES];
+    row.get(row.position() + HeaderCodec.HEADER_BYTES, payload);
+    return payload;
+  }
+
+  /** The checked entry of a row. */
+  static Entry decode(ByteBuffer row, long groupId, long index, PayloadReader payloads) {
     Entry entry;
     int start = row.position();
+    byte[] payload = payloadOf(row, groupId, index, payloads);
     try {
-      EntryHeader header = HeaderCodec.get(row, index);
-      byte[] payload = new byte[row.remaining()];
-      row.get(payload);
-      entry = new Entry(header, payload);
+      entry = new Entry(HeaderCodec.get(row, index), payload);
     } catch (NewerVersionException e) {
-      if (HeaderCodec.isIntact(row.position(start), groupId, index)) {
+      if (HeaderCodec.isIntact(row.position(start), payload, groupId, index)) {
         throw StoreErrors.newer(index, e);
       }
       throw StoreErrors.corrupt(groupId, index, "checksum of the entry is wrong");

@@ -33,4 +33,14 @@ final class GroupTable {
     states.putAll(changed);
     faults.keySet().removeAll(changed.keySet());
   }
+
+  /**
+   * Waits for the reads that hold the removal lock. They may use rows that have been replaced
+   * since.
+   */
+  @SuppressWarnings("LockNotBeforeTry") // Nothing runs under the lock.
+  void awaitRepeatedReads() {
+    removalLock().writeLock().lock();
+    removalLock().writeLock().unlock();
+  }
 }

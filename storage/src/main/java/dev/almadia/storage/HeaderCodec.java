@@ -7,6 +7,7 @@ import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.EntryKind;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An entry's header as stored; index and group are in the key.
@@ -25,7 +26,31 @@ final class HeaderCodec {
   /** Size of a row of headers. */
   static final int ROW_BYTES = HEADER_BYTES + Integer.BYTES;
 
+  private static final int PAYLOAD_BYTES_AT = 3 * Long.BYTES;
+
   private HeaderCodec() {}
+
+  /** A row of log with the payload's place instead of the payload. */
+  static byte[] withPlace(ByteBuffer row, JournalPlace place) {
+    return place
+        .encode(
+            ByteBuffer.allocate(HEADER_BYTES + JournalPlace.BYTES)
+                .put(row.slice(row.position(), HEADER_BYTES)))
+        .array();
+  }
+
+  /** The place in a row of log; null if the row has the payload itself. */
+  static @Nullable JournalPlace placeOf(ByteBuffer row) {
+    return row.remaining() == HEADER_BYTES + JournalPlace.BYTES
+            && payloadBytes(row) > JournalPlace.BYTES
+        ? JournalPlace.decode(row.slice(row.position() + HEADER_BYTES, JournalPlace.BYTES))
+        : null;
+  }
+
+  /** The payload's size, as the header at the buffer's position gives it. */
+  static int payloadBytes(ByteBuffer row) {
+    return row.getInt(row.position() + PAYLOAD_BYTES_AT);
+  }
 
   /** Appends the header. */
   static void put(ByteBuffer into, EntryHeader header) {
@@ -66,18 +91,14 @@ final class HeaderCodec {
   }
 
   /** Whether a row of log is what was written, also if a newer version did it. */
-  static boolean isIntact(ByteBuffer row, long groupId, long index) {
-    if (row.remaining() < HEADER_BYTES) {
-      return false;
-    }
+  static boolean isIntact(ByteBuffer row, byte[] payload, long groupId, long index) {
     EntryId id = new EntryId(row.getLong(), index);
     long nextOffset = row.getLong();
     long maxTimestampMs = row.getLong();
     int payloadBytes = row.getInt();
     int crc = row.getInt();
     int kind = Byte.toUnsignedInt(row.get());
-    byte[] payload = new byte[row.remaining()];
-    row.get(payload);
+
     return payloadBytes == payload.length
         && crc == Entry.checksum(groupId, id, kind, nextOffset, maxTimestampMs, payload);
   }

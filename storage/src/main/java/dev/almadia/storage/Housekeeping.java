@@ -20,6 +20,7 @@ final class Housekeeping implements AutoCloseable {
   private final int markRounds;
   private final Map<Long, GroupState> states;
   private final StoreCounters counters;
+  private final PayloadFiles payloads;
   private final TableFileTasks fileWork = new TableFileTasks();
   private final TrimmedFileRemover freed;
   private final SmallFileJoiner smallFiles;
@@ -31,7 +32,9 @@ final class Housekeeping implements AutoCloseable {
       Recovery.Opened opened,
       StoreOptions options,
       Map<Long, GroupState> states,
-      StoreCounters counters) {
+      StoreCounters counters,
+      PayloadFiles payloads) {
+    this.payloads = payloads;
     this.files = opened.files();
     this.journal = opened.journal();
     this.mark = opened.mark();
@@ -53,17 +56,19 @@ final class Housekeeping implements AutoCloseable {
   void run(boolean synced, boolean startsJournalFile) throws RocksDBException, IOException {
     if (synced) {
       freed.removeFiles(states);
+      payloads.freeEmptied();
       if (unmarkedBytes >= MARK_BYTES || journal.syncedRound() - mark.round() >= markRounds) {
         advanceMark();
       }
     }
     if (startsJournalFile) {
-      journal.release(flushedRound(), room.isScarce());
+      journal.release(flushedRound(), room.isScarce(), payloads::keep);
       smallFiles.onJournalFile();
       room.onJournalFile(states);
     } else if (room.isScarce()) {
-      journal.release(flushedRound(), true);
+      journal.release(flushedRound(), true, payloads::keep);
     }
+    payloads.maybeCollect();
   }
 
   /** Advances the mark if it covers no round of the current journal file. Call after a sync. */
@@ -85,7 +90,9 @@ final class Housekeeping implements AutoCloseable {
 
   /** Whether a synced round would free disk space. */
   boolean wantsSync() {
-    return freed.isWaiting() || (room.isScarce() && canReleaseJournal());
+    // An idle log writer calls nothing else.
+    payloads.maybeCollect();
+    return freed.isWaiting() || payloads.wantsSync() || (room.isScarce() && canReleaseJournal());
   }
 
   private boolean canReleaseJournal() {
@@ -103,6 +110,7 @@ final class Housekeeping implements AutoCloseable {
 
   @Override
   public void close() {
+    payloads.close();
     fileWork.close();
   }
 }

@@ -13,6 +13,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The write-ahead log. Each round is written here before it goes to RocksDB's memtables. Log writer
@@ -23,9 +25,9 @@ import java.util.List;
  * sync also writes the file size. And no recovery mode fits: one silently drops synced rounds after
  * a flipped bit, and another refuses a large round torn by a power cut.
  *
- * <p>Files are filled one after another. A file whose rounds are all in table files is recycled
- * under the next number, so nothing is allocated and a sync writes only data. Its old content
- * remains after the newest round and has lower round numbers.
+ * <p>Files are filled one after another. A flushed file without needed payloads is recycled under
+ * the next number, so nothing is allocated and a sync writes only data. Its old content remains
+ * after the newest round and has lower round numbers.
  *
  * <p>A sync should cause no extra I/O. A partly written page would be read first, so each write is
  * padded with zeros to the end of its page. A growing file needs its size written, so new files
@@ -33,7 +35,15 @@ import java.util.List;
  */
 final class Journal implements AutoCloseable {
   /** A file that is written, and the last round in it. */
-  private record FullFile(JournalFile file, long lastRound) {}
+  private record FullFile(JournalFile file, long lastRound, long usedBytes) {}
+
+  /** Decides whether a flushed file is still needed, and takes it over if so. */
+  interface Keeper {
+    boolean keep(JournalFile file, long usedBytes) throws IOException;
+  }
+
+  /** Free files beyond which emptied payload files are deleted. */
+  private static final int FREE_FILES_MAX = 8;
 
   /** The page size of the page cache. On machines with larger pages, some pages are read first. */
   static final int PAGE_BYTES = 4096;
@@ -43,12 +53,28 @@ final class Journal implements AutoCloseable {
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(GROWTH_BYTES);
 
+  /** From this size a synced round bypasses the page cache, and gets pages of its own. */
+  private static final int DIRECT_BYTES_MIN = 64 << 10;
+
+  /**
+   * Files grow in steps only after so many small rounds. A large round would overwrite the zeros at
+   * once.
+   */
+  private static final int SMALL_ROUNDS_MIN = 16;
+
   private final long fileBytes;
   private final CrashPoints points;
   private final Deque<FullFile> full = new ArrayDeque<>();
-  private final Deque<JournalFile> free = new ArrayDeque<>();
+  private final Deque<Path> free = new ArrayDeque<>();
   private JournalFile file;
   private FileChannel channel;
+
+  /** The same file for direct writes; null until the first one. */
+  private @Nullable FileChannel directChannel;
+
+  private boolean takesDirectWrites;
+  private long lastLargeRound = -SMALL_ROUNDS_MIN;
+  private long lastStart;
   private long firstRound;
   private long lastRound;
   private long syncedRound;
@@ -79,10 +105,14 @@ final class Journal implements AutoCloseable {
   static Journal open(Path folder, long lastRound, long fileBytes, CrashPoints points)
       throws IOException {
     List<JournalFile> found = JournalFile.all(folder);
-    JournalFile first =
-        found.isEmpty() ? new JournalFile(folder, 1) : found.get(found.size() - 1).next();
+    long newest =
+        Stream.concat(found.stream(), JournalFile.payloadFiles(folder).stream())
+            .mapToLong(JournalFile::number)
+            .max()
+            .orElse(0);
+    JournalFile first = new JournalFile(folder, newest + 1);
     Journal journal = new Journal(first, lastRound, fileBytes, points);
-    found.forEach(old -> journal.full.add(new FullFile(old, lastRound)));
+    found.forEach(old -> journal.full.add(new FullFile(old, lastRound, Long.MAX_VALUE)));
     return journal;
   }
 
@@ -99,8 +129,14 @@ final class Journal implements AutoCloseable {
    * Appends the next round. Once this returns, the round survives a process crash.
    *
    * @param record must have {@link #PAGE_BYTES} spare bytes after its limit, which are overwritten
+   * @param willSync whether a sync follows; the record must then begin on a page of memory
    */
-  void append(ByteBuffer record) throws IOException {
+  void append(ByteBuffer record, boolean willSync) throws IOException {
+    boolean isLarge = record.remaining() >= DIRECT_BYTES_MIN;
+    boolean isDirect = isLarge && willSync && takesDirectWrites;
+    if (isDirect) {
+      position = roundedUp(position, PAGE_BYTES);
+    }
     if (position > 0 && position + record.remaining() > fileBytes) {
       goOnInNextFile();
     }
@@ -109,13 +145,38 @@ final class Journal implements AutoCloseable {
     int recordEnd = record.limit();
     record.limit(recordEnd + (int) (pagesEnd - end));
     record.put(recordEnd, ZEROS, 0, (int) (pagesEnd - end));
-    SafeFiles.writeFully(channel, record, position);
-    if (pagesEnd > size) {
+    SafeFiles.writeFully(isDirect ? directChannel() : channel, record, position);
+    lastRound++;
+    if (isLarge) {
+      lastLargeRound = lastRound;
+    }
+    if (pagesEnd > size && lastRound - lastLargeRound >= SMALL_ROUNDS_MIN) {
       grow(pagesEnd);
     }
-    position = end;
-    lastRound++;
+    size = Math.max(size, pagesEnd);
+    lastStart = position;
+    position = isDirect ? pagesEnd : end;
     unsynced = true;
+  }
+
+  /** Lets large synced rounds bypass the page cache, which would cost most of their CPU time. */
+  void useDirectWrites() {
+    takesDirectWrites = true;
+  }
+
+  private FileChannel directChannel() throws IOException {
+    if (directChannel == null) {
+      directChannel = SafeFiles.openForDirectWrites(file.path());
+    }
+    return directChannel;
+  }
+
+  private void closeFile() throws IOException {
+    channel.close();
+    if (directChannel != null) {
+      directChannel.close();
+      directChannel = null;
+    }
   }
 
   /**
@@ -143,10 +204,10 @@ final class Journal implements AutoCloseable {
   private void goOnInNextFile() throws IOException {
     // Later syncs cover only the next file.
     sync();
-    channel.close();
-    full.add(new FullFile(file, lastRound));
+    closeFile();
+    full.add(new FullFile(file, lastRound, position));
     JournalFile next = file.next();
-    JournalFile old = free.poll();
+    Path old = free.poll();
     channel = old == null ? create(next) : rename(old, next);
     size = channel.size();
     file = next;
@@ -154,9 +215,9 @@ final class Journal implements AutoCloseable {
     position = 0;
   }
 
-  private FileChannel rename(JournalFile old, JournalFile next) throws IOException {
+  private FileChannel rename(Path old, JournalFile next) throws IOException {
     points.before(DurableStep.JOURNAL_FILE);
-    Files.move(old.path(), next.path(), StandardCopyOption.ATOMIC_MOVE);
+    Files.move(old, next.path(), StandardCopyOption.ATOMIC_MOVE);
     // First, or a crash might leave new rounds under the old number.
     SafeFiles.syncDirectory(next.folder());
     points.after(DurableStep.JOURNAL_FILE);
@@ -173,21 +234,35 @@ final class Journal implements AutoCloseable {
    *
    * @param isScarce disk space is low, so only one free file is kept
    */
-  void release(long flushedRound, boolean isScarce) throws IOException {
+  void release(long flushedRound, boolean isScarce, Keeper keeper) throws IOException {
     // As many will be needed again; what only a slow moment needed goes.
     int needed = isScarce ? 1 : full.size();
     while (!full.isEmpty() && full.element().lastRound() <= flushedRound) {
-      JournalFile released = full.remove().file();
+      FullFile flushed = full.remove();
+      if (keeper.keep(flushed.file(), flushed.usedBytes())) {
+        continue;
+      }
+      Path released = flushed.file().path();
       // One that had to take a single larger round would keep that size for ever.
-      if (free.size() < needed && Files.size(released.path()) <= fileBytes) {
+      if (free.size() < needed && Files.size(released) <= fileBytes) {
         free.add(released);
       } else {
-        Files.delete(released.path());
+        Files.delete(released);
       }
     }
     while (isScarce && free.size() > needed) {
-      Files.delete(free.remove().path());
+      Files.delete(free.remove());
     }
+  }
+
+  /** Takes an emptied payload file for later rounds, unless it has enough. */
+  boolean recycle(Path emptied, long bytes) {
+    return free.size() < FREE_FILES_MAX && bytes <= fileBytes && free.add(emptied);
+  }
+
+  /** The place of the last round. */
+  JournalPlace lastPlace() {
+    return new JournalPlace(file.number(), Math.toIntExact(lastStart));
   }
 
   /** The last round. */
@@ -218,7 +293,7 @@ final class Journal implements AutoCloseable {
   @Override
   public void close() {
     try {
-      channel.close();
+      closeFile();
     } catch (IOException e) {
       throw new StoreException(Reason.IO, "cannot close " + file.path() + ": " + e, e);
     }

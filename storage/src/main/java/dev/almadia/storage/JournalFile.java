@@ -5,11 +5,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -22,10 +22,33 @@ import java.util.stream.Stream;
  */
 record JournalFile(Path folder, long number) {
   private static final String SUFFIX = ".journal";
-  private static final Pattern NAME = Pattern.compile("(\\d{8,18})\\" + SUFFIX);
+  private static final String PAYLOAD_SUFFIX = ".payloads";
 
   Path path() {
-    return folder.resolve(String.format(Locale.ROOT, "%08d", number) + SUFFIX);
+    return withSuffix(SUFFIX);
+  }
+
+  /** Its name once only its large payloads are needed. */
+  Path payloadPath() {
+    return withSuffix(PAYLOAD_SUFFIX);
+  }
+
+  private Path withSuffix(String suffix) {
+    String digits = Long.toString(number);
+    return folder.resolve("0".repeat(Math.max(0, 8 - digits.length())) + digits + suffix);
+  }
+
+  /** Opens it under either name. It can be renamed at any moment, but only once. */
+  FileChannel openToRead() throws IOException {
+    try {
+      return FileChannel.open(payloadPath().toFile().exists() ? payloadPath() : path());
+    } catch (NoSuchFileException e) {
+      return FileChannel.open(payloadPath());
+    }
+  }
+
+  boolean isMissing() {
+    return Files.notExists(path()) && Files.notExists(payloadPath());
   }
 
   JournalFile next() {
@@ -34,8 +57,17 @@ record JournalFile(Path folder, long number) {
 
   /** Those that are there, in the order in which they were written. */
   static List<JournalFile> all(Path folder) throws IOException {
+    return list(folder, SUFFIX);
+  }
+
+  static List<JournalFile> payloadFiles(Path folder) throws IOException {
+    return list(folder, PAYLOAD_SUFFIX);
+  }
+
+  private static List<JournalFile> list(Path folder, String suffix) throws IOException {
+    Pattern names = Pattern.compile("(\\d{8,18})\\" + suffix);
     try (Stream<Path> all = Files.list(folder)) {
-      return all.map(path -> NAME.matcher(path.getFileName().toString()))
+      return all.map(path -> names.matcher(path.getFileName().toString()))
           .filter(Matcher::matches)
           .map(name -> new JournalFile(folder, Long.parseLong(name.group(1))))
           .sorted(Comparator.comparingLong(JournalFile::number))

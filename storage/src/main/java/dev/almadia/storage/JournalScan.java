@@ -105,7 +105,7 @@ final class JournalScan {
       RoundCursor rounds = new RoundCursor(content, incarnation);
       while (rounds.next()) {
         if (rounds.stamp().round() == nextRound) {
-          journal.append(withRoom(rounds.record()));
+          journal.append(withRoom(rounds.record()), false);
           nextRound++;
         }
       }
@@ -149,7 +149,7 @@ final class JournalScan {
   }
 
   /** Gives RocksDB the rounds that are not in its files yet; after {@link #settle}. */
-  void replay(RocksFiles database) throws IOException, RocksDBException {
+  void replay(RocksFiles database, PayloadPlacer placer) throws IOException, RocksDBException {
     long nextRound = flushedRound + 1;
     try (WriteOptions options = new WriteOptions().setDisableWAL(true);
         WriteBatch batch = new WriteBatch()) {
@@ -159,7 +159,11 @@ final class JournalScan {
         while (rounds.next()) {
           if (rounds.stamp().round() == nextRound) {
             batch.clear();
-            RoundRecord.apply(rounds.record(), database, batch);
+            placer.begin(
+                new JournalPlace(file.number(), rounds.start()),
+                rounds.end() - rounds.start(),
+                true);
+            RoundRecord.apply(rounds.record(), database, placer, batch);
             database.db().write(options, batch);
             nextRound++;
           }

@@ -31,7 +31,12 @@ final class Recovery {
   private Recovery() {}
 
   /** The resources of an opened store. */
-  record Opened(RocksFiles files, Journal journal, SyncedMark mark, DiskSpaceManager room) {
+  record Opened(
+      RocksFiles files,
+      Journal journal,
+      SyncedMark mark,
+      DiskSpaceManager room,
+      PayloadPlacer placer) {
     void close() {
       files.close();
       mark.close();
@@ -49,6 +54,10 @@ final class Recovery {
     return directory.path().resolve(STORE_FOLDER);
   }
 
+  static Path journalOf(DataDirectory directory) {
+    return directory.path().resolve(JOURNAL_FOLDER);
+  }
+
   static Opened open(DataDirectory directory, StoreOptions options) {
     Path store = storeOf(directory);
     CrashPoints points = directory.points();
@@ -64,9 +73,7 @@ final class Recovery {
       points.before(DurableStep.DATABASE_OPEN);
       files = RocksFiles.open(directory, store, options, holdsFlushes);
       points.after(DurableStep.DATABASE_OPEN);
-      DiskSpaceManager room = new DiskSpaceManager(directory.path(), files, options);
-      Journal journal = replay(directory, files, room, mark.round(), options.journalFileBytes());
-      return new Opened(files, journal, mark, room);
+      return replay(directory, files, mark, options);
     } catch (RocksDBException e) {
       close(files, mark);
       throw doesNotOpen(store, e);
@@ -93,7 +100,7 @@ final class Recovery {
   /** A store whose creation never finished holds no acknowledged data. */
   private static void makeFolders(DataDirectory directory, Path store) throws IOException {
     CrashPoints points = directory.points();
-    Path journal = directory.path().resolve(JOURNAL_FOLDER);
+    Path journal = journalOf(directory);
     points.before(DurableStep.STORE_DELETE);
     deleteTree(store);
     deleteTree(journal);
@@ -121,15 +128,10 @@ final class Recovery {
         : error;
   }
 
-  /** Returns the journal to go on with. */
-  private static Journal replay(
-      DataDirectory directory,
-      RocksFiles files,
-      DiskSpaceManager room,
-      long markedRound,
-      long journalFileBytes)
+  private static Opened replay(
+      DataDirectory directory, RocksFiles files, SyncedMark mark, StoreOptions options)
       throws IOException, RocksDBException {
-    Path folder = directory.path().resolve(JOURNAL_FOLDER);
+    Path folder = journalOf(directory);
     if (!Files.isDirectory(folder)) {
       throw new StoreException(Reason.CORRUPT, folder + " is missing; " + DataDirectory.RESEED);
     }
@@ -142,15 +144,20 @@ final class Recovery {
           "the store in " + directory.path() + " was made for another directory");
     }
     long flushedRound = flushed == null ? 0 : flushed.round();
-    JournalScan scan = new JournalScan(folder, incarnation, flushedRound, markedRound);
-    Journal journal = scan.settle(journalFileBytes, directory.points());
+    JournalScan scan = new JournalScan(folder, incarnation, flushedRound, mark.round());
+    DiskSpaceManager room = new DiskSpaceManager(directory.path(), files, options);
+    PayloadPlacer placer = new PayloadPlacer(directory, files, options);
+    Journal journal = scan.settle(options.journalFileBytes(), directory.points());
+    if (files.writesDirectly()) {
+      journal.useDirectWrites();
+    }
     try {
       if (scan.lastRound() > flushedRound) {
-        scan.replay(files);
+        scan.replay(files, placer);
         // So that however often a broker starts, it has not more to replay each time.
         room.maybeFlush();
       }
-      return journal;
+      return new Opened(files, journal, mark, room, placer);
     } catch (IOException | RocksDBException | RuntimeException e) {
       journal.close();
       throw e;

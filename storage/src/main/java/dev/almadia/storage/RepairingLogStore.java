@@ -264,9 +264,14 @@ public final class RepairingLogStore implements LogStore {
 
   @Override
   public Map<Long, Integer> harmedReplicas() {
-    Map<Long, Integer> harmed = new TreeMap<>();
+    Map<Long, Integer> harmed = new TreeMap<>(store.harmedReplicas());
     damaged.forEach(table -> harmed.putAll(table.replicas()));
     return harmed;
+  }
+
+  @Override
+  public void allowNewestFormat() {
+    store.allowNewestFormat();
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,8 @@ import org.rocksdb.SstFileManager;
 /** The opened RocksDB with its families and everything that must be closed with it. */
 final class RocksFiles implements AutoCloseable {
   /** Families, by the numbers that the journal knows them by: their places in the list. */
+  static final int SHARES = 0;
+
   static final int META = 1;
 
   static final int HEADERS = 2;
@@ -46,21 +49,29 @@ final class RocksFiles implements AutoCloseable {
   private final List<ColumnFamilyHandle> families;
   private final SstFileManager manager;
   private final boolean holdsFlushes;
+  private final boolean writesDirectly;
+  private final Path journalFolder;
+  private final AtomicLong placedBytes = new AtomicLong();
 
   /** Numbers of families that are not compacted. */
   private final Set<Integer> resting;
+
+  /** How it was opened. */
+  private record Modes(boolean writesDirectly, boolean holdsFlushes, Set<Integer> resting) {}
 
   private RocksFiles(
       RocksDB db,
       List<ColumnFamilyHandle> handles,
       SstFileManager manager,
-      boolean holdsFlushes,
-      Set<Integer> resting) {
+      Path journalFolder,
+      Modes modes) {
+    this.writesDirectly = modes.writesDirectly();
+    this.journalFolder = journalFolder;
     this.db = db;
     this.families = List.copyOf(handles);
     this.manager = manager;
-    this.holdsFlushes = holdsFlushes;
-    this.resting = resting;
+    this.holdsFlushes = modes.holdsFlushes();
+    this.resting = modes.resting();
   }
 
   /**
@@ -99,7 +110,13 @@ final class RocksFiles implements AutoCloseable {
         families.set(number, withoutCompactions(families.get(number), resources));
       }
       RocksDB db = RocksDB.open(options, store.toString(), families, handles);
-      RocksFiles files = new RocksFiles(db, handles, manager, holdsFlushes, resting);
+      RocksFiles files =
+          new RocksFiles(
+              db,
+              handles,
+              manager,
+              Recovery.journalOf(directory),
+              new Modes(options.useDirectIoForFlushAndCompaction(), holdsFlushes, resting));
       files.resources.addAll(resources);
       handles.forEach(files.resources::push);
       return files;
@@ -258,9 +275,32 @@ final class RocksFiles implements AutoCloseable {
 
   /** Writes what is in memory to files, soon. */
   void flush() throws RocksDBException {
+    placedBytes.set(0);
     try (FlushOptions soon = new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
       db.flush(soon, families);
     }
+  }
+
+  /** Whether the file system takes direct writes. */
+  boolean writesDirectly() {
+    return writesDirectly;
+  }
+
+  /** The folder of the files that rows point into. */
+  Path journalFolder() {
+    return journalFolder;
+  }
+
+  void onPlaced(int payloadBytes) {
+    placedBytes.addAndGet(payloadBytes);
+  }
+
+  /**
+   * Payload bytes that got a place since the last {@link #flush}. They fill no memtable, but a
+   * recovery must read them.
+   */
+  long placedBytes() {
+    return placedBytes.get();
   }
 
   /** Bytes in memory that are still to be written to files. */

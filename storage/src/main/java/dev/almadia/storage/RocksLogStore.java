@@ -24,9 +24,9 @@ import org.rocksdb.RocksDBException;
  *
  * <p>A round is one record in the {@link Journal}. It is therefore atomic, and one sync makes it
  * durable for all its groups. RocksDB then gets the round as one write batch over these column
- * families: {@code log0} to {@code log63} hold whole entries, {@code headers} the same entries
- * without payload, {@code meta} each group's hard state and bounds, and {@code state} its
- * checkpoint.
+ * families: {@code log0} to {@code log63} hold entries with their payload or its place, {@code
+ * headers} the same entries without payload, {@code meta} each group's hard state and bounds, and
+ * {@code state} its checkpoint.
  *
  * <p>This class opens and closes the store. {@link Recovery} replays the journal at startup, {@link
  * RoundWriter} writes rounds, {@link Housekeeping} runs after each round, and {@link StoreReader}
@@ -58,7 +58,8 @@ public final class RocksLogStore implements LogStore {
       boolean ownsDirectory,
       StoreOptions options,
       StoreCounters counters,
-      Recovery.Opened opened) {
+      Recovery.Opened opened)
+      throws IOException {
     this.directory = directory;
     this.ownsDirectory = ownsDirectory;
     this.options = options;
@@ -134,12 +135,20 @@ public final class RocksLogStore implements LogStore {
       }
       return store;
     } catch (IOException e) {
-      opened.close();
+      abandon(store, opened);
       throw new StoreException(Reason.IO, "cannot write " + directory.path() + ": " + e, e);
     } catch (RuntimeException e) {
-      opened.close();
+      abandon(store, opened);
       throw e;
     }
+  }
+
+  /** Background tasks must end before RocksDB closes. */
+  private static void abandon(@Nullable RocksLogStore store, Recovery.Opened opened) {
+    if (store != null) {
+      store.writer.close();
+    }
+    opened.close();
   }
 
   private void loadGroups() {
@@ -184,7 +193,7 @@ public final class RocksLogStore implements LogStore {
 
   @Override
   public boolean wantsSync() {
-    return writer.wantsSync();
+    return whileOpen(writer::wantsSync);
   }
 
   @Override
@@ -271,7 +280,10 @@ public final class RocksLogStore implements LogStore {
     try {
       checkOpen();
       return new StoreSpace(
-          room.freeBytes(), room.deviceBytes(), LogSpace.ofAll(files), room.neededBytes());
+          room.freeBytes(),
+          room.deviceBytes(),
+          LogSpace.ofAll(files) + payloads().collector().neededBytes(),
+          room.neededBytes());
     } catch (RocksDBException e) {
       throw StoreErrors.of(e, "the store's files are not known");
     } finally {
@@ -281,7 +293,22 @@ public final class RocksLogStore implements LogStore {
 
   @Override
   public long logBytes(long groupId) {
-    return whileOpen(() -> LogSpace.ofGroup(files, groupId));
+    return whileOpen(() -> LogSpace.ofGroup(files, groupId))
+        + payloads().collector().neededBytes(groupId);
+  }
+
+  @Override
+  public void allowNewestFormat() {
+    writer.allowPayloadFiles();
+  }
+
+  @Override
+  public Map<Long, Integer> harmedReplicas() {
+    return payloads().collector().harmedReplicas();
+  }
+
+  PayloadFiles payloads() {
+    return writer.payloads();
   }
 
   /** The store's counters, for metrics. */

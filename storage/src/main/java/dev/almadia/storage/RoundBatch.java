@@ -54,9 +54,10 @@ final class RoundBatch {
   }
 
   /** Replaces the content by this round. */
-  void fill(WriteRound round, RoundStamp stamp) {
+  void fill(WriteRound round, RoundStamp stamp, PayloadFiles payloads) {
     clear();
     record.begin(stamp);
+    payloads.addSteps(record, round);
     for (GroupWrite write : round.groups()) {
       StoreErrors.check(
           write.reset() == null || round.sync(), write.groupId(), "is reset in an unsynced round");
@@ -304,11 +305,7 @@ final class RoundBatch {
       throw new IllegalStateException(
           "group " + groupId + ": entry " + entry + " does not follow " + state);
     }
-    int rowBytes = HeaderCodec.HEADER_BYTES + header.payloadBytes();
-    ByteBuffer log = record.put(files.logOf(groupId), Keys.ENTRY_KEY_BYTES, rowBytes);
-    Keys.putEntry(log, groupId, header.index());
-    HeaderCodec.put(log, header);
-    log.put(entry.payload());
+    record.append(files.logOf(groupId), groupId, entry);
     ByteBuffer headers =
         record.put(RocksFiles.HEADERS, Keys.ENTRY_KEY_BYTES, HeaderCodec.ROW_BYTES);
     Keys.putEntry(headers, groupId, header.index());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
+import dev.almadia.raft.core.Entry;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.rocksdb.RocksDBException;
@@ -15,6 +16,7 @@ import org.rocksdb.WriteBatch;
  * body       operations | zeros up to a multiple of 8, so that the next record is found quickly
  * operation  kind 1 | family 1 | key bytes 2 | value bytes 4 | key | value
  *            kinds 1 to 3: put, delete (no value), delete from key to before value
+ *            kind 4: put of an entry that moves from a payload file into RocksDB
  * </pre>
  *
  * The stamp is put into family meta too, so that an opened store knows how far it got.
@@ -34,6 +36,7 @@ final class RoundRecord {
   private static final byte PUT = 1;
   private static final byte DELETE = 2;
   private static final byte DELETE_RANGE = 3;
+  private static final byte MOVE = 4;
 
   /** Spare bytes after the last operation, for the padding and for {@link Journal#append}. */
   private static final int ROOM_BYTES = ALIGNMENT + Journal.PAGE_BYTES;
@@ -48,12 +51,19 @@ final class RoundRecord {
 
   private static final ByteBuffer ROUND_KEY = ByteBuffer.allocateDirect(1).put(Keys.round()).flip();
 
-  private ByteBuffer buffer = ByteBuffer.allocateDirect(FIRST_BYTES);
+  private ByteBuffer buffer = allocate(FIRST_BYTES);
+
+  /** Begins on a page, as direct writes need. */
+  private static ByteBuffer allocate(int bytes) {
+    return ByteBuffer.allocateDirect(Math.addExact(bytes, 2 * Journal.PAGE_BYTES))
+        .alignedSlice(Journal.PAGE_BYTES)
+        .slice(0, bytes);
+  }
 
   /** Forgets the round that was in it. */
   void begin(RoundStamp stamp) {
     if (buffer.capacity() > KEPT_BYTES_MAX) {
-      buffer = ByteBuffer.allocateDirect(FIRST_BYTES);
+      buffer = allocate(FIRST_BYTES);
     }
     buffer.clear();
     stamp.encode(buffer);
@@ -70,6 +80,25 @@ final class RoundRecord {
     operation(PUT, family, key.length, value.length).put(key).put(value);
   }
 
+  /** A new entry's row in a log family. */
+  void append(int family, long groupId, Entry entry) {
+    entry(PUT, family, groupId, entry);
+  }
+
+  /** The row of an entry whose payload must go into RocksDB, however large it is. */
+  void move(int family, long groupId, Entry entry) {
+    entry(MOVE, family, groupId, entry);
+  }
+
+  private void entry(byte kind, int family, long groupId, Entry entry) {
+    ByteBuffer row =
+        operation(
+            kind, family, Keys.ENTRY_KEY_BYTES, HeaderCodec.HEADER_BYTES + entry.payload().length);
+    Keys.putEntry(row, groupId, entry.index());
+    HeaderCodec.put(row, entry.header());
+    row.put(entry.payload());
+  }
+
   /** Deletes a row. */
   void delete(int family, byte[] key) {
     operation(DELETE, family, key.length, 0).put(key);
@@ -84,8 +113,8 @@ final class RoundRecord {
     int bytes = OPERATION_BYTES + keyBytes + valueBytes;
     if (buffer.remaining() < bytes + ROOM_BYTES) {
       int wanted = Math.addExact(buffer.position(), bytes + ROOM_BYTES);
-      int doubled = (int) Math.min(Integer.MAX_VALUE, 2L * buffer.capacity());
-      ByteBuffer larger = ByteBuffer.allocateDirect(Math.max(wanted, doubled));
+      int doubled = (int) Math.min(Integer.MAX_VALUE / 2, 2L * buffer.capacity());
+      ByteBuffer larger = allocate(Math.max(wanted, doubled));
       buffer = larger.put(buffer.flip());
     }
     return buffer.put(kind).put((byte) family).putShort((short) keyBytes).putInt(valueBytes);
@@ -129,7 +158,8 @@ final class RoundRecord {
   }
 
   /** Gives the operations of a whole record, from its position on, to a write batch. */
-  static void apply(ByteBuffer record, RocksFiles files, WriteBatch batch) throws RocksDBException {
+  static void apply(ByteBuffer record, RocksFiles files, PayloadPlacer placer, WriteBatch batch)
+      throws RocksDBException {
     int start = record.position();
     ByteBuffer key = record.duplicate();
     ByteBuffer value = record.duplicate();
@@ -148,9 +178,22 @@ final class RoundRecord {
       key.limit(valueAt).position(keyAt);
       value.limit(at).position(valueAt);
       switch (kind) {
-        case PUT -> batch.put(files.family(family), key, value);
+        case PUT, MOVE -> {
+          if (kind == PUT && RocksFiles.isLog(family)) {
+            placer.put(batch, family, key, value, valueAt - start);
+          } else {
+            batch.put(files.family(family), key, value);
+          }
+        }
         case DELETE -> batch.delete(files.family(family), key);
-        case DELETE_RANGE -> batch.deleteRange(files.family(family), bytes(key), bytes(value));
+        case DELETE_RANGE -> {
+          byte[] from = bytes(key);
+          batch.deleteRange(files.family(family), from, bytes(value));
+          // Trims delete no range of a log family, so one from index 0 discards a whole log.
+          if (RocksFiles.isLog(family) && Keys.indexOfEntry(from) == 0) {
+            placer.discard(batch, Keys.groupOfEntry(from), keyAt - start);
+          }
+        }
         default -> throw new IllegalArgumentException("operation " + kind);
       }
     }

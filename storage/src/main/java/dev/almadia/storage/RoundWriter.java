@@ -28,6 +28,8 @@ final class RoundWriter implements AutoCloseable {
   private final StoreCounters counters;
   private final Housekeeping housekeeping;
   private final RoundBatch batch;
+  private final PayloadPlacer placer;
+  private final PayloadFiles payloads;
   private final WriteOptions withoutLog = new WriteOptions().setDisableWAL(true);
   private final WriteBatch rows = new WriteBatch();
 
@@ -48,13 +50,16 @@ final class RoundWriter implements AutoCloseable {
       Recovery.Opened opened,
       StoreOptions options,
       GroupTable groups,
-      StoreCounters counters) {
+      StoreCounters counters)
+      throws IOException {
     this.directory = directory;
     this.files = opened.files();
     this.journal = opened.journal();
     this.groups = groups;
     this.counters = counters;
-    this.housekeeping = new Housekeeping(opened, options, groups.states(), counters);
+    this.placer = opened.placer();
+    this.payloads = new PayloadFiles(opened, options, groups, counters);
+    this.housekeeping = new Housekeeping(opened, options, groups.states(), counters, payloads);
     this.batch = new RoundBatch(files, groups.states(), groups.faults());
     this.lastRound = journal.lastRound();
     this.syncedRound = journal.syncedRound();
@@ -64,7 +69,7 @@ final class RoundWriter implements AutoCloseable {
     guarded(
         () -> {
           long startNanos = System.nanoTime();
-          batch.fill(round, nextStamp());
+          batch.fill(round, nextStamp(), payloads);
           if (batch.revives()) {
             housekeeping.awaitFileRemovals();
           }
@@ -118,8 +123,9 @@ final class RoundWriter implements AutoCloseable {
   private void writeBatch(boolean sync, long startNanos, Runnable onWritten)
       throws RocksDBException, IOException {
     ByteBuffer record = batch.seal();
-    long bytes = record.remaining();
+    int bytes = record.remaining();
     long syncNanos = appendToJournal(record, sync);
+    placer.begin(journal.lastPlace(), bytes, sync);
     publish(record);
     lastRound++;
     housekeeping.add(bytes, batch.freed());
@@ -154,7 +160,7 @@ final class RoundWriter implements AutoCloseable {
     CrashPoints points = directory.points();
     DurableStep step = batch.removesRows() ? DurableStep.ROUND_CUT : DurableStep.ROUND_WRITE;
     points.before(step);
-    journal.append(record.duplicate());
+    journal.append(record.duplicate(), sync);
     points.after(step);
     if (!sync) {
       return 0;
@@ -169,7 +175,7 @@ final class RoundWriter implements AutoCloseable {
   /** Gives a round to RocksDB and to readers. */
   private void publish(ByteBuffer record) throws RocksDBException {
     rows.clear();
-    RoundRecord.apply(record, files, rows);
+    RoundRecord.apply(record, files, placer, rows);
     if (batch.removesRows()) {
       groups.removalLock().writeLock().lock();
     }
@@ -190,6 +196,14 @@ final class RoundWriter implements AutoCloseable {
       isRefused = true;
       throw e;
     }
+  }
+
+  PayloadFiles payloads() {
+    return payloads;
+  }
+
+  void allowPayloadFiles() {
+    placer.allow();
   }
 
   boolean wantsSync() {

@@ -104,15 +104,15 @@ final class SafeFiles {
     }
   }
 
+  /** Writes must cover whole blocks, in the file and in memory. */
+  static FileChannel openForDirectWrites(Path file) throws IOException {
+    return FileChannel.open(file, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT);
+  }
+
   /** Whether this directory supports direct I/O for writes. */
   static boolean takesDirectWrites(Path directory) throws IOException {
     Path probe = directory.resolve("direct.tmp");
-    try (FileChannel channel =
-        FileChannel.open(
-            probe,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.WRITE,
-            ExtendedOpenOption.DIRECT)) {
+    try (FileChannel channel = openForDirectWrites(Files.write(probe, new byte[0]))) {
       ByteBuffer block = ByteBuffer.allocateDirect(2 * BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
       writeFully(channel, block.limit(BLOCK_BYTES), 0);
       return true;
@@ -123,7 +123,7 @@ final class SafeFiles {
           e.getMessage());
       return false;
     } finally {
-      // Some systems make the file before they refuse to open it.
+
       Files.deleteIfExists(probe);
     }
   }

@@ -13,6 +13,7 @@ public final class StoreCounters {
   private final LongAdder writeNanos = new LongAdder();
   private final LongAdder syncNanos = new LongAdder();
   private final LongAdder marks = new LongAdder();
+  private final LongAdder movedBytes = new LongAdder();
   private final LongAdder readEntries = new LongAdder();
   private final LongAdder readBytes = new LongAdder();
   private final LongAdder corruptReads = new LongAdder();
@@ -40,6 +41,10 @@ public final class StoreCounters {
     syncedRounds.increment();
     syncNanos.add(nanos);
     syncListener.accept(nanos);
+  }
+
+  void onMoved(int bytes) {
+    movedBytes.add(bytes);
   }
 
   void onMark() {
@@ -88,6 +93,11 @@ public final class StoreCounters {
   /** Synced marks written, each one sync more. */
   public long marks() {
     return marks.sum();
+  }
+
+  /** Payload bytes moved into RocksDB to free payload files. */
+  public long movedBytes() {
+    return movedBytes.sum();
   }
 
   /** Entries read. */

@@ -75,6 +75,14 @@ public record StoreOptions(
         4, 2 * MIB, 4 * MIB, 4 * MIB, MIB / 2, 4 << 10, 4, 16 * MIB, 4 * MIB, 64, 16);
   }
 
+  /**
+   * Payloads of this size or more stay in the journal's files. Smaller ones would be slow to read
+   * from there, because they lie scattered.
+   */
+  int largePayloadBytes() {
+    return 2 * blockBytes;
+  }
+
   /** Size of the file that each log family gets with a flush, if all were written alike. */
   long logFileBytes() {
     // Memtables are written from half of their limit on.

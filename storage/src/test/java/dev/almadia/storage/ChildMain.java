@@ -42,6 +42,7 @@ final class ChildMain {
   private static void write(Path directory) {
     RocksLogStore store =
         RocksLogStore.open(directory, StoreOptions.small().withMemtableBytes(1 << 20));
+    store.allowNewestFormat();
     long[] last = new long[GROUPS];
     boolean[] exists = new boolean[GROUPS];
     for (RestoredGroup group : store.restore()) {

@@ -77,6 +77,7 @@ final class CrashScript {
       write(store);
       directory.setClusterId(CLUSTER_ID);
       told.accept("cluster " + CLUSTER_ID);
+      store.allowNewestFormat();
       write(store);
     }
     // As after a crash: nobody says that the last round was synced.

@@ -22,9 +22,12 @@ public final class FullDiskCycle {
    *
    * @param fill takes all the room there is
    */
-  public static void run(Path directory, Runnable fill) {
+  public static void run(Path directory, boolean hasPayloadFiles, Runnable fill) {
     StoreOptions options = StoreOptions.defaults().withMemtableBytes(32 << 20);
     try (RocksLogStore store = RocksLogStore.open(directory, options)) {
+      if (hasPayloadFiles) {
+        store.allowNewestFormat();
+      }
       store.write(TestLog.synced(TestLog.create(LARGE_GROUP), TestLog.create(SMALL_GROUP)));
       for (int index = 1; index <= ENTRIES; index++) {
         store.write(append(LARGE_GROUP, index, ENTRY_BYTES));

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The real store. A kill is a copy of its files as they are; after a power loss the newest file of
@@ -28,6 +29,9 @@ public final class RocksUnderTest implements StoreUnderTest {
   private boolean syncFails;
   private Path live;
   private int images;
+  private int opens;
+  private int formatOpen = Integer.MAX_VALUE;
+  private long movedBytes;
   private Path syncedFile;
   private long syncedEnd;
   private byte[] syncedContent;
@@ -39,8 +43,19 @@ public final class RocksUnderTest implements StoreUnderTest {
     this.live = temp.resolve("live");
   }
 
+  /** Allows payload files from the second start on, so that logs have rows of both formats. */
+  RocksUnderTest upgraded() {
+    formatOpen = 2;
+    return this;
+  }
+
+  long movedBytes() {
+    return movedBytes;
+  }
+
   @Override
   public LogStore open() {
+    movedBytes += opened == null ? 0 : opened.counters().movedBytes();
     if (syncFails) {
       syncFails = false;
       Path failed = opened.journal().path();
@@ -48,6 +63,9 @@ public final class RocksUnderTest implements StoreUnderTest {
       forgotten.put(failed.getFileName().toString(), onDisk);
     }
     opened = RocksLogStore.open(live, options, disk);
+    if (++opens >= formatOpen) {
+      opened.allowNewestFormat();
+    }
     onSynced(opened);
     return opened;
   }
@@ -58,6 +76,7 @@ public final class RocksUnderTest implements StoreUnderTest {
     syncedFile = journal.path();
     syncedEnd = journal.position();
     syncedContent = Image.contentOf(syncedFile);
+    opened.payloads().collect();
   }
 
   @Override
@@ -95,10 +114,10 @@ public final class RocksUnderTest implements StoreUnderTest {
     }
     forgotten.forEach(
         (name, onDisk) -> {
-          Path file = torn.resolveSibling(name);
-          if (Files.exists(file)) {
-            Image.forget(file, onDisk);
-          }
+          Stream.of(name, name.replace(".journal", ".payloads"))
+              .map(torn::resolveSibling)
+              .filter(Files::exists)
+              .forEach(file -> Image.forget(file, onDisk));
         });
     forgotten.clear();
   }

@@ -196,6 +196,11 @@ public enum Metric {
 
   STORE_WRITTEN_BYTES(
       Kind.COUNTER, "almadia.store.written.bytes", "bytes", "Bytes written to the journal"),
+  STORE_MOVED_BYTES(
+      Kind.COUNTER,
+      "almadia.store.moved.bytes",
+      "bytes",
+      "Bytes copied from payload files into RocksDB to free disk space"),
   STORE_SYNC_TIME(
       Kind.COUNTER, "almadia.store.sync.seconds", "seconds", "Time in fsync of the journal"),
   STORE_READ_ENTRIES(

@@ -88,6 +88,7 @@ final class BrokerMeters {
   /** Registers the store's counters. */
   static void register(MeterRegistry meters, StoreCounters counters) {
     Metric.STORE_WRITTEN_BYTES.read(meters, counters, StoreCounters::writtenBytes);
+    Metric.STORE_MOVED_BYTES.read(meters, counters, StoreCounters::movedBytes);
     Metric.STORE_SYNC_TIME.read(meters, counters, c -> c.syncNanos() / NANOS_PER_SECOND);
     Metric.STORE_READ_ENTRIES.read(meters, counters, StoreCounters::readEntries);
     Metric.STORE_READ_BYTES.read(meters, counters, StoreCounters::readBytes);

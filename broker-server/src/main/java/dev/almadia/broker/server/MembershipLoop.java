@@ -15,6 +15,8 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.shard.GroupSpec;
@@ -154,6 +156,9 @@ final class MembershipLoop implements AutoCloseable {
     everyMillis(
         DISK_TURN_MS,
         () -> {
+          if (Features.isUsed(Feature.PAYLOAD_FILES, broker.image())) {
+            broker.store().allowNewestFormat();
+          }
           disk.measure();
           peers.exchangeStatus();
           handleRollback(joining);

@@ -8,20 +8,23 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The store of a broker on a disk without a free byte. */
 class FullStoreTest {
   @TempDir private Path temp;
 
-  @Test
-  void aFullStoreOpensSoThatLogsCanBeDeletedAndThenGoesOnWriting() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFullStoreOpensSoThatLogsCanBeDeletedAndThenGoesOnWriting(boolean hasPayloadFiles)
+      throws Exception {
     assumeTrue(Volume.missing().isEmpty(), () -> "a disk of its own " + Volume.missing().get());
     Path mounted = Files.createDirectory(temp.resolve("mounted"));
     try (CleanupLog cleanupLog = CleanupLog.open(temp.resolve("ledger"))) {
       Volume volume = Volume.create(cleanupLog, temp.resolve("image"), mounted);
-      FullDiskCycle.run(mounted.resolve("data"), () -> fill(volume));
+      FullDiskCycle.run(mounted.resolve("data"), hasPayloadFiles, () -> fill(volume));
     }
   }
 

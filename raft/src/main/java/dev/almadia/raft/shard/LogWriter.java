@@ -119,7 +119,8 @@ public final class LogWriter implements RaftAgent {
       fail(e);
       return 0;
     }
-    return writes.size();
+    // The store may need many rounds to free space, and should not wait a second for each.
+    return writes.isEmpty() && store.wantsSync() ? 1 : writes.size();
   }
 
   private void report(WriteRound written, List<ShardRound> rounds, long startNanos) {

@@ -115,6 +115,12 @@ public interface LogStore extends AutoCloseable {
     return Map.of();
   }
 
+  /**
+   * Lets the store write what earlier versions cannot read, because the cluster will not return to
+   * them. Any thread, repeatedly.
+   */
+  default void allowNewestFormat() {}
+
   /** Bytes that the device has free for this store. */
   long freeBytes();
 

@@ -21,7 +21,10 @@ public enum Feature {
   /** Partitions can be added to a topic. */
   TOPIC_GROWTH("topic-growth", 1),
   /** The Kafka port, its batches and groups, and replica assignments in CreateTopic. */
-  KAFKA("kafka", 1);
+  KAFKA("kafka", 1),
+
+  /** Large batches are written to disk once. Earlier versions cannot open such a data directory. */
+  PAYLOAD_FILES("payload-files", 1);
 
   private final String apiName;
   private final int level;

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.store.StoreException.Reason;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+
+/**
+ * Counts the bytes that logs still need in each payload file. It is taken anew each time from the
+ * {@link PayloadShare}s and the groups' bounds, so no counter can drift. One thread only.
+ */
+final class PayloadCensus {
+  /** A file with less waste than one byte in this many is never worth emptying. */
+  private static final int WASTE_PART_MIN = 16;
+
+  private final Path folder;
+  private final Map<Long, Long> fileSizes;
+  private final Map<Long, GroupState> states;
+  private final Set<Long> faulty;
+  private final Map<JournalPlace, Reason> unreadable;
+  private final Map<Long, JournalPlace> discards = new HashMap<>();
+  private final Map<Long, Long> neededByFile = new HashMap<>();
+  private final Map<Long, Long> neededByGroup = new HashMap<>();
+  private final Map<Long, Boolean> missing = new HashMap<>();
+  private final Map<Long, Integer> harmed = new HashMap<>();
+
+  /** Files with needed payloads that cannot be moved. */
+  private final Set<Long> pinned = new HashSet<>();
+
+  /**
+   * Takes the census. Files, groups and shares are read in this order, so each is at least as new
+   * as the one before.
+   *
+   * @param fileSizes the payload files, by number
+   * @param unreadable shares that could not be moved, by their start
+   */
+  PayloadCensus(
+      RocksFiles files,
+      Map<Long, Long> fileSizes,
+      GroupTable groups,
+      Map<JournalPlace, Reason> unreadable)
+      throws RocksDBException {
+    this.folder = files.journalFolder();
+    this.fileSizes = new HashMap<>(fileSizes);
+    this.states = new HashMap<>(groups.states());
+    this.faulty = Set.copyOf(groups.faults().keySet());
+    this.unreadable = unreadable;
+    try (ReadOptions options = new ReadOptions().setVerifyChecksums(true).setFillCache(false);
+        RocksIterator rows = files.db().newIterator(files.family(RocksFiles.SHARES), options)) {
+      for (rows.seekToFirst(); rows.isValid(); rows.next()) {
+        byte[] key = rows.key();
+        if (PayloadShare.isDiscardKey(key)) {
+          discards.put(
+              PayloadShare.groupOfDiscardKey(key),
+              JournalPlace.decode(ByteBuffer.wrap(rows.value())));
+        } else {
+          count(PayloadShare.decode(key, rows.value()));
+        }
+      }
+      rows.status();
+    }
+  }
+
+  private void count(PayloadShare share) {
+    long file = share.start().file();
+    boolean isMissing =
+        !fileSizes.containsKey(file)
+            && missing.computeIfAbsent(file, number -> new JournalFile(folder, number).isMissing());
+    long bytes = share.bytesFrom(firstNeededIndex(share));
+    if (bytes == 0) {
+      return;
+    }
+    neededByFile.merge(file, bytes, Long::sum);
+    neededByGroup.merge(share.groupId(), bytes, Long::sum);
+    Reason failure = isMissing ? Reason.CORRUPT : unreadable.get(share.start());
+    GroupState state = states.get(share.groupId());
+    if (failure != null || state == null || faulty.contains(share.groupId())) {
+      pinned.add(file);
+    }
+    if (failure == Reason.CORRUPT && state != null) {
+      harmed.put(share.groupId(), state.meta().selfId());
+    }
+  }
+
+  /**
+   * The index from which a share's entries are needed. All are needed if the group's bounds are
+   * unreadable.
+   */
+  long firstNeededIndex(PayloadShare share) {
+    JournalPlace discard = discards.get(share.groupId());
+    if (discard != null && share.start().isBefore(discard)) {
+      return share.lastIndex() + 1;
+    }
+    GroupState state = states.get(share.groupId());
+    return Math.max(share.firstIndex(), state == null ? 0 : state.firstIndex());
+  }
+
+  /** Files without a needed payload, including missing ones that still have shares. */
+  List<Long> unneededFiles() {
+    Stream<Long> lost =
+        missing.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey);
+    return Stream.concat(fileSizes.keySet().stream(), lost)
+        .filter(file -> !neededByFile.containsKey(file))
+        .toList();
+  }
+
+  /**
+   * The most wasteful files, as many as must be emptied to meet this limit. They come in the order
+   * of the logs, which RocksDB compacts cheaply.
+   */
+  List<Long> filesToEmpty(long wasteBytesMax) {
+    List<Long> wasteful =
+        fileSizes.keySet().stream()
+            .filter(
+                file ->
+                    neededByFile.containsKey(file)
+                        && !pinned.contains(file)
+                        && waste(file) * WASTE_PART_MIN >= size(file))
+            .sorted(Comparator.comparingDouble(file -> -(double) waste(file) / size(file)))
+            .toList();
+    long waste = wasteful.stream().mapToLong(this::waste).sum();
+    int count = 0;
+    while (waste > wasteBytesMax) {
+      waste -= waste(wasteful.get(count++));
+    }
+    return wasteful.subList(0, count).stream().sorted().toList();
+  }
+
+  private long size(long file) {
+    return fileSizes.getOrDefault(file, 0L);
+  }
+
+  private long waste(long file) {
+    return size(file) - neededBytes(file);
+  }
+
+  long neededBytes(long file) {
+    return neededByFile.getOrDefault(file, 0L);
+  }
+
+  Map<Long, Long> neededByGroup() {
+    return neededByGroup;
+  }
+
+  /** Replicas with payloads that are missing or damaged, by group. */
+  Map<Long, Integer> harmedReplicas() {
+    return harmed;
+  }
+}

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.raft.store.StoreException.Reason;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds payload files to free, in a background thread. A file is freed when no log needs it. If
+ * partly needed files waste too much, their payloads move into RocksDB, so a payload moves at most
+ * once. The collector only reads; the log writer carries out its {@link Step}s.
+ */
+final class PayloadCollector implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PayloadCollector.class);
+
+  static final int STEP_BYTES = 1 << 20;
+  private static final int STEPS_MAX = 4;
+
+  /** Waste may reach this part of the needed bytes, and of the free disk space. */
+  private static final int WASTE_PART = 4;
+
+  /**
+   * So many files of waste are normal, because a topic's partitions are not trimmed at the same
+   * moment.
+   */
+  private static final int WASTE_FILES = 8;
+
+  /** The pause after a census, as a multiple of its duration. */
+  private static final int PAUSE_FACTOR = 20;
+
+  private static final long PAUSE_NANOS_MIN = 500_000_000;
+
+  /** An entry to store in RocksDB, if its row still points to this place. */
+  record Move(long groupId, Entry entry, JournalPlace from) {}
+
+  /** Moves, and the files that no log needs after them. */
+  record Step(List<Move> moves, List<Long> emptiedFiles) {}
+
+  private final RocksFiles files;
+  private final GroupTable groups;
+  private final DiskSpaceManager room;
+  private final long fileBytes;
+  private final EntryReader reader;
+  private final BlockingQueue<Step> steps = new ArrayBlockingQueue<>(STEPS_MAX);
+  private final Map<JournalPlace, Reason> unreadable = new ConcurrentHashMap<>();
+  private final TableFileTasks work = new TableFileTasks();
+
+  private volatile Map<Long, Long> neededByGroup = Map.of();
+  private volatile Map<Long, Integer> harmed = Map.of();
+  private volatile long dueNanos = System.nanoTime();
+  private volatile boolean isMoving;
+  private volatile boolean isClosed;
+  private boolean hasFailed;
+
+  PayloadCollector(RocksFiles files, GroupTable groups, DiskSpaceManager room, long fileBytes) {
+    this.files = files;
+    this.groups = groups;
+    this.room = room;
+    this.fileBytes = fileBytes;
+    this.reader = new EntryReader(files);
+  }
+
+  /** Whether the last run has ended, and all its steps are taken. */
+  boolean isIdle() {
+    return work.isDone() && steps.isEmpty();
+  }
+
+  boolean isDue() {
+    return System.nanoTime() - dueNanos >= 0;
+  }
+
+  /** Whether a step is ready or being read. */
+  boolean hasSteps() {
+    return isMoving || !steps.isEmpty();
+  }
+
+  /** Starts a run over these payload files. The files of earlier steps must be freed by now. */
+  void start(Map<Long, Long> fileSizes) {
+    work.add(() -> run(fileSizes));
+  }
+
+  /** The next step; null if none is ready within this time. */
+  @Nullable Step poll(long waitMs) {
+    try {
+      return steps.poll(isMoving ? waitMs : 0, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return null;
+    }
+  }
+
+  private void run(Map<Long, Long> fileSizes) {
+    long startNanos = System.nanoTime();
+    try {
+      PayloadCensus census;
+      try {
+        census = new PayloadCensus(files, fileSizes, groups, unreadable);
+      } finally {
+        dueNanos =
+            startNanos + Math.max(PAUSE_NANOS_MIN, PAUSE_FACTOR * (System.nanoTime() - startNanos));
+      }
+      neededByGroup = census.neededByGroup();
+      harmed = census.harmedReplicas();
+      collect(census);
+      hasFailed = false;
+    } catch (RocksDBException | RuntimeException e) {
+      if (!hasFailed) {
+        LOG.error(
+            "payload files cannot be freed, so the disk will fill up: {}; {}",
+            e.toString(),
+            DataDirectory.RESEED);
+      }
+      hasFailed = true;
+    } finally {
+      isMoving = false;
+    }
+  }
+
+  private void collect(PayloadCensus census) throws RocksDBException {
+    List<Long> unneeded = census.unneededFiles();
+    if (!unneeded.isEmpty()) {
+      submit(new Step(List.of(), unneeded));
+    }
+    long usualWaste = Math.max(WASTE_FILES * fileBytes, neededBytes() / WASTE_PART);
+    // Long enough to get on, short enough that files which are trimmed meanwhile are freed soon.
+    long endNanos = dueNanos + 8 * PAUSE_NANOS_MIN;
+    for (long file : census.filesToEmpty(Math.min(usualWaste, room.freeBytes() / WASTE_PART))) {
+      if (isClosed || System.nanoTime() - endNanos > 0) {
+        return;
+      }
+      if (room.canTake(census.neededBytes(file))) {
+        isMoving = true;
+        empty(file, census);
+      }
+    }
+  }
+
+  private void empty(long file, PayloadCensus census) throws RocksDBException {
+    List<Move> moves = new ArrayList<>();
+    long bytes = 0;
+    for (PayloadShare share : PayloadShare.inFile(files, file)) {
+      long groupId = share.groupId();
+      try (PayloadReader payloads = new PayloadReader(files.journalFolder())) {
+        for (long index = census.firstNeededIndex(share);
+            index <= share.lastIndex() && !isClosed;
+            index++) {
+          ByteBuffer row = reader.row(groupId, index);
+          JournalPlace place = HeaderCodec.placeOf(row);
+          if (place != null && place.file() == file) {
+            Entry entry = EntryReader.decode(row, groupId, index, payloads);
+            moves.add(new Move(groupId, entry, place));
+            bytes += entry.costBytes();
+          }
+          if (bytes >= STEP_BYTES) {
+            submit(new Step(List.copyOf(moves), List.of()));
+            moves.clear();
+            bytes = 0;
+          }
+        }
+      } catch (StoreException e) {
+        LOG.error("payload file {} is kept, because it cannot be read: {}", file, e.getMessage());
+        unreadable.put(share.start(), e.reason());
+        return;
+      }
+    }
+    submit(new Step(moves, List.of(file)));
+  }
+
+  private void submit(Step step) {
+    try {
+      if (!isClosed) {
+        steps.put(step);
+      }
+    } catch (InterruptedException e) {
+      throw new IllegalStateException("nothing interrupts this thread", e);
+    }
+  }
+
+  /** A group's bytes in the journal's files, as of the last census. Any thread. */
+  long neededBytes(long groupId) {
+    return neededByGroup.getOrDefault(groupId, 0L);
+  }
+
+  long neededBytes() {
+    return neededByGroup.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  Map<Long, Integer> harmedReplicas() {
+    return harmed;
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    steps.clear();
+    work.close();
+  }
+}

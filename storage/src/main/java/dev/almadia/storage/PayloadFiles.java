@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.raft.store.WriteRound;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the journal files that hold large payloads once recovery no longer needs them, and frees
+ * them as the {@link PayloadCollector} says. Log writer thread only.
+ */
+final class PayloadFiles implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PayloadFiles.class);
+
+  /** A round that no group waits for may wait this long for payloads to move. */
+  private static final long STEP_WAIT_MS = 5;
+
+  /** Free disk space changes without a write, so an idle store also takes a census. */
+  private static final long IDLE_NANOS = 60_000_000_000L;
+
+  private final RocksFiles files;
+  private final Journal journal;
+  private final GroupTable groups;
+  private final DiskSpaceManager room;
+  private final PayloadPlacer placer;
+  private final EntryReader reader;
+  private final StoreCounters counters;
+  private final PayloadCollector collector;
+  private final TableFileTasks deletions = new TableFileTasks();
+
+  /** By file number. The collector reads it. */
+  private final Map<Long, Long> sizes = new ConcurrentHashMap<>();
+
+  /** Files to free after the next sync. */
+  private final List<Long> emptied = new ArrayList<>();
+
+  /** Files with a failed move in the collector's current run. */
+  private final Set<Long> failed = new HashSet<>();
+
+  private long censusRound = -1;
+  private long censusNanos;
+
+  PayloadFiles(
+      Recovery.Opened opened, StoreOptions options, GroupTable groups, StoreCounters counters)
+      throws IOException {
+    this.counters = counters;
+    this.files = opened.files();
+    this.journal = opened.journal();
+    this.room = opened.room();
+    this.placer = opened.placer();
+    this.groups = groups;
+    reader = new EntryReader(files);
+    collector = new PayloadCollector(files, groups, room, options.journalFileBytes());
+    for (JournalFile file : JournalFile.payloadFiles(files.journalFolder())) {
+      sizes.put(file.number(), Files.size(file.payloadPath()));
+    }
+  }
+
+  /**
+   * Takes over a flushed journal file if rows point into it. Both names are valid after a crash, so
+   * nothing is synced.
+   */
+  boolean keep(JournalFile file, long usedBytes) throws IOException {
+    if (!placer.hasFormat() || !mayHaveShares(file)) {
+      return false;
+    }
+    Files.move(file.path(), file.payloadPath(), StandardCopyOption.ATOMIC_MOVE);
+    try (FileChannel channel = FileChannel.open(file.payloadPath(), StandardOpenOption.WRITE)) {
+      // A recycled file has a stale end. A short one stays, so that the next use need not grow the
+      // file.
+      if (usedBytes < channel.size() - channel.size() / 8) {
+        var unused = channel.truncate(usedBytes);
+      }
+      sizes.put(file.number(), channel.size());
+    }
+    return true;
+  }
+
+  private boolean mayHaveShares(JournalFile file) {
+    try {
+      return !PayloadShare.inFile(files, file.number()).isEmpty();
+    } catch (RocksDBException e) {
+      return true; // The census reports it.
+    }
+  }
+
+  /**
+   * Adds the collector's steps to the start of a round, where the round's own changes override
+   * them. It adds about as much as the round brings.
+   */
+  void addSteps(RoundRecord record, WriteRound round) {
+    if (!collector.hasSteps()) {
+      return;
+    }
+    long leftBytes =
+        round.groups().stream()
+            .flatMap(write -> write.entries().stream())
+            .mapToLong(Entry::costBytes)
+            .sum();
+    do {
+      PayloadCollector.Step step = collector.poll(round.groups().isEmpty() ? STEP_WAIT_MS : 0);
+      if (step == null) {
+        return;
+      }
+      for (PayloadCollector.Move move : step.moves()) {
+        if (isCurrent(move)) {
+          record.move(files.logOf(move.groupId()), move.groupId(), move.entry());
+          counters.onMoved(move.entry().payload().length);
+        }
+        leftBytes -= move.entry().costBytes();
+      }
+      for (long file : step.emptiedFiles()) {
+        if (!failed.contains(file)) {
+          record.deleteRange(
+              RocksFiles.SHARES, PayloadShare.fileKey(file), PayloadShare.fileKey(file + 1));
+          emptied.add(file);
+        }
+      }
+    } while (leftBytes > 0);
+  }
+
+  /** The entry may have been trimmed, truncated or replaced since it was read. */
+  private boolean isCurrent(PayloadCollector.Move move) {
+    GroupState state = groups.states().get(move.groupId());
+    long index = move.entry().index();
+    try {
+      return state != null
+          && state.holds(index)
+          && move.from().equals(HeaderCodec.placeOf(reader.row(move.groupId(), index)));
+    } catch (StoreException e) {
+      failed.add(move.from().file());
+      return false;
+    }
+  }
+
+  /** Recycles or deletes the emptied files. All rounds so far must be on stable storage. */
+  void freeEmptied() {
+    if (emptied.isEmpty()) {
+      return;
+    }
+    groups.awaitRepeatedReads();
+    List<Path> surplus = new ArrayList<>();
+    for (long file : emptied) {
+      Path path = new JournalFile(files.journalFolder(), file).payloadPath();
+      Long bytes = sizes.remove(file);
+      if (bytes != null
+          && (room.isScarce() || !Files.exists(path) || !journal.recycle(path, bytes))) {
+        surplus.add(path);
+      }
+    }
+    emptied.clear();
+    if (!surplus.isEmpty()) {
+      deletions.add(() -> surplus.forEach(PayloadFiles::delete));
+    }
+  }
+
+  private static void delete(Path file) {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      LOG.warn("{} is not needed, but stays until the next start: {}", file, e.toString());
+    }
+  }
+
+  /** Starts the collector if its pause is over and something may have changed. */
+  void maybeCollect() {
+    if (placer.hasFormat()
+        && collector.isDue()
+        && (censusRound != journal.lastRound() || System.nanoTime() - censusNanos > IDLE_NANOS)) {
+      collect();
+    }
+  }
+
+  /** Starts the collector, unless its last run is unfinished. */
+  void collect() {
+    if (isIdle()) {
+      failed.clear();
+      censusRound = journal.lastRound();
+      censusNanos = System.nanoTime();
+      collector.start(sizes);
+    }
+  }
+
+  boolean isIdle() {
+    return emptied.isEmpty() && collector.isIdle();
+  }
+
+  /** Whether a synced round would help to free files. */
+  boolean wantsSync() {
+    return !emptied.isEmpty() || collector.hasSteps();
+  }
+
+  PayloadCollector collector() {
+    return collector;
+  }
+
+  @Override
+  public void close() {
+    collector.close();
+    deletions.close();
+  }
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+
+/**
+ * Gives RocksDB the place of a large payload in the journal, instead of the payload. It works on
+ * the bytes of a round, so a replay points to wherever it finds the round. Log writer thread only,
+ * except {@link #allow}.
+ */
+final class PayloadPlacer {
+  /**
+   * Below this share of large payloads a kept file would be mostly waste, and would be emptied at
+   * once.
+   */
+  private static final double LARGE_SHARE_MIN = 0.8;
+
+  private final DataDirectory directory;
+  private final RocksFiles files;
+  private final StoreOptions options;
+
+  /** Each group's newest share of the current file. */
+  private final Map<Long, PayloadShare> shares = new HashMap<>();
+
+  private volatile boolean isAllowed;
+  private boolean hasFormat;
+  private JournalPlace round = new JournalPlace(0, 0);
+  private boolean isSynced;
+  private boolean wasMostlyLarge = true;
+
+  // Of the current file.
+  private long allBytes;
+  private long largeBytes;
+
+  PayloadPlacer(DataDirectory directory, RocksFiles files, StoreOptions options) {
+    this.directory = directory;
+    this.files = files;
+    this.options = options;
+    hasFormat = directory.hasPayloadFiles();
+    isAllowed = hasFormat;
+  }
+
+  /** Whether the directory can have places. */
+  boolean hasFormat() {
+    return hasFormat;
+  }
+
+  /** Lets the first large payload raise the directory's format. */
+  void allow() {
+    isAllowed = true;
+  }
+
+  /**
+   * Begins the round at this place.
+   *
+   * @param synced whether it is on stable storage. Otherwise it gets no places, because RocksDB
+   *     could flush them before the payloads are durable
+   */
+  void begin(JournalPlace place, int bytes, boolean synced) {
+    if (place.file() != round.file()) {
+      if (allBytes >= options.journalFileBytes() / 2) {
+        wasMostlyLarge = largeBytes >= LARGE_SHARE_MIN * allBytes;
+      }
+      allBytes = 0;
+      largeBytes = 0;
+      shares.clear();
+    }
+    round = place;
+    isSynced = synced;
+    allBytes += bytes;
+  }
+
+  /** Adds a row of a log family, whose value begins at this byte of the round. */
+  void put(WriteBatch batch, int family, ByteBuffer key, ByteBuffer value, int valueAt)
+      throws RocksDBException {
+    int payloadBytes = value.remaining() - HeaderCodec.HEADER_BYTES;
+    boolean isLarge = payloadBytes >= options.largePayloadBytes();
+    largeBytes += isLarge ? payloadBytes : 0;
+    if (!(isLarge && isSynced && wasMostlyLarge && isAllowed)) {
+      batch.put(files.family(family), key, value);
+      return;
+    }
+    if (!hasFormat) {
+      directory.setPayloadFiles();
+      hasFormat = true;
+    }
+    long groupId = key.getLong();
+    long index = key.getLong();
+    JournalPlace place = round.plus(valueAt + HeaderCodec.HEADER_BYTES);
+    batch.put(
+        files.family(family), Keys.entry(groupId, index), HeaderCodec.withPlace(value, place));
+
+    PayloadShare share = shares.get(groupId);
+    share =
+        share == null || index <= share.lastIndex()
+            ? new PayloadShare(place, groupId, index, index, payloadBytes)
+            : share.with(index, payloadBytes);
+    shares.put(groupId, share);
+    batch.put(files.family(RocksFiles.SHARES), share.start().encode(), share.value());
+    files.onPlaced(payloadBytes);
+  }
+
+  /**
+   * Ends a group's earlier shares. Indexes cannot tell that, because a rebuilt replica uses them
+   * again.
+   */
+  void discard(WriteBatch batch, long groupId, int operationAt) throws RocksDBException {
+    if (hasFormat) {
+      shares.remove(groupId);
+      batch.put(
+          files.family(RocksFiles.SHARES),
+          PayloadShare.discardKey(groupId),
+          round.plus(operationAt).encode());
+    }
+  }
+}

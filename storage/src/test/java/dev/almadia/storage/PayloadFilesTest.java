@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import static dev.almadia.storage.TestLog.CONFIG;
+import static dev.almadia.storage.TestLog.append;
+import static dev.almadia.storage.TestLog.create;
+import static dev.almadia.storage.TestLog.destroy;
+import static dev.almadia.storage.TestLog.entries;
+import static dev.almadia.storage.TestLog.synced;
+import static dev.almadia.storage.TestLog.unsynced;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryId;
+import dev.almadia.raft.core.config.ReplicaId;
+import dev.almadia.raft.core.log.Checkpoint;
+import dev.almadia.raft.core.log.LogStart;
+import dev.almadia.raft.store.GroupWrite;
+import dev.almadia.raft.store.NewReplica;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.FlushOptions;
+
+/**
+ * Large payloads stay in the journal's files, which are freed when the logs no longer need them.
+ */
+class PayloadFilesTest {
+  private static final StoreOptions OPTIONS = StoreOptions.small().withMemtableBytes(256 << 10);
+  private static final int BYTES = 15_000;
+  private static final int ENTRIES = 160;
+
+  @TempDir Path temp;
+  private RocksLogStore store;
+
+  @BeforeEach
+  void open() {
+    store = RocksLogStore.open(temp, OPTIONS);
+    store.write(synced(create(1), create(2)));
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  private void restart() {
+    store.close();
+    store = RocksLogStore.open(temp, OPTIONS);
+  }
+
+  /** Interleaves two groups, and hands their files over from the journal. */
+  private void fill() throws Exception {
+    store.allowNewestFormat();
+    for (int index = 1; index <= ENTRIES; index += 4) {
+      store.write(
+          synced(
+              append(1, entries(1, 1, index, index + 3, BYTES), index),
+              append(2, entries(2, 1, index, index + 3, BYTES))));
+    }
+    flush();
+    restart();
+    collect();
+  }
+
+  private void flush() throws Exception {
+    try (FlushOptions wait = new FlushOptions().setWaitForFlush(true)) {
+      store.files().db().flush(wait, store.files().all());
+    }
+  }
+
+  /** Ends the collector's current run, and one that sees all writes so far. */
+  private void collect() {
+    finishRun();
+    store.payloads().collect();
+    finishRun();
+  }
+
+  private void finishRun() {
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(1))
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> {
+              if (store.payloads().wantsSync()) {
+                store.write(synced());
+              }
+              return store.payloads().isIdle();
+            });
+  }
+
+  private List<Path> payloadFiles() throws IOException {
+    return JournalFile.payloadFiles(temp.resolve("journal")).stream()
+        .map(JournalFile::payloadPath)
+        .toList();
+  }
+
+  private long tableBytes() {
+    return new Image(temp).files("sst").stream().mapToLong(file -> file.toFile().length()).sum();
+  }
+
+  private void assertHolds(long groupId, long term, int from, int to) {
+    assertThat(store.read(groupId, from, to, Long.MAX_VALUE))
+        .extracting(Entry::header)
+        .isEqualTo(entries(groupId, term, from, to, BYTES).stream().map(Entry::header).toList());
+  }
+
+  private void trim(long groupId, long index) {
+    EntryId id = new EntryId(1, index);
+    store.write(
+        synced(
+            new GroupWrite(
+                groupId,
+                null,
+                false,
+                null,
+                null,
+                0,
+                List.of(),
+                index,
+                new LogStart(id, index, 1000 * index),
+                new Checkpoint(id, new byte[0]))));
+  }
+
+  @Test
+  void largePayloadsAreInNoTableFile() throws Exception {
+    fill();
+    assertThat(tableBytes()).isLessThan(ENTRIES * BYTES / 10);
+    assertHolds(1, 1, 1, ENTRIES);
+    assertThat(store.logBytes(2)).isBetween((long) ENTRIES * BYTES, ENTRIES * BYTES * 11L / 10);
+  }
+
+  @Test
+  void theFormatRisesOnlyOnceItIsAllowedAndNeeded() throws Exception {
+    Path identity = temp.resolve(IdentityFiles.NAME);
+    store.write(synced(append(1, entries(1, 1, 1, 1, BYTES))));
+    restart();
+    store.allowNewestFormat();
+    store.write(synced(append(2, entries(2, 1, 1, 1, JournalPlace.BYTES))));
+    assertThat(identity).content().contains("format=5");
+    store.write(synced(append(1, entries(1, 1, 2, 2, BYTES))));
+    assertThat(identity).content().contains("format=7");
+    assertHolds(1, 1, 1, 2);
+    assertThat(store.read(2, 1, 1, 1).get(0).payload()).hasSize(JournalPlace.BYTES);
+  }
+
+  @Test
+  void aFlushedRoundSurvivesTheLossOfItsUnsyncedJournal() throws Exception {
+    store.allowNewestFormat();
+    Path journal = store.journal().path();
+    long syncedEnd = store.journal().position();
+    store.write(unsynced(append(1, entries(1, 1, 1, 2, BYTES))));
+    flush();
+    Image.cut(journal, syncedEnd);
+    restart();
+    assertHolds(1, 1, 1, 2);
+  }
+
+  @Test
+  void trimmedFilesAreFreedWithoutMovingAPayload() throws Exception {
+    fill();
+    trim(1, 2);
+    trim(2, 3);
+    collect();
+    assertHolds(1, 1, 3, ENTRIES);
+    for (int index = 10; index < ENTRIES; index += 10) {
+      trim(1, index);
+      trim(2, index);
+    }
+    collect();
+    assertThat(store.counters().movedBytes()).isZero();
+    restart();
+    assertThat(payloadFiles()).hasSizeLessThanOrEqualTo(3 + 8);
+    assertHolds(2, 1, ENTRIES - 9, ENTRIES);
+  }
+
+  @Test
+  void noFileIsFreedBeforeItsLastUseHasEndedOnStableStorage() throws Exception {
+    fill();
+    List<Path> before = payloadFiles();
+    store.write(unsynced(destroy(1), destroy(2)));
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              store.payloads().collect();
+              return store.payloads().wantsSync();
+            });
+    store.write(unsynced());
+    store.close();
+    assertThat(payloadFiles()).isEqualTo(before);
+  }
+
+  @Test
+  void aDeletedLogFreesTheFilesThatItSharedWhileTheOtherIsRead() throws Exception {
+    fill();
+    int before = payloadFiles().size();
+    AtomicBoolean isDone = new AtomicBoolean();
+    CompletableFuture<Void> reader =
+        CompletableFuture.runAsync(
+            () -> {
+              while (!isDone.get()) {
+                assertHolds(2, 1, 1, ENTRIES);
+              }
+            });
+    store.write(synced(destroy(1)));
+    collect();
+    isDone.set(true);
+    reader.get();
+    assertThat(store.counters().movedBytes())
+        .isBetween(ENTRIES * BYTES / 2L, (long) ENTRIES * BYTES);
+    restart();
+    assertThat(payloadFiles()).hasSizeLessThan(before * 2 / 3);
+    assertHolds(2, 1, 1, ENTRIES);
+  }
+
+  @Test
+  void aMoveDoesNotBringBackATruncatedEntry() throws Exception {
+    fill();
+    store.write(synced(destroy(1)));
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              store.payloads().collect();
+              return store.payloads().wantsSync();
+            });
+    store.write(synced(new GroupWrite(2, null, false, null, 2, List.of(), 0)));
+    store.write(synced(append(2, entries(2, 2, 2, 2, BYTES))));
+    store.write(synced(append(2, entries(2, 2, 3, ENTRIES, BYTES))));
+    collect();
+    assertHolds(2, 1, 1, 1);
+    assertHolds(2, 2, 2, ENTRIES);
+    assertThat(store.counters().movedBytes())
+        .isLessThanOrEqualTo(PayloadCollector.STEP_BYTES + BYTES);
+  }
+
+  @Test
+  void aRebuiltReplicaDoesNotKeepItsFormerFiles() throws Exception {
+    fill();
+    store.write(synced(destroy(1), destroy(2)));
+    store.write(synced(create(1, new NewReplica(ReplicaId.of(1, 1), CONFIG))));
+    store.write(synced(append(1, entries(1, 1, 1, 4, BYTES))));
+    flush();
+    restart();
+    collect();
+    assertThat(store.logBytes(1)).isBetween(4L * BYTES, 8L * BYTES);
+    assertHolds(1, 1, 1, 4);
+  }
+
+  @Test
+  void aMissingFileHarmsOnlyTheReplicasThatNeedIt() throws Exception {
+    fill();
+    trim(1, 8);
+    Files.delete(payloadFiles().get(1));
+    restart();
+    collect();
+    assertThat(store.harmedReplicas()).containsOnlyKeys(2L);
+    assertThatThrownBy(() -> store.read(2, 5, 5, 1))
+        .hasMessageContaining("index 5")
+        .hasMessageContaining("is missing");
+    assertHolds(1, 1, 9, ENTRIES);
+  }
+
+  @Test
+  void aDamagedPayloadIsReportedAndKeepsItsFile() throws Exception {
+    fill();
+    List<Path> files = payloadFiles();
+    files.forEach(file -> Image.flip(file, 5 * BYTES + BYTES / 2));
+    assertHolds(1, 1, 1, ENTRIES);
+    store.write(synced(destroy(1)));
+    collect();
+    collect();
+    assertThat(store.harmedReplicas()).containsOnlyKeys(2L);
+    assertThatThrownBy(() -> store.read(2, 2, 2, 1)).hasMessageContaining("checksum");
+    assertHolds(2, 1, 3, 5);
+    store.close();
+    assertThat(payloadFiles()).isEqualTo(files);
+  }
+
+  @Test
+  void aFewLargePayloadsAmongSmallOnesKeepNoFiles() throws Exception {
+    store.allowNewestFormat();
+    for (int index = 1; index <= 20; index++) {
+      store.write(
+          synced(
+              append(1, entries(1, 1, index, index, BYTES)),
+              append(2, entries(2, 1, 20L * index - 19, 20L * index, 2_000))));
+    }
+    flush();
+    restart();
+    assertThat(payloadFiles()).hasSize(1);
+  }
+}
