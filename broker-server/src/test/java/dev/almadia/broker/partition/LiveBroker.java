@@ -179,6 +179,10 @@ final class LiveBroker implements BrokerContext {
     return server.getPort();
   }
 
+  long storeReadBytes() {
+    return store.counters().readBytes();
+  }
+
   RaftNode node() {
     return node;
   }

@@ -48,8 +48,11 @@ public final class LogReader {
 
   private static final int NEAR_ENTRIES = 3;
 
+  private static final long UNFINISHED_BYTES_MAX = 16 << 20;
+
   private final BrokerContext broker;
   private final Executor filterLane;
+  private final UnfinishedEntries unfinished = new UnfinishedEntries(UNFINISHED_BYTES_MAX);
 
   public LogReader(BrokerContext broker) {
     this.broker = broker;
@@ -164,9 +167,7 @@ public final class LogReader {
         index = indexNear(view, index, collector.nextOffset);
       }
       long before = collector.scannedBytes();
-      List<Entry> entries =
-          searches ? entries(view, index, index, 1) : entries(view, index, collector.bytesToRead());
-      index = collector.addAll(entries, index);
+      index = collect(collector, index, searches);
       long gained = collector.scannedBytes() - before;
       searches = searches ? gained >= SEARCH_BYTES_MIN : gained == 0;
       if ((searches || wanted.isKafka())
@@ -178,6 +179,28 @@ public final class LogReader {
     }
     checkStart(view.groupId(), wanted.offset());
     return finish(collector, index);
+  }
+
+  /** Gives the collector the next entries, and returns the index to continue at. */
+  private long collect(Collector collector, long index, boolean onlyOne) {
+    GroupView view = collector.view;
+    Entry kept = unfinished.take(view.groupId(), index);
+    List<Entry> entries =
+        kept != null
+            ? List.of(kept)
+            : entries(
+                view,
+                index,
+                onlyOne ? index : view.commitIndex(),
+                onlyOne ? 1 : collector.bytesToRead());
+    long next = collector.addAll(entries, index);
+    Entry last = entries.get(entries.size() - 1);
+    if (last.index() == next
+        && next <= view.commitIndex()
+        && last.costBytes() >= SEARCH_BYTES_MIN) {
+      unfinished.keep(view.groupId(), last);
+    }
+    return next;
   }
 
   /**

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.partition.produce.DataLimits;
+import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.Position;
+import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.Record;
+import dev.almadia.v1.RecordBatch;
+import dev.almadia.v1.RecordSet;
+import java.nio.file.Path;
+import java.util.Collections;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LargeEntryReadTest {
+  private static final int RECORDS = 500;
+  private static final int RECORD_BYTES = 1000;
+
+  @Test
+  void smallFetchesLoadALargeEntryOnce(@TempDir Path directory) throws Exception {
+    try (LiveCluster cluster = new LiveCluster(directory, 1, DataLimits.DEFAULT)) {
+      cluster.createTopic("t", 1);
+      Record record =
+          Record.newBuilder().setValue(ByteString.copyFrom(new byte[RECORD_BYTES])).build();
+      RecordBatch.Builder batch =
+          RecordBatch.newBuilder()
+              .setRecords(
+                  RecordSet.newBuilder().addAllRecords(Collections.nCopies(RECORDS, record)));
+      for (int i = 0; i < 4; i++) {
+        var unused =
+            ProducerServiceGrpc.newBlockingStub(cluster.channelTo(1))
+                .produce(ProduceRequest.newBuilder().setTopic("t").setBatch(batch).build());
+      }
+      // Empties the tail cache.
+      cluster.kill(1);
+      cluster.restart(1);
+      LiveBroker leader = cluster.leaderOf("t", 0);
+      long before = leader.storeReadBytes();
+
+      for (long offset = 0; offset < RECORDS; ) {
+        FetchRequest request =
+            FetchRequest.newBuilder()
+                .setTopic("t")
+                .setMaxBytes(20_000)
+                .setPosition(Position.newBuilder().setOffset(offset))
+                .build();
+        offset =
+            ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(1))
+                .fetch(request)
+                .getNextOffset();
+      }
+
+      // The last fetch also looks at the next entry.
+      assertThat(leader.storeReadBytes() - before)
+          .isBetween((long) RECORDS * RECORD_BYTES, 3L * RECORDS * RECORD_BYTES);
+    }
+  }
+}
