@@ -5,7 +5,7 @@
 A side is a directory with a checkout, and options behind it with commas. The load client is that of this checkout for all of them.
 
   benchmarks/compare.py . ../before
-  benchmarks/compare.py . .,-XX:TieredStopAtLevel=4
+  benchmarks/compare.py . .,-XX:+UseG1GC
 """
 
 import argparse
@@ -46,7 +46,7 @@ def side_of(text):
     return text, str(command), options.replace(",", " ")
 
 
-def measured(command, options, seconds):
+def measured(command, options, seconds, warm):
     with tempfile.TemporaryDirectory(prefix="almadia-compare-") as place:
         cluster = processes.Cluster(place)
         try:
@@ -57,7 +57,7 @@ def measured(command, options, seconds):
             del os.environ["ALMADIA_JVM_OPTS"]
             cluster.wait_ready()
             cluster.cli("topics", "create", "load", "--partitions", str(PARTITIONS), "--replication-factor", "3")
-            produce(cluster, 15, "--linger", "5ms")
+            produce(cluster, warm, "--linger", "5ms")
             told, micros = produce(cluster, seconds, "--linger", "5ms")
             result = {"MB/s": told["megabytesPerSecond"], "CPU ms/MB": micros * MIB / RECORD_BYTES / 1000}
             for rate in RATES:
@@ -75,14 +75,15 @@ def main():
     parser.add_argument("sides", nargs="+", type=side_of, metavar="DIRECTORY[,OPTION...]")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=8, help="of each load")
+    parser.add_argument("--warm", type=int, default=90, help="seconds of load first; 15 are enough with -XX:TieredStopAtLevel=1")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    print(f"about {args.rounds * len(args.sides) * (3 * args.seconds + 55) / 60:.0f} minutes", flush=True)
+    print(f"about {args.rounds * len(args.sides) * (3 * args.seconds + args.warm + 40) / 60:.0f} minutes", flush=True)
     results = [[] for _ in args.sides]
     for turn in range(args.rounds):
         order = list(enumerate(args.sides))
         for number, (side, command, options) in order if turn % 2 == 0 else reversed(order):
-            results[number].append(measured(command, options, args.seconds))
+            results[number].append(measured(command, options, args.seconds, args.warm))
             print(f"  {side}: " + ", ".join(f"{name} {value:,.1f}" for name, value in results[number][-1].items()), flush=True)
     print(table(["median", *results[0][0]],
                 [[side, *(f"{statistics.median(run[name] for run in runs):,.1f}" for name in runs[0])] for (side, *_), runs in zip(args.sides, results)]))

@@ -5,7 +5,6 @@ import json
 import os
 import pathlib
 import platform
-import resource
 import shutil
 import statistics
 import subprocess
@@ -20,31 +19,19 @@ from cluster import ALMADIA, Failed  # noqa: E402
 KIB = 1024
 MIB = 1024 * KIB
 
-# Seconds at the beginning of a producer's run that do not count where two systems are compared: the JVM still compiles the client.
-WARM = 4
+# Seconds at the beginning of a producer's run that do not count where two systems are compared: the client connects and fills its buffer.
+WARM = 1
 
 
 class Load:
-    """A load client that runs: its lines with the time at which they came. Not at a lower priority, as clients of the acceptance runs are."""
+    """A running load client. Not at a lower priority, as clients of the acceptance runs are."""
 
     def __init__(self, command, stderr=subprocess.PIPE):
         self.command = [str(part) for part in command]
         self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=stderr, text=True)
-        self.last = time.time()
-
-    def wait_for(self, text):
-        """Reads standard error up to a line with this text."""
-        for line in self.process.stderr:
-            if text in line:
-                return
-        raise Failed(f"{' '.join(self.command)} ended without '{text}'")
 
     def output(self):
-        """Standard output to its end; self.last is when the last line came, seconds since 1970."""
-        lines = []
-        for line in self.process.stdout:
-            self.last = time.time()
-            lines.append(line)
+        lines = self.process.stdout.readlines()
         said = self.process.stderr.read() if self.process.stderr else ""
         if self.process.wait() != 0:
             raise Failed(f"{' '.join(self.command)}: exit {self.process.returncode}\n{''.join(lines)}{said}")
@@ -77,12 +64,6 @@ def machine_seconds():
     """Processor time of everything on this machine, and what others took of it."""
     user, nice, system, _, _, irq, softirq, steal = map(int, pathlib.Path("/proc/stat").read_text().split()[1:9])
     return (user + nice + system + irq + softirq + steal) / os.sysconf("SC_CLK_TCK")
-
-
-def client_seconds():
-    """Processor time of all load clients that have ended."""
-    used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return used.ru_utime + used.ru_stime
 
 
 def disk_bytes(directory):

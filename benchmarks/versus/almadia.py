@@ -1,13 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three Almadia brokers with the same face as Kafka's in kafka.py."""
 
+import json
 import os
 import pathlib
+import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
-from measure import WARM, Failed, bench, figures  # noqa: E402
+from measure import WARM, Failed  # noqa: E402
 from kafka_cluster import KafkaCluster  # noqa: E402
+from languages import class_path  # noqa: E402
+from warm_client import WarmClient  # noqa: E402
+
+
+def figures(client):
+    return json.loads(re.search(r"^{.*^}", client.output(), re.MULTILINE | re.DOTALL)[0])
 
 
 class Almadia:
@@ -17,6 +25,12 @@ class Almadia:
         self.cluster.environments = {b: {**os.environ, "ALMADIA_KAFKA_LISTEN": f"127.0.0.1:{port}"} for b, port in self.cluster.kafka.items()}
         self.directory = self.cluster.directory
         self.prepared = prepared
+        options = "-Dlog4j2.configurationFile=classpath:almadia-cli-log4j2.xml", "-Dio.netty.leakDetection.level=disabled"
+        self.clients = self.writer, self.reader = [WarmClient(class_path(), *options) for _ in range(2)]
+
+    def bench(self, action, *args):
+        client = self.writer if action == "produce" else self.reader
+        return client.start("almadia", "bench", action, *args, "--server", self.cluster.servers(), "--timeout", "30s", "-o", "json")
 
     def start(self):
         self.cluster.start()
@@ -40,7 +54,7 @@ class Almadia:
             how += ["--warmup", f"{WARM}s"]
         if how or not self.prepared:
             how += ["--single", "--linger", f"{load.get('linger', 5)}ms"]
-        told = figures(bench(self.cluster, "produce", "--topic", topic, "--record-bytes", load["record"], "--batch-bytes", batch,
+        told = figures(self.bench("produce", "--topic", topic, "--record-bytes", load["record"], "--batch-bytes", batch,
                              "--records", records, "--idempotent", *how))
         latency = told["latencyMs"]
         # Without a latency all records were sent while the client warmed up, and the rate is that of a moment.
@@ -50,24 +64,23 @@ class Almadia:
 
     def read(self, topic, records):
         """All of it from the start."""
-        told = figures(bench(self.cluster, "consume", "--topic", topic, "--from", "start"))
+        told = figures(self.bench("consume", "--topic", topic, "--from", "start"))
         if told["records"] < records:
             raise Failed(f"{records} records were to be read: {told}")
         return {"rate": told["recordsPerSecond"]}
 
     def follow(self, topic, load, records):
         """Reads what a producer writes meanwhile: from the first record sent until the last is read."""
-        consumer = bench(self.cluster, "consume", "--topic", topic, "--records", records, "--duration", "10m")
-        try:
-            consumer.wait_for("reading")
-            produced = self.produce(topic, load, records)
-            read = figures(consumer)
-        finally:
-            consumer.end()
+        consumer = self.bench("consume", "--topic", topic, "--records", records, "--duration", "10m")
+        consumer.wait_for("reading")
+        produced = self.produce(topic, load, records)
+        read = figures(consumer)
         return {"rate": records / (read["endMillis"] / 1000 - produced["started"])}
 
     def pids(self):
         return [process.pid for process in self.cluster.processes.values()]
 
     def stop(self):
+        for client in self.clients:
+            client.stop()
         self.cluster.stop()

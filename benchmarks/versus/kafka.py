@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three Kafka brokers in KRaft mode, each also a controller, from the published artifacts; its own load tools, but for fixed rates."""
 
+import functools
 import pathlib
 import random
 import re
@@ -11,14 +12,14 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
-from measure import Failed, Load  # noqa: E402
+from measure import Failed  # noqa: E402
 from cluster import free_ports  # noqa: E402
+from warm_client import WarmClient  # noqa: E402
 
-# As kafka-run-class.sh, kafka-server-start.sh and kafka-producer-perf-test.sh of the distribution set them.
+# As kafka-run-class.sh and kafka-server-start.sh of the distribution set them.
 JVM = ["-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent",
        "-Djava.awt.headless=true"]
 BROKER = ["-Xmx1G", "-Xms1G", *JVM]
-CLIENT = ["-Xmx512M", *JVM]
 # For what is not measured.
 QUICK = ["-Xmx256M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto"]
 
@@ -28,6 +29,7 @@ PRODUCED = re.compile(r"(\d+) (?:steady state )?records sent, ([\d.]+) records/s
                       r"([\d.]+) ms max latency, (\d+) ms 50th, (\d+) ms 95th, (\d+) ms 99th, (\d+) ms 99.9th")
 
 
+@functools.cache
 def fetch():
     """The class path; from the package registry when it is not there yet."""
     lib, classes = HERE / "target" / "lib", HERE / "target" / "classes"
@@ -35,17 +37,18 @@ def fetch():
         print("fetching Kafka ...", flush=True)
         subprocess.run(["mvn", "-B", "-q", "-ntp", "-f", str(HERE / "pom.xml"), "dependency:copy-dependencies",
                         f"-DoutputDirectory={lib}"], check=True)
-    subprocess.run(["javac", "-cp", f"{lib}/*", "-d", str(classes), str(HERE / "PacedKafkaProducer.java")], check=True)
+    subprocess.run(["javac", "-cp", f"{lib}/*", "-d", str(classes), *HERE.glob("*.java")], check=True)
     return f"{classes}:{lib}/*"
 
 
 class KafkaClients:
     """Kafka's tools, against the brokers at the first three ports."""
 
-    def __init__(self, directory, ports):
+    def __init__(self, directory, ports, clients):
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True)
         self.class_path = fetch()
+        self.clients = self.writer, self.reader = clients
         self.ports = ports
 
     def version(self):
@@ -86,18 +89,18 @@ class KafkaClients:
 
     def paced(self, topic, load, records, uncounted, options):
         """At the load's rate, as Almadia's load client does it."""
-        told = Load(self.java(
-            CLIENT, "PacedKafkaProducer", topic, str(records), str(uncounted), str(load["rate"]), str(load.get("burst", 1)),
-            str(load["record"]), f"bootstrap.servers={self.servers()}", *options)).output()
-        p50, p99, p999, longest = (int(micros) / 1000 for micros in told.split())
+        told = self.writer.start(
+            "PacedKafkaProducer", topic, str(records), str(uncounted), str(load["rate"]), str(load.get("burst", 1)),
+            str(load["record"]), f"bootstrap.servers={self.servers()}", *options).output()
+        p50, p99, p999, longest = (int(micros) / 1000 for micros in told.splitlines()[-1].split())
         return {"rate": load["rate"], "p50": p50, "p99": p99, "p99.9": p999, "max": longest}
 
     def fast(self, topic, load, records, uncounted, options):
         """As fast as it goes: what its own load tool says."""
         warm = ["--warmup-records", str(uncounted)] if uncounted else []
-        producer = Load(self.java(
-            CLIENT, "org.apache.kafka.tools.ProducerPerformance", "--topic", topic, "--num-records", str(records), "--payload-file",
-            str(self.payloads(load["record"])), "--throughput", "-1", *warm, "--bootstrap-server", self.servers(), "--command-property", *options))
+        producer = self.writer.start(
+            "org.apache.kafka.tools.ProducerPerformance", "--topic", topic, "--num-records", str(records), "--payload-file",
+            str(self.payloads(load["record"])), "--throughput", "-1", *warm, "--bootstrap-server", self.servers(), "--command-property", *options)
         out = producer.output()
         found = PRODUCED.findall(out)
         if not found:
@@ -107,9 +110,9 @@ class KafkaClients:
                 "started": producer.last - records / float(rate)}
 
     def consumer(self, topic, records, group):
-        return Load(self.java(
-            CLIENT, "org.apache.kafka.tools.ConsumerPerformance", "--bootstrap-server", self.servers(), "--topic", topic, "--num-records",
-            str(records), "--group", group, "--timeout", "30000", "--hide-header"))
+        return self.reader.start(
+            "org.apache.kafka.tools.ConsumerPerformance", "--bootstrap-server", self.servers(), "--topic", topic, "--num-records",
+            str(records), "--group", group, "--timeout", "30000", "--hide-header")
 
     @staticmethod
     def consumed(consumer, records):
@@ -126,13 +129,10 @@ class KafkaClients:
 
     def follow(self, topic, load, records):
         """Reads what a producer writes meanwhile: from the first record sent until the last is read."""
-        consumer = self.consumer(topic, records, "tail")
-        try:
-            time.sleep(3)  # to join; what it would miss it reads all the same, as its place is kept
-            produced = self.produce(topic, load, records)
-            ended = self.consumed(consumer, records)[1]
-        finally:
-            consumer.end()
+        consumer = self.consumer(topic, records, f"tail-{topic}")
+        time.sleep(2)  # to join; what it would miss it reads all the same, as its place is kept
+        produced = self.produce(topic, load, records)
+        ended = self.consumed(consumer, records)[1]
         whole, millis = ended.rsplit(":", 1)
         end = time.mktime(time.strptime(whole, "%Y-%m-%d %H:%M:%S")) + int(millis) / 1000
         return {"rate": records / (end - produced["started"])}
@@ -140,7 +140,7 @@ class KafkaClients:
 
 class Kafka(KafkaClients):
     def __init__(self, directory):
-        super().__init__(directory, free_ports(6))
+        super().__init__(directory, free_ports(6), [WarmClient(fetch()), WarmClient(fetch())])
         self.processes = []
 
     def start(self):
@@ -172,6 +172,8 @@ class Kafka(KafkaClients):
         return [process.pid for process in self.processes]
 
     def stop(self):
+        for client in self.clients:
+            client.stop()
         for process in self.processes:
             process.terminate()
         for process in self.processes:

@@ -6,13 +6,16 @@ from kafka import KafkaClients
 
 
 class KafkaPort(KafkaClients):
-    def __init__(self, almadia: Almadia) -> None:
-        super().__init__(almadia.directory / "kafka-clients", list(almadia.cluster.kafka.values()))
+    def __init__(self, almadia: Almadia, kafka: KafkaClients) -> None:
+        super().__init__(almadia.directory / "kafka-clients", list(almadia.cluster.kafka.values()), kafka.clients)
         self.almadia = almadia
         self.directory = almadia.directory
 
     def create(self, topic: str, partitions: int, synced: bool) -> None:
         self.almadia.create(topic, partitions, synced)
+
+    def delete(self, topic: str) -> None:
+        self.almadia.delete(topic)
 
     def wait_ready(self) -> None:
         self.almadia.wait_ready()

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The Java that both systems get, and client JVMs that outlive their runs."""
+
+import os
+import pathlib
+import re
+import subprocess
+import time
+
+from cluster import Failed
+
+CLASSES = pathlib.Path(__file__).resolve().parent / "target" / "classes"
+ENDED = "tool ended with "
+# The same for the clients of both systems.
+OPTIONS = ["-Xms768m", "-Xmx768m", "-Xmn512m", "-XX:+UseParallelGC", "-XX:+UseTransparentHugePages", "--enable-native-access=ALL-UNNAMED"]
+
+
+def use_java(home: str) -> None:
+    """Gives this Java to all later processes. An empty name selects the newest in /usr/lib/jvm."""
+    installed = [(int(version), str(release.parent)) for release in pathlib.Path("/usr/lib/jvm").glob("*/release")
+                 for version in re.findall(r'JAVA_VERSION="(\d+)', release.read_text())]
+    if home or installed:
+        os.environ["JAVA_HOME"] = home or max(installed)[1]
+    if "JAVA_HOME" in os.environ:
+        os.environ["PATH"] = f"{os.environ['JAVA_HOME']}/bin:{os.environ['PATH']}"
+
+
+def compiler_seconds(pids: list[int]) -> float:
+    """Processor time of the JIT compilers in these JVMs."""
+    ticks = 0
+    for stat in (path for pid in pids for path in pathlib.Path(f"/proc/{pid}/task").glob("*/stat")):
+        try:
+            name, fields = stat.read_text().rsplit(")", 1)
+        except OSError:
+            continue  # The thread has ended.
+        if "CompilerThre" in name:
+            ticks += sum(map(int, fields.split()[11:13]))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+class WarmClient:
+    """Runs one tool at a time; see WarmClient.java."""
+
+    def __init__(self, class_path: str, *options: str) -> None:
+        self.process = subprocess.Popen(["java", *OPTIONS, *options, "-cp", f"{CLASSES}:{class_path}", "WarmClient"],
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.lines: list[str] = []
+        # When the tool printed its last line, in seconds since 1970.
+        self.last = 0.0
+
+    def start(self, *command: object) -> "WarmClient":
+        self.lines = []
+        print(*command, sep="\t", file=self.process.stdin, flush=True)
+        return self
+
+    def wait_for(self, text: str) -> None:
+        for line in self.process.stdout or ():
+            if text in line:
+                return
+            self.lines.append(line)
+            self.last = time.time()
+            if line.startswith(ENDED):
+                break
+        raise Failed("a load tool failed:\n" + "".join(self.lines))
+
+    def output(self) -> str:
+        self.wait_for(ENDED + "0")
+        return "".join(self.lines)
+
+    def stop(self) -> None:
+        self.process.kill()
+        self.process.wait()
