@@ -22,6 +22,8 @@ ALMADIA = os.environ.get("ALMADIA", str(TOP / "almadia"))
 # Starting a JVM to look at the cluster must not slow down what is looked at.
 BEHIND = ("nice", "-n", "5")
 
+QUICK_COMPILER = "-XX:TieredStopAtLevel=1"
+
 T = TypeVar("T")
 
 
@@ -41,6 +43,11 @@ def wait_until(probe: Callable[[], T], condition: str, seconds: float = 120) -> 
         demand(time.monotonic() < end, f"not true after {seconds} s: {condition}")
         time.sleep(0.2)
     return result
+
+
+def use_quick_compiler() -> None:
+    """Brokers of a test share a small machine, and end before the C2 compiler would pay."""
+    os.environ.setdefault("ALMADIA_JVM_OPTS", QUICK_COMPILER)
 
 
 def free_ports(count):

@@ -19,7 +19,7 @@ import threading
 import time
 from typing import Callable
 
-from cluster import ALMADIA, demand
+from cluster import ALMADIA, QUICK_COMPILER, demand
 from kube_control_plane import CORE, ApiError, ControlPlane, Json
 from kube_network import Address, Network, port_of
 
@@ -165,7 +165,7 @@ class Node:
         # The `almadia` of the image. It resolves the cluster's names and no others.
         self.almadia = directory / "bin" / "almadia"
         self.almadia.parent.mkdir(parents=True)
-        option = shlex.quote(f"-Djdk.net.hosts.file={self.network.hosts}")
+        option = shlex.quote(f"{QUICK_COMPILER} -Djdk.net.hosts.file={self.network.hosts}")
         self.almadia.write_text(f'#!/bin/sh\nALMADIA_JVM_OPTS={option} exec {shlex.quote(os.path.abspath(ALMADIA))} "$@"\n')
         self.almadia.chmod(0o755)
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("ALMADIA_")}

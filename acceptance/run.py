@@ -53,7 +53,7 @@ import tempfile
 import time
 
 from alerts import alerts
-from cluster import TOP, Cluster, Failed, demand
+from cluster import TOP, Cluster, Failed, demand, use_quick_compiler
 from console import console, console_load, console_login
 from costs import idempotence_cost, tls_cost
 from flood import flood
@@ -362,6 +362,7 @@ def main():
     parser.add_argument("--screenshots", action="store_true", help="console also writes the pictures in docs/console")
     parser.add_argument("--keep", action="store_true", help="keep the data directories and logs")
     args = parser.parse_args()
+    use_quick_compiler()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     failed = False
     for name in SCENARIOS if args.scenario == "all" else [args.scenario]:

@@ -13,7 +13,7 @@ import subprocess
 import textwrap
 from typing import Iterator
 
-from cluster import ALMADIA, TOP, Cluster, demand, wait_until
+from cluster import QUICK_COMPILER, ALMADIA, TOP, Cluster, demand, wait_until
 
 SECTION = "## Secure a cluster"
 PORTS = [9300 + 10 * broker + port for broker in (1, 2, 3) for port in (0, 1, 2)]
@@ -30,7 +30,7 @@ class Terminal:
         command.chmod(0o755)
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("ALMADIA_")}
         self.environment["PATH"] = f"{directory}:{os.environ['PATH']}"
-        self.environment["ALMADIA_JVM_OPTS"] = f"-Djava.io.tmpdir={directory}"
+        self.environment["ALMADIA_JVM_OPTS"] = f"{QUICK_COMPILER} -Djava.io.tmpdir={directory}"
 
     @contextlib.contextmanager
     def run(self, name: str, script: str, until: str = FINISHED) -> Iterator[str]:

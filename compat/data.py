@@ -18,7 +18,7 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "acceptance"))
 
-from cluster import Cluster, Failed, demand  # noqa: E402
+from cluster import Cluster, Failed, demand, use_quick_compiler  # noqa: E402
 
 ARCHIVE = pathlib.Path(__file__).resolve().parent / "data-0.1.0.tar.xz"
 FLAGS = ("--set", "memtable-bytes=1MiB", "--set", "election-timeout-ms=2000")
@@ -136,6 +136,7 @@ def main() -> None:
     commands = {"make": make, "check": check}
     if len(sys.argv) != 2 or sys.argv[1] not in commands:
         sys.exit(__doc__)
+    use_quick_compiler()
     try:
         print(f"released data: ok: {commands[sys.argv[1]]()}")
     except (Failed, subprocess.SubprocessError, OSError, KeyError, ValueError) as problem:
