@@ -22,6 +22,7 @@
   acceptance/run.py idempotent [--records 1000000]  each record once, while leaders are killed and paused
   acceptance/run.py idempotence-cost [--rounds 12]  throughput with and without numbered records
   acceptance/run.py retention [--minutes 10] [--limit 1GiB]   space comes back while a topic is written at full speed
+  acceptance/run.py payload-files                  large records of two topics share files while brokers are killed
   acceptance/run.py groups [--minutes 10]           a consumer group in three languages while members and brokers die
   acceptance/run.py transactions [--minutes 10]     a bank and an exactly-once pipeline under kills, pauses and cuts
   acceptance/run.py slow-consumer                   a record that takes a minute
@@ -65,6 +66,7 @@ from idempotent import idempotent
 from kafka_suites import kafka
 from locales import locales
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
+from payload_files import payload_files
 from quotas import quotas
 from retention import retention
 from secure_start import secure_start
@@ -335,7 +337,8 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "failover": failover, "throughput": throughput, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login, "quotas": quotas,
-             "idempotent": idempotent, "idempotence-cost": idempotence_cost, "retention": retention, "groups": groups, "slow-consumer": slow_consumer,
+             "idempotent": idempotent, "idempotence-cost": idempotence_cost, "retention": retention,
+             "payload-files": payload_files, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales, "transactions": transactions,
              "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka}
 
