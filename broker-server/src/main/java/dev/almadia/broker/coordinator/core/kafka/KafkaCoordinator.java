@@ -120,7 +120,6 @@ public final class KafkaCoordinator {
   }
 
   private GroupCode admit(KafkaGroupRequest request, KafkaGroup group) {
-
     return switch (request.getApiCase()) {
       case JOIN ->
           hasRoom(request, group)
