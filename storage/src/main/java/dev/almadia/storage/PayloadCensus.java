@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -33,6 +34,7 @@ final class PayloadCensus {
   private final Map<Long, Long> neededByGroup = new HashMap<>();
   private final Map<Long, Boolean> missing = new HashMap<>();
   private final Map<Long, Integer> harmed = new HashMap<>();
+  private final Set<Long> lostFiles = new TreeSet<>();
 
   /** Files with needed payloads that cannot be moved. */
   private final Set<Long> pinned = new HashSet<>();
@@ -79,6 +81,9 @@ final class PayloadCensus {
     long bytes = share.bytesFrom(firstNeededIndex(share));
     if (bytes == 0) {
       return;
+    }
+    if (isMissing) {
+      lostFiles.add(file);
     }
     neededByFile.merge(file, bytes, Long::sum);
     neededByGroup.merge(share.groupId(), bytes, Long::sum);
@@ -150,6 +155,11 @@ final class PayloadCensus {
 
   Map<Long, Long> neededByGroup() {
     return neededByGroup;
+  }
+
+  /** The missing files that a log still needs, in order. */
+  Set<Long> lostFiles() {
+    return lostFiles;
   }
 
   /** Replicas with payloads that are missing or damaged, by group. */

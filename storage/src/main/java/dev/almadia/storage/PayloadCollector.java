@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -63,6 +64,7 @@ final class PayloadCollector implements AutoCloseable {
   private volatile boolean isMoving;
   private volatile boolean isClosed;
   private boolean hasFailed;
+  private Set<Long> lostFiles = Set.of();
 
   PayloadCollector(RocksFiles files, GroupTable groups, DiskSpaceManager room, long fileBytes) {
     this.files = files;
@@ -113,6 +115,7 @@ final class PayloadCollector implements AutoCloseable {
       }
       neededByGroup = census.neededByGroup();
       harmed = census.harmedReplicas();
+      logLostFiles(census.lostFiles());
       collect(census);
       hasFailed = false;
     } catch (RocksDBException | RuntimeException e) {
@@ -128,13 +131,24 @@ final class PayloadCollector implements AutoCloseable {
     }
   }
 
+  private void logLostFiles(Set<Long> now) {
+    for (long file : now) {
+      if (!lostFiles.contains(file)) {
+        LOG.error(
+            "{} is missing and held records; the affected replicas are rebuilt if other brokers have them",
+            new JournalFile(files.journalFolder(), file).payloadPath());
+      }
+    }
+    lostFiles = now;
+  }
+
   private void collect(PayloadCensus census) throws RocksDBException {
     List<Long> unneeded = census.unneededFiles();
     if (!unneeded.isEmpty()) {
       submit(new Step(List.of(), unneeded));
     }
     long usualWaste = Math.max(WASTE_FILES * fileBytes, neededBytes() / WASTE_PART);
-    // Long enough to get on, short enough that files which are trimmed meanwhile are freed soon.
+    // A run is limited, so that the next census soon frees files that were trimmed meanwhile.
     long endNanos = dueNanos + 8 * PAUSE_NANOS_MIN;
     for (long file : census.filesToEmpty(Math.min(usualWaste, room.freeBytes() / WASTE_PART))) {
       if (isClosed || System.nanoTime() - endNanos > 0) {

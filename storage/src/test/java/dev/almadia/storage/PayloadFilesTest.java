@@ -86,6 +86,16 @@ class PayloadFilesTest {
     finishRun();
   }
 
+  private void awaitStep() {
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              store.payloads().collect();
+              return store.payloads().wantsSync();
+            });
+  }
+
   private void finishRun() {
     await()
         .pollInSameThread()
@@ -190,13 +200,7 @@ class PayloadFilesTest {
     fill();
     List<Path> before = payloadFiles();
     store.write(unsynced(destroy(1), destroy(2)));
-    await()
-        .pollInSameThread()
-        .until(
-            () -> {
-              store.payloads().collect();
-              return store.payloads().wantsSync();
-            });
+    awaitStep();
     store.write(unsynced());
     store.close();
     assertThat(payloadFiles()).isEqualTo(before);
@@ -229,13 +233,7 @@ class PayloadFilesTest {
   void aMoveDoesNotBringBackATruncatedEntry() throws Exception {
     fill();
     store.write(synced(destroy(1)));
-    await()
-        .pollInSameThread()
-        .until(
-            () -> {
-              store.payloads().collect();
-              return store.payloads().wantsSync();
-            });
+    awaitStep();
     store.write(synced(new GroupWrite(2, null, false, null, 2, List.of(), 0)));
     store.write(synced(append(2, entries(2, 2, 2, 2, BYTES))));
     store.write(synced(append(2, entries(2, 2, 3, ENTRIES, BYTES))));
