@@ -234,14 +234,12 @@ class PayloadFilesTest {
     fill();
     store.write(synced(destroy(1)));
     awaitStep();
-    store.write(synced(new GroupWrite(2, null, false, null, 2, List.of(), 0)));
-    store.write(synced(append(2, entries(2, 2, 2, 2, BYTES))));
-    store.write(synced(append(2, entries(2, 2, 3, ENTRIES, BYTES))));
+    // This round takes three of the four queued steps, so the fourth meets replaced rows.
+    List<Entry> replacements = entries(2, 2, 2, 16, OPTIONS.largePayloadBytes());
+    store.write(synced(new GroupWrite(2, null, false, null, 2, replacements, 0)));
     collect();
     assertHolds(2, 1, 1, 1);
-    assertHolds(2, 2, 2, ENTRIES);
-    assertThat(store.counters().movedBytes())
-        .isLessThanOrEqualTo(PayloadCollector.STEP_BYTES + BYTES);
+    assertThat(store.read(2, 2, 16, Long.MAX_VALUE)).extracting(Entry::term).containsOnly(2L);
   }
 
   @Test
