@@ -169,11 +169,11 @@ public final class DataDirectory implements AutoCloseable {
     if (found == null) {
       return create(path, brokerId == 0 ? 1 : brokerId, points);
     }
-    if (found.format() > DirectoryIdentity.FORMAT_PAYLOAD_FILES) {
+    if (found.format() > DirectoryIdentity.FORMAT_PLACED_HEADERS) {
       throw new StoreException(
           Reason.WRONG_DIRECTORY,
           ("data directory " + path + " has format " + found.format())
-              + (", this version knows up to " + DirectoryIdentity.FORMAT_PAYLOAD_FILES)
+              + (", this version knows up to " + DirectoryIdentity.FORMAT_PLACED_HEADERS)
               + ": start the newer version that wrote it");
     }
     if (found.format() < DirectoryIdentity.FORMAT) {
@@ -351,7 +351,9 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Raises the format for good, so that versions without payload files refuse the directory. */
   synchronized void setPayloadFiles() {
-    save(identity.withPayloadFiles());
+    if (identity.format() < DirectoryIdentity.FORMAT_PLACED_HEADERS) {
+      save(identity.withPayloadFiles());
+    }
   }
 
   /** From now on a missing store is damage. */

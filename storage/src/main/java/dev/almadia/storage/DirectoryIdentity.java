@@ -39,8 +39,11 @@ record DirectoryIdentity(
   /** The same layout with the line {@code secured}. Versions without security refuse it. */
   static final int FORMAT_SECURED = 6;
 
-  /** Format 6 with rows that point into the journal's files. */
+  /** Format 6 with rows of log that point into the journal's files. Read, but not written. */
   static final int FORMAT_PAYLOAD_FILES = 7;
+
+  /** Format 7 with headers that point there. */
+  static final int FORMAT_PLACED_HEADERS = 8;
 
   private static final String CHECKSUM = "checksum";
 
@@ -72,11 +75,17 @@ record DirectoryIdentity(
 
   DirectoryIdentity withPayloadFiles() {
     return new DirectoryIdentity(
-        FORMAT_PAYLOAD_FILES, brokerId, incarnation, clusterId, formedWith, ready, securedRevision);
+        FORMAT_PLACED_HEADERS,
+        brokerId,
+        incarnation,
+        clusterId,
+        formedWith,
+        ready,
+        securedRevision);
   }
 
   static boolean isKnown(int format) {
-    return format >= FORMAT && format <= FORMAT_PAYLOAD_FILES;
+    return format >= FORMAT && format <= FORMAT_PLACED_HEADERS;
   }
 
   byte[] encode() {

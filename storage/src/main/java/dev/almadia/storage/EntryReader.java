@@ -2,20 +2,21 @@
 package dev.almadia.storage;
 
 import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.NewerVersionException;
-import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * Reads whole entries with one bounded iterator over the group's column family. It checks each
- * row's key and checksum. Blocks bypass the block cache: the page cache has them, and a reader that
- * catches up would evict everything else.
+ * Reads whole entries, and checks each one's key and checksum. The header says whether the payload
+ * is in the journal or in a row of the group's log family. Blocks of such rows bypass the block
+ * cache: the page cache has them, and a reader that catches up would evict everything else.
  */
 final class EntryReader {
   private final RocksFiles files;
@@ -39,45 +40,70 @@ final class EntryReader {
    * @param maxBytes bound on their cost; the first one is read even so
    */
   List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes) {
-    ByteBuffer buffer = buffers.take();
     try (PayloadReader payloads = new PayloadReader(files.journalFolder());
-        Slice bound = new Slice(Keys.entry(groupId, toIndex + 1));
-        ReadOptions options = upTo(bound);
-        RocksIterator rows = files.db().newIterator(files.log(groupId), options)) {
+        HeaderTable headers = new HeaderTable(files, groupId);
+        LogRows rows = new LogRows(groupId, toIndex)) {
       List<Entry> entries = new ArrayList<>();
       long costBytes = 0;
-      rows.seek(Keys.entry(groupId, fromIndex));
-      for (long index = fromIndex; index <= toIndex; index++) {
-        checkPlace(rows, groupId, index);
-        buffer = RowBuffers.value(rows, buffer);
-        Entry entry = decode(buffer, groupId, index, payloads);
-        costBytes += entry.costBytes();
+      for (long index = fromIndex;
+          index <= toIndex && (costBytes < maxBytes || entries.isEmpty());
+          index++) {
+        HeaderTable.Row row = headers.row(index);
+        costBytes += Entry.costBytes(row.header().payloadBytes());
         if (costBytes > maxBytes && !entries.isEmpty()) {
           break;
         }
-        entries.add(entry);
-        boolean isNearLimit = costBytes + entry.costBytes() > maxBytes;
-        if (index == toIndex || (isNearLimit && !fits(groupId, index + 1, maxBytes - costBytes))) {
-          break;
-        }
-        rows.next();
+        entries.add(
+            row.place() == null
+                ? decode(rows.valueOf(index), groupId, index, payloads)
+                : load(groupId, row.header(), row.place(), payloads));
       }
       return entries;
-    } finally {
-      buffers.giveBack(buffer);
     }
   }
 
-  /**
-   * Whether one more entry fits, as its header says: else each read would end with an entry that is
-   * read in vain, which is up to half of the work where entries are large.
-   */
-  private boolean fits(long groupId, long index, long leftBytes) {
-    try {
-      return Entry.costBytes(HeaderTable.one(files, groupId, index).payloadBytes()) <= leftBytes;
-    } catch (StoreException e) {
-      // The entry itself may be whole, and says so or not when it is read.
-      return true;
+  /** Reads a group's rows of log in ascending order. It opens nothing until one is needed. */
+  private final class LogRows implements AutoCloseable {
+    private record Opened(Slice bound, ReadOptions options, RocksIterator rows) {}
+
+    private final long groupId;
+    private final long toIndex;
+    private @Nullable Opened opened;
+    private ByteBuffer buffer = buffers.take();
+    private long nextIndex = -1;
+
+    LogRows(long groupId, long toIndex) {
+      this.groupId = groupId;
+      this.toIndex = toIndex;
+    }
+
+    /** The value is valid until the next call. */
+    ByteBuffer valueOf(long index) {
+      if (opened == null) {
+        Slice bound = new Slice(Keys.entry(groupId, toIndex + 1));
+        ReadOptions options = upTo(bound);
+        opened = new Opened(bound, options, files.db().newIterator(files.log(groupId), options));
+      }
+      RocksIterator rows = opened.rows();
+      if (index == nextIndex) {
+        rows.next();
+      } else {
+        rows.seek(Keys.entry(groupId, index));
+      }
+      checkPlace(rows, groupId, index);
+      nextIndex = index + 1;
+      buffer = RowBuffers.value(rows, buffer);
+      return buffer;
+    }
+
+    @Override
+    public void close() {
+      buffers.giveBack(buffer);
+      if (opened != null) {
+        opened.rows().close();
+        opened.options().close();
+        opened.bound().close();
+      }
     }
   }
 
@@ -132,14 +158,32 @@ final class EntryReader {
     }
   }
 
-  /** One row of a log family; empty if there is none. */
-  ByteBuffer row(long groupId, long index) {
+  /** The header and place of an entry; null if its payload is in RocksDB or the entry is gone. */
+  HeaderTable.@Nullable Row placedRow(long groupId, long index) {
+    HeaderTable.Row row = HeaderTable.find(files, groupId, index);
+    if (row == null || row.place() != null) {
+      return row;
+    }
     try {
-      byte[] row = files.db().get(files.log(groupId), Keys.entry(groupId, index));
-      return ByteBuffer.wrap(row == null ? new byte[0] : row);
+      byte[] value = files.db().get(files.log(groupId), Keys.entry(groupId, index));
+      JournalPlace place = value == null ? null : HeaderCodec.placeInLog(ByteBuffer.wrap(value));
+      return place == null ? null : new HeaderTable.Row(row.header(), place);
     } catch (RocksDBException e) {
       throw StoreErrors.reading(groupId, index, e);
     }
+  }
+
+  /** The checked entry whose payload is at this place. */
+  static Entry load(long groupId, EntryHeader header, JournalPlace place, PayloadReader payloads) {
+    byte[] payload = payloads.read(groupId, header.index(), place, header.payloadBytes());
+    return checked(groupId, new Entry(header, payload));
+  }
+
+  private static Entry checked(long groupId, Entry entry) {
+    if (!entry.isIntact(groupId)) {
+      throw StoreErrors.corrupt(groupId, entry.index(), "checksum of the entry is wrong");
+    }
+    return entry;
   }
 
   private static byte[] payloadOf(
@@ -147,7 +191,7 @@ final class EntryReader {
     if (row.remaining() < HeaderCodec.HEADER_BYTES) {
       throw StoreErrors.corrupt(groupId, index, "row of " + row.remaining() + " bytes");
     }
-    JournalPlace place = HeaderCodec.placeOf(row);
+    JournalPlace place = HeaderCodec.placeInLog(row);
     if (place != null) {
       return payloads.read(groupId, index, place, HeaderCodec.payloadBytes(row));
     }
@@ -157,7 +201,7 @@ final class EntryReader {
   }
 
   /** The checked entry of a row. */
-  static Entry decode(ByteBuffer row, long groupId, long index, PayloadReader payloads) {
+  private static Entry decode(ByteBuffer row, long groupId, long index, PayloadReader payloads) {
     Entry entry;
     int start = row.position();
     byte[] payload = payloadOf(row, groupId, index, payloads);
@@ -171,10 +215,7 @@ final class EntryReader {
     } catch (IllegalArgumentException e) {
       throw StoreErrors.corrupt(groupId, index, e);
     }
-    if (!entry.isIntact(groupId)) {
-      throw StoreErrors.corrupt(groupId, index, "checksum of the entry is wrong");
-    }
-    return entry;
+    return checked(groupId, entry);
   }
 
   private static void checkStatus(RocksIterator rows, long groupId, long index) {

@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * A row of {@code headers} ends with 4 bytes more: CRC32C over key and header, because the entry's
- * own checksum needs the payload. A row of {@code log} is the header and then the payload.
+ * own checksum needs the payload. A row of {@code log} is the header and then the payload. An entry
+ * whose payload is in the journal has no row of {@code log}; its row of {@code headers} ends with
+ * the payload's place.
  */
 final class HeaderCodec {
   /** Size of the header in a row of log. */
@@ -30,17 +32,20 @@ final class HeaderCodec {
 
   private HeaderCodec() {}
 
-  /** A row of log with the payload's place instead of the payload. */
+  /** A row of headers with the payload's place added. */
   static byte[] withPlace(ByteBuffer row, JournalPlace place) {
-    return place
-        .encode(
-            ByteBuffer.allocate(HEADER_BYTES + JournalPlace.BYTES)
-                .put(row.slice(row.position(), HEADER_BYTES)))
-        .array();
+    return place.encode(ByteBuffer.allocate(ROW_BYTES + JournalPlace.BYTES).put(row)).array();
   }
 
-  /** The place in a row of log; null if the row has the payload itself. */
-  static @Nullable JournalPlace placeOf(ByteBuffer row) {
+  /** The place in a row of headers; null if the payload is in a row of log. */
+  static @Nullable JournalPlace placeInHeader(byte[] row) {
+    return row.length == ROW_BYTES + JournalPlace.BYTES
+        ? JournalPlace.decode(ByteBuffer.wrap(row, ROW_BYTES, JournalPlace.BYTES))
+        : null;
+  }
+
+  /** The place in a row of log, as format 7 wrote it; null if the row has the payload itself. */
+  static @Nullable JournalPlace placeInLog(ByteBuffer row) {
     return row.remaining() == HEADER_BYTES + JournalPlace.BYTES
             && payloadBytes(row) > JournalPlace.BYTES
         ? JournalPlace.decode(row.slice(row.position() + HEADER_BYTES, JournalPlace.BYTES))
@@ -110,7 +115,7 @@ final class HeaderCodec {
    * @throws IllegalArgumentException if it is damaged
    */
   static EntryHeader getRow(byte[] row, long groupId, long index) {
-    if (row.length != ROW_BYTES) {
+    if (row.length != ROW_BYTES && row.length != ROW_BYTES + JournalPlace.BYTES) {
       throw new IllegalArgumentException("row of " + row.length + " bytes");
     }
     ByteBuffer from = ByteBuffer.wrap(row);

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -21,9 +22,15 @@ import org.rocksdb.RocksIterator;
  * <p>One thread only; it must be closed.
  */
 final class HeaderTable implements AutoCloseable {
+  /** A header, and the place of its payload if that is in the journal. */
+  record Row(EntryHeader header, @Nullable JournalPlace place) {}
+
   private final long groupId;
   private final ReadOptions options;
   private final RocksIterator rows;
+
+  /** The entry after the one that the iterator is at; 0 if unknown. */
+  private long nextIndex;
 
   HeaderTable(RocksFiles files, long groupId) {
     this.groupId = groupId;
@@ -35,26 +42,31 @@ final class HeaderTable implements AutoCloseable {
    * One header of an entry that is known to be there. Looks at files until it is found; an iterator
    * looks at all of them before it is of any use.
    */
-  static EntryHeader one(RocksFiles files, long groupId, long index) {
-    byte[] row;
-    try {
-      row = files.db().get(files.headers(), Keys.entry(groupId, index));
-    } catch (RocksDBException e) {
-      throw StoreErrors.reading(groupId, index, e);
-    }
+  static Row one(RocksFiles files, long groupId, long index) {
+    Row row = find(files, groupId, index);
     if (row == null) {
       throw missing(groupId, index);
     }
-    return decode(row, groupId, index);
+    return row;
+  }
+
+  /** As {@link #one}; null if there is none. */
+  static @Nullable Row find(RocksFiles files, long groupId, long index) {
+    try {
+      byte[] row = files.db().get(files.headers(), Keys.entry(groupId, index));
+      return row == null ? null : decode(row, groupId, index);
+    } catch (RocksDBException e) {
+      throw StoreErrors.reading(groupId, index, e);
+    }
   }
 
   private static StoreException missing(long groupId, long index) {
     return StoreErrors.corrupt(groupId, index, "header is missing");
   }
 
-  private static EntryHeader decode(byte[] row, long groupId, long index) {
+  private static Row decode(byte[] row, long groupId, long index) {
     try {
-      return HeaderCodec.getRow(row, groupId, index);
+      return new Row(HeaderCodec.getRow(row, groupId, index), HeaderCodec.placeInHeader(row));
     } catch (NewerVersionException e) {
       throw StoreErrors.newer(index, e);
     } catch (IllegalArgumentException e) {
@@ -64,8 +76,18 @@ final class HeaderTable implements AutoCloseable {
 
   /** The header of an entry that is known to be there. */
   EntryHeader get(long index) {
+    return row(index).header();
+  }
+
+  /** The row of an entry that is known to be there. Consecutive rows cost no seek. */
+  Row row(long index) {
     byte[] key = Keys.entry(groupId, index);
-    rows.seek(key);
+    if (nextIndex != 0 && index == nextIndex) {
+      rows.next();
+    } else {
+      rows.seek(key);
+    }
+    nextIndex = 0;
     if (!rows.isValid()) {
       checkStatus(index);
       throw missing(groupId, index);
@@ -73,11 +95,13 @@ final class HeaderTable implements AutoCloseable {
     if (!Arrays.equals(rows.key(), key)) {
       throw missing(groupId, index);
     }
+    nextIndex = index + 1;
     return decode(rows.value(), groupId, index);
   }
 
   /** The highest index of the group in this family, 0 if there is none. */
   long lastIndex() {
+    nextIndex = 0;
     rows.seekForPrev(Keys.entry(groupId, Long.MAX_VALUE));
     if (!rows.isValid()) {
       checkStatus(0);

@@ -24,10 +24,12 @@ final class LogSpace {
         .sum();
   }
 
-  /** Bytes that a group's entries take from one index to before another, about. */
+  /** Bytes that a group's rows and headers take from one index to before another, about. */
   static long ofEntries(RocksFiles files, long groupId, long fromIndex, long endIndex) {
-    return between(
-        files, files.log(groupId), Keys.entry(groupId, fromIndex), Keys.entry(groupId, endIndex));
+    byte[] from = Keys.entry(groupId, fromIndex);
+    byte[] end = Keys.entry(groupId, endIndex);
+    return between(files, files.log(groupId), from, end)
+        + between(files, files.headers(), from, end);
   }
 
   /** Bytes of a group's entries from an index on that are in no file yet, about. */

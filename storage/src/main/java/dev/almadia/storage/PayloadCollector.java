@@ -4,7 +4,6 @@ package dev.almadia.storage;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -170,11 +169,10 @@ final class PayloadCollector implements AutoCloseable {
         for (long index = census.firstNeededIndex(share);
             index <= share.lastIndex() && !isClosed;
             index++) {
-          ByteBuffer row = reader.row(groupId, index);
-          JournalPlace place = HeaderCodec.placeOf(row);
-          if (place != null && place.file() == file) {
-            Entry entry = EntryReader.decode(row, groupId, index, payloads);
-            moves.add(new Move(groupId, entry, place));
+          HeaderTable.Row row = reader.placedRow(groupId, index);
+          if (row != null && row.place() != null && row.place().file() == file) {
+            Entry entry = EntryReader.load(groupId, row.header(), row.place(), payloads);
+            moves.add(new Move(groupId, entry, row.place()));
             bytes += entry.costBytes();
           }
           if (bytes >= STEP_BYTES) {

@@ -139,9 +139,9 @@ final class PayloadFiles implements AutoCloseable {
     GroupState state = groups.states().get(move.groupId());
     long index = move.entry().index();
     try {
-      return state != null
-          && state.holds(index)
-          && move.from().equals(HeaderCodec.placeOf(reader.row(move.groupId(), index)));
+      HeaderTable.Row row =
+          state != null && state.holds(index) ? reader.placedRow(move.groupId(), index) : null;
+      return row != null && move.from().equals(row.place());
     } catch (StoreException e) {
       failed.add(move.from().file());
       return false;

@@ -4,6 +4,7 @@ package dev.almadia.storage;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
@@ -28,6 +29,7 @@ final class PayloadPlacer {
 
   private volatile boolean isAllowed;
   private boolean hasFormat;
+  private boolean hasPlaced;
   private JournalPlace round = new JournalPlace(0, 0);
   private boolean isSynced;
   private boolean wasMostlyLarge = true;
@@ -74,25 +76,28 @@ final class PayloadPlacer {
     allBytes += bytes;
   }
 
-  /** Adds a row of a log family, whose value begins at this byte of the round. */
-  void put(WriteBatch batch, int family, ByteBuffer key, ByteBuffer value, int valueAt)
+  /**
+   * Adds a row of a log family, whose value begins at this byte of the round. For a payload that
+   * stays in the journal it adds no row, and returns the place that the header must get.
+   */
+  @Nullable JournalPlace put(
+      WriteBatch batch, int family, ByteBuffer key, ByteBuffer value, int valueAt)
       throws RocksDBException {
     int payloadBytes = value.remaining() - HeaderCodec.HEADER_BYTES;
     boolean isLarge = payloadBytes >= options.largePayloadBytes();
     largeBytes += isLarge ? payloadBytes : 0;
     if (!(isLarge && isSynced && wasMostlyLarge && isAllowed)) {
       batch.put(files.family(family), key, value);
-      return;
+      return null;
     }
-    if (!hasFormat) {
+    if (!hasPlaced) {
       directory.setPayloadFiles();
       hasFormat = true;
+      hasPlaced = true;
     }
     long groupId = key.getLong();
     long index = key.getLong();
     JournalPlace place = round.plus(valueAt + HeaderCodec.HEADER_BYTES);
-    batch.put(
-        files.family(family), Keys.entry(groupId, index), HeaderCodec.withPlace(value, place));
 
     PayloadShare share = shares.get(groupId);
     share =
@@ -102,6 +107,7 @@ final class PayloadPlacer {
     shares.put(groupId, share);
     batch.put(files.family(RocksFiles.SHARES), share.start().encode(), share.value());
     files.onPlaced(payloadBytes);
+    return place;
   }
 
   /**

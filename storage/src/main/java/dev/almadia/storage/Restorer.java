@@ -109,7 +109,8 @@ final class Restorer {
       long prevIndex = meta.prev().index();
       // Below the start there may be rows of either family that nobody needs.
       long lastIndex = Math.max(prevIndex, headers.lastIndex());
-      if (!reader.endsAt(groupId, prevIndex, lastIndex)) {
+      boolean endsWithPlace = lastIndex > prevIndex && headers.row(lastIndex).place() != null;
+      if (!reader.endsAt(groupId, endsWithPlace ? lastIndex : prevIndex, lastIndex)) {
         long lastLogIndex = Math.max(prevIndex, reader.lastIndex(groupId));
         throw StoreErrors.corrupt(
             groupId,

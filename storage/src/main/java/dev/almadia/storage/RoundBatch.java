@@ -241,7 +241,7 @@ final class RoundBatch {
   private void checkPlace(long groupId, LogStart start) {
     EntryHeader last;
     try {
-      last = HeaderTable.one(files, groupId, start.index());
+      last = HeaderTable.one(files, groupId, start.index()).header();
     } catch (StoreException e) {
       if (e.reason() != StoreException.Reason.IO) {
         // It goes anyway, and the group has agreed on it.
@@ -288,7 +288,7 @@ final class RoundBatch {
         GroupState.empty(state.meta().withoutConfigsFrom(fromIndex))
             .withCheckpoint(state.checkpointIndex());
     if (fromIndex > state.firstIndex()) {
-      kept = kept.withLast(HeaderTable.one(files, groupId, fromIndex - 1));
+      kept = kept.withLast(HeaderTable.one(files, groupId, fromIndex - 1).header());
     }
     for (long index = fromIndex; index <= lastIndex; index++) {
       byte[] key = Keys.entry(groupId, index);
@@ -306,10 +306,6 @@ final class RoundBatch {
           "group " + groupId + ": entry " + entry + " does not follow " + state);
     }
     record.append(files.logOf(groupId), groupId, entry);
-    ByteBuffer headers =
-        record.put(RocksFiles.HEADERS, Keys.ENTRY_KEY_BYTES, HeaderCodec.ROW_BYTES);
-    Keys.putEntry(headers, groupId, header.index());
-    HeaderCodec.putRow(headers, groupId, header);
     entries++;
     GroupState grown = state.withLast(header);
     return header.kind() == EntryKind.CONFIG ? addConfig(groupId, grown, entry) : grown;

@@ -2,6 +2,7 @@
 package dev.almadia.storage;
 
 import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.Invariant;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.rocksdb.RocksDBException;
@@ -19,7 +20,8 @@ import org.rocksdb.WriteBatch;
  *            kind 4: put of an entry that moves from a payload file into RocksDB
  * </pre>
  *
- * The stamp is put into family meta too, so that an opened store knows how far it got.
+ * The put of an entry's row of log is followed by the put of its header. The stamp is put into
+ * family meta too, so that an opened store knows how far it got.
  *
  * <p>Filled in one direct buffer, which the file and RocksDB take as it is. Log writer thread only.
  */
@@ -70,22 +72,17 @@ final class RoundRecord {
     buffer.position(HEADER_BYTES);
   }
 
-  /** A row; the caller appends key and value, which have these sizes, to the buffer. */
-  ByteBuffer put(int family, int keyBytes, int valueBytes) {
-    return operation(PUT, family, keyBytes, valueBytes);
-  }
-
   /** A row. */
   void put(int family, byte[] key, byte[] value) {
     operation(PUT, family, key.length, value.length).put(key).put(value);
   }
 
-  /** A new entry's row in a log family. */
+  /** The rows of a new entry. */
   void append(int family, long groupId, Entry entry) {
     entry(PUT, family, groupId, entry);
   }
 
-  /** The row of an entry whose payload must go into RocksDB, however large it is. */
+  /** The rows of an entry whose payload must go into RocksDB, however large it is. */
   void move(int family, long groupId, Entry entry) {
     entry(MOVE, family, groupId, entry);
   }
@@ -97,6 +94,9 @@ final class RoundRecord {
     Keys.putEntry(row, groupId, entry.index());
     HeaderCodec.put(row, entry.header());
     row.put(entry.payload());
+    row = operation(PUT, RocksFiles.HEADERS, Keys.ENTRY_KEY_BYTES, HeaderCodec.ROW_BYTES);
+    Keys.putEntry(row, groupId, entry.index());
+    HeaderCodec.putRow(row, groupId, entry.header());
   }
 
   /** Deletes a row. */
@@ -169,6 +169,7 @@ final class RoundRecord {
         value.limit(start + RoundStamp.BYTES).position(start));
     int at = start + HEADER_BYTES;
     int end = at + record.getInt(start + SIZE_AT);
+    JournalPlace place = null;
     while (at < end && record.get(at) != 0) {
       byte kind = record.get(at);
       int family = record.get(at + 1);
@@ -179,8 +180,13 @@ final class RoundRecord {
       value.limit(at).position(valueAt);
       switch (kind) {
         case PUT, MOVE -> {
-          if (kind == PUT && RocksFiles.isLog(family)) {
-            placer.put(batch, family, key, value, valueAt - start);
+          if (place != null) {
+            Invariant.check(family == RocksFiles.HEADERS, "family {} follows an entry", family);
+            byte[] header = HeaderCodec.withPlace(value, place);
+            batch.put(files.headers(), bytes(key), header);
+            place = null;
+          } else if (kind == PUT && RocksFiles.isLog(family)) {
+            place = placer.put(batch, family, key, value, valueAt - start);
           } else {
             batch.put(files.family(family), key, value);
           }

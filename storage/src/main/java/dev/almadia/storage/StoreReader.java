@@ -53,7 +53,7 @@ final class StoreReader {
         groupId,
         state -> {
           checkHolds(groupId, state, index);
-          return HeaderTable.one(files, groupId, index);
+          return HeaderTable.one(files, groupId, index).header();
         });
   }
 

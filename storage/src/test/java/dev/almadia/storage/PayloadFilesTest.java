@@ -20,9 +20,12 @@ import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.NewReplica;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -147,6 +150,7 @@ class PayloadFilesTest {
   void largePayloadsAreInNoTableFile() throws Exception {
     fill();
     assertThat(tableBytes()).isLessThan(ENTRIES * BYTES / 10);
+    assertThat(LogSpace.ofAll(store.files())).isZero();
     assertHolds(1, 1, 1, ENTRIES);
     assertThat(store.logBytes(2)).isBetween((long) ENTRIES * BYTES, ENTRIES * BYTES * 11L / 10);
   }
@@ -160,9 +164,67 @@ class PayloadFilesTest {
     store.write(synced(append(2, entries(2, 1, 1, 1, JournalPlace.BYTES))));
     assertThat(identity).content().contains("format=5");
     store.write(synced(append(1, entries(1, 1, 2, 2, BYTES))));
-    assertThat(identity).content().contains("format=7");
+    assertThat(identity).content().contains("format=8");
     assertHolds(1, 1, 1, 2);
     assertThat(store.read(2, 1, 1, 1).get(0).payload()).hasSize(JournalPlace.BYTES);
+  }
+
+  @Test
+  void oneReadReturnsLargeAndSmallPayloadsInTheirOrder() {
+    store.allowNewestFormat();
+    List<Entry> written = new ArrayList<>();
+    for (int index = 1; index <= 12; index++) {
+      written.addAll(entries(1, 1, index, index, index % 4 < 2 ? 10 : BYTES));
+    }
+    store.write(synced(append(1, written)));
+
+    for (int last : List.of(12, 11)) {
+      restart();
+      assertThat(store.read(1, 1, last, Long.MAX_VALUE))
+          .extracting(Entry::header)
+          .isEqualTo(written.stream().limit(last).map(Entry::header).toList());
+      store.write(synced(new GroupWrite(1, null, false, null, last, List.of(), 0)));
+    }
+  }
+
+  /** Removing a damaged table file can uncover such a row. */
+  @Test
+  void aFormerRowDoesNotHideTheLargePayloadThatReplacedIt() throws Exception {
+    store.allowNewestFormat();
+    store.write(synced(append(1, entries(1, 1, 1, 2, 10))));
+    RocksFiles files = store.files();
+    byte[] former = files.db().get(files.log(1), Keys.entry(1, 2));
+    store.write(synced(new GroupWrite(1, null, false, null, 2, entries(1, 2, 2, 2, BYTES), 0)));
+    files.db().put(files.log(1), Keys.entry(1, 2), former);
+
+    assertThat(store.read(1, 1, 2, Long.MAX_VALUE)).extracting(Entry::term).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void placesOfFormat7AreReadAndMoved() throws Exception {
+    fill();
+    RocksFiles files = store.files();
+    for (int index = 1; index <= ENTRIES; index++) {
+      byte[] key = Keys.entry(2, index);
+      byte[] row = files.db().get(files.headers(), key);
+      byte[] log =
+          ByteBuffer.allocate(HeaderCodec.HEADER_BYTES + JournalPlace.BYTES)
+              .put(row, 0, HeaderCodec.HEADER_BYTES)
+              .put(row, HeaderCodec.ROW_BYTES, JournalPlace.BYTES)
+              .array();
+      files.db().put(files.log(2), key, log);
+      files.db().put(files.headers(), key, Arrays.copyOf(row, HeaderCodec.ROW_BYTES));
+    }
+    flush();
+    restart();
+    assertHolds(2, 1, 1, ENTRIES);
+
+    store.write(synced(destroy(1)));
+    collect();
+
+    assertThat(store.counters().movedBytes()).isGreaterThan(ENTRIES * BYTES / 2L);
+    restart();
+    assertHolds(2, 1, 1, ENTRIES);
   }
 
   @Test
