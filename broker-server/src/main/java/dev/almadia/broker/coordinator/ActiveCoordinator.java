@@ -3,12 +3,14 @@ package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.coordinator.core.GroupMachine;
 import dev.almadia.broker.coordinator.core.GroupReconciler;
+import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
+import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.MemberReport;
 import dev.almadia.internal.v1.ReadGroupsRequest;
@@ -42,6 +44,9 @@ final class ActiveCoordinator {
    */
   private static final int REPORTS_MAX = 2_000;
 
+  /** Clients repeat refused joins at once, so the log names only one refusal in this time. */
+  private static final long WARNING_INTERVAL_MS = 60_000;
+
   private final long groupId;
   private final long term;
   private final GroupReconciler reconciler = new GroupReconciler();
@@ -58,6 +63,7 @@ final class ActiveCoordinator {
   private final LongSupplier clockMs;
   private @Nullable KafkaCoordinator kafka;
   private long wakeUpMs;
+  private long nextWarningMs = Long.MIN_VALUE;
 
   ActiveCoordinator(long groupId, long term, LongSupplier clockMs) {
     this.clockMs = clockMs;
@@ -82,6 +88,27 @@ final class ActiveCoordinator {
       kafka = new KafkaCoordinator(machine, clockMs);
     }
     return kafka;
+  }
+
+  /** Logs a refusal for lack of room, because Kafka's responses carry no explanation. */
+  void warnIfFull(GroupMachine machine, String group, KafkaGroupResponse response) {
+    boolean isCommit = response.getError() == GroupCode.INVALID_COMMIT_OFFSET_SIZE.number();
+    boolean isMember = response.getError() == GroupCode.COORDINATOR_NOT_AVAILABLE.number();
+    if ((!isCommit && !isMember) || clockMs.getAsLong() < nextWarningMs) {
+      return;
+    }
+    nextWarningMs = clockMs.getAsLong() + WARNING_INTERVAL_MS;
+    LOG.warn(
+        "Coordinator {} has no room for more {} of Kafka group '{}'. Its {} groups take {} KiB. The limits are {} KiB and {}. Delete unused groups or offsets, or shorten their metadata",
+        groupId - MetadataImage.FIRST_COORDINATOR_GROUP,
+        isCommit ? "offsets" : "members",
+        SafeText.of(group),
+        machine.groupCount(),
+        machine.groupBytes() >> 10,
+        (isCommit ? KafkaCoordinator.COMMIT_BYTES_MAX : KafkaCoordinator.BYTES_MAX) >> 10,
+        isCommit
+            ? FrozenLimits.PARTITIONS_OF_GROUP_MAX + " offsets of a group"
+            : FrozenLimits.GROUPS_OF_COORDINATOR_MAX + " groups");
   }
 
   /** Notes a reconciliation at this time. Returns true if the caller has to schedule it. */

@@ -58,7 +58,7 @@ final class KafkaProposal implements Proposal {
       return null;
     }
     machine = (GroupMachine) state;
-    step = coordinator.kafka(machine).handle(withJoinTime(place.nowMs()), answer::complete);
+    step = coordinator.kafka(machine).handle(withJoinTime(place.nowMs()), this::reply);
     KafkaGroupChange change = step.change();
     if (change == null) {
       return null;
@@ -71,6 +71,11 @@ final class KafkaProposal implements Proposal {
             .build();
     return new EntryDraft(
         EntryKind.CONTROL, place.nextOffset(), place.lastMaxTimestampMs(), command.toByteArray());
+  }
+
+  private void reply(KafkaGroupResponse response) {
+    coordinator.warnIfFull(Objects.requireNonNull(machine), request.getGroup(), response);
+    answer.complete(response);
   }
 
   private KafkaGroupRequest withJoinTime(long nowMs) {

@@ -9,6 +9,7 @@ import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.JoinGroup;
 import dev.almadia.internal.v1.KafkaGroupRecord;
+import dev.almadia.internal.v1.KafkaMemberRecord;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.PartitionRecord;
@@ -65,6 +66,12 @@ final class ConsumerGroup {
   /** The last generation of Kafka members. Either it or {@link #members} is empty. */
   private KafkaGroupRecord kafka = KafkaGroupRecord.getDefaultInstance();
 
+  /** The checkpoint bytes of the name, the members, the partitions and the Kafka generation. */
+  private long bytes;
+
+  /** The part of those bytes that the records of Kafka members take. */
+  private long kafkaMemberBytes;
+
   /** Number of partitions whose next owner differs from their owner. */
   private int revokingCount;
 
@@ -103,6 +110,7 @@ final class ConsumerGroup {
     this.createTimeMs = createTimeMs;
     this.metadataRevision = metadataRevision;
     this.sessionIds = sessionIds;
+    bytes = CheckpointBytes.ofGroup(name) + CheckpointBytes.ofGeneration(kafka);
   }
 
   /** Restores a group from a checkpoint. */
@@ -116,10 +124,10 @@ final class ConsumerGroup {
     membersRevision = kept.getMembersRevision();
     assignedMetadataRevision = kept.getAssignedMetadataRevision();
     pausedUntilMs = kept.getPausedUntilMs();
-    kafka = kept.getKafka();
+    setKafka(kept.getKafka());
     departed.addAll(kept.getDepartedList());
     resets.addAll(kept.getResetsList());
-    kept.getMembersList().forEach(member -> members.put(member.getJoin().getMemberId(), member));
+    kept.getMembersList().forEach(this::putMember);
     kept.getPartitionsList().forEach(this::put);
   }
 
@@ -172,8 +180,31 @@ final class ConsumerGroup {
   }
 
   void store(KafkaGroupRecord generation, long index) {
-    kafka = generation;
+    setKafka(generation);
     revision = index;
+  }
+
+  private void setKafka(KafkaGroupRecord generation) {
+    bytes += CheckpointBytes.ofGeneration(generation) - CheckpointBytes.ofGeneration(kafka);
+    kafkaMemberBytes =
+        generation.getMembersList().stream().mapToLong(KafkaMemberRecord::getSerializedSize).sum();
+    kafka = generation;
+  }
+
+  /** An upper bound of its size in a checkpoint. It walks only the two short histories. */
+  long bytes() {
+    long total = bytes;
+    for (DepartedMember gone : departed) {
+      total += CheckpointBytes.ofRecord(gone);
+    }
+    for (DoneReset reset : resets) {
+      total += CheckpointBytes.ofRecord(reset);
+    }
+    return total;
+  }
+
+  long kafkaMemberBytes() {
+    return kafkaMemberBytes;
   }
 
   /** Replaces the offset of a free partition. A record without an offset deletes it. */
@@ -246,8 +277,7 @@ final class ConsumerGroup {
     if (before == null || !Subscription.of(before.getJoin()).equals(Subscription.of(join))) {
       membersRevision = index;
     }
-    members.put(
-        join.getMemberId(),
+    putMember(
         MemberRecord.newBuilder()
             .setJoin(join)
             .setMemberEpoch(index)
@@ -256,11 +286,16 @@ final class ConsumerGroup {
     revision = index;
   }
 
+  private void putMember(MemberRecord member) {
+    MemberRecord before = members.put(member.getJoin().getMemberId(), member);
+    bytes += CheckpointBytes.ofRecord(member) - CheckpointBytes.ofRecord(before);
+  }
+
   /** Marks a member as unreachable. It keeps its partitions. */
   void away(String memberId, long memberEpoch, long index) {
     MemberRecord member = members.get(memberId);
     if (member != null && member.getMemberEpoch() == memberEpoch && !member.getAway()) {
-      members.put(memberId, member.toBuilder().setAway(true).build());
+      putMember(member.toBuilder().setAway(true).build());
       revision = index;
     }
   }
@@ -277,6 +312,7 @@ final class ConsumerGroup {
     if (member == null) {
       return;
     }
+    bytes -= CheckpointBytes.ofRecord(member);
     departed.add(
         DepartedMember.newBuilder()
             .setMemberId(memberId)
@@ -475,6 +511,7 @@ final class ConsumerGroup {
     }
     PartitionKey key = PartitionKey.of(partition.getSource());
     PartitionRecord before = partitions.put(key, partition);
+    bytes += CheckpointBytes.ofPartition(partition) - CheckpointBytes.ofPartition(before);
     revokingCount += isRevoking(partition) ? 1 : 0;
     revokingCount -= before != null && isRevoking(before) ? 1 : 0;
     String ownerBefore = before == null ? "" : before.getMemberId();
@@ -488,6 +525,7 @@ final class ConsumerGroup {
     PartitionKey key = PartitionKey.of(partition.getSource());
     PartitionRecord before = partitions.remove(key);
     if (before != null) {
+      bytes -= CheckpointBytes.ofPartition(before);
       revokingCount -= isRevoking(before) ? 1 : 0;
       disown(before.getMemberId(), key);
     }

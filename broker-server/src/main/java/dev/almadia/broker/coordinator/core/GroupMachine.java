@@ -170,6 +170,16 @@ public final class GroupMachine implements StateMachine, KafkaCoordinator.Stored
     return known == null ? GroupCode.NONE : KafkaChange.checkJoin(known);
   }
 
+  @Override
+  public long bytesWithoutMembers() {
+    return table.bytes() - table.kafkaMemberBytes();
+  }
+
+  /** An upper bound of the groups' size in a checkpoint. Transactions do not count. */
+  public long groupBytes() {
+    return table.bytes();
+  }
+
   /** Number of groups. */
   public int groupCount() {
     return table.size();

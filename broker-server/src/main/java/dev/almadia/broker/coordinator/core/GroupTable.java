@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,12 @@ final class GroupTable {
   /** Highest partition session id issued in any group; never decreases. */
   private long lastSessionId;
 
+  /** The sum of {@link ConsumerGroup#bytes}. It follows each command when that is applied. */
+  private long bytes;
+
+  /** The sum of {@link ConsumerGroup#kafkaMemberBytes}. */
+  private long kafkaMemberBytes;
+
   /** An empty table. */
   GroupTable() {}
 
@@ -51,6 +58,8 @@ final class GroupTable {
     for (GroupRecord kept : state.getGroupsList()) {
       groups.put(kept.getGroup(), new ConsumerGroup(kept, this::nextSessionId));
     }
+    bytes = groups.values().stream().mapToLong(ConsumerGroup::bytes).sum();
+    kafkaMemberBytes = groups.values().stream().mapToLong(ConsumerGroup::kafkaMemberBytes).sum();
   }
 
   /** The checkpoint: the same bytes wherever the same commands were applied. */
@@ -99,8 +108,41 @@ final class GroupTable {
     return groups.size();
   }
 
+  /** An upper bound of the groups' size in a checkpoint. */
+  long bytes() {
+    return bytes;
+  }
+
+  long kafkaMemberBytes() {
+    return kafkaMemberBytes;
+  }
+
   /** Applies the command of this index. */
   GroupResult change(long index, GroupCommand command) {
+    return counting(command.getGroup(), () -> dispatch(index, command));
+  }
+
+  /** Runs a change that may create, alter or delete this one group, and updates the sums. */
+  private <T> T counting(String name, Supplier<T> change) {
+    long bytesBefore = bytesOf(name);
+    long memberBytesBefore = kafkaMemberBytesOf(name);
+    T result = change.get();
+    bytes += bytesOf(name) - bytesBefore;
+    kafkaMemberBytes += kafkaMemberBytesOf(name) - memberBytesBefore;
+    return result;
+  }
+
+  private long bytesOf(String name) {
+    ConsumerGroup group = groups.get(name);
+    return group == null ? 0 : group.bytes();
+  }
+
+  private long kafkaMemberBytesOf(String name) {
+    ConsumerGroup group = groups.get(name);
+    return group == null ? 0 : group.kafkaMemberBytes();
+  }
+
+  private GroupResult dispatch(long index, GroupCommand command) {
     String name = command.getGroup();
     if (name.isEmpty()) {
       return refused(Errors.invalid("group", "", "must be named"));
@@ -259,6 +301,10 @@ final class GroupTable {
 
   /** Sets all offsets of a transaction, or none. Each must continue from what is committed. */
   Decision<Ok> compareAndCommit(long index, GroupCommand command) {
+    return counting(command.getGroup(), () -> commitAllOrNone(index, command));
+  }
+
+  private Decision<Ok> commitAllOrNone(long index, GroupCommand command) {
     CommitGroupOffsets commit = command.getCommit();
     if (commit.getOffsetsCount() == 0) {
       return Decision.ok();

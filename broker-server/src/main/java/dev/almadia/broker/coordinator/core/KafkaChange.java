@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
+import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.GroupCommand;
@@ -12,18 +13,15 @@ import dev.almadia.internal.v1.KafkaMemberRecord;
 import dev.almadia.internal.v1.KafkaOffset;
 import dev.almadia.internal.v1.PartitionRecord;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.TreeMap;
 
 /**
  * Applies one change by Kafka clients to the replicated groups. The leader checked it against
  * members that may never have been stored, so the check here decides. Shard thread only.
  */
 final class KafkaChange {
-  /** Kafka's notes may be longer than others, but a group's total is the same. */
-  private static final long NOTES_CHARS_MAX =
-      (long) FrozenLimits.PARTITIONS_OF_GROUP_MAX * FrozenLimits.NOTE_CHARS_MAX;
-
   private final GroupTable table;
   private final long index;
   private final GroupCommand command;
@@ -65,11 +63,18 @@ final class KafkaChange {
 
   private GroupCode store(ConsumerGroup group) {
     GroupCode error = checkJoin(group);
-    if (error == GroupCode.NONE) {
-      group.store(change.getStore(), index);
-      table.keep(group);
+    if (error != GroupCode.NONE) {
+      return error;
     }
-    return error;
+    long addedBytes =
+        CheckpointBytes.ofGeneration(change.getStore())
+            - CheckpointBytes.ofGeneration(group.kafka());
+    if (!fits(group, addedBytes, KafkaCoordinator.BYTES_MAX)) {
+      return GroupCode.COORDINATOR_NOT_AVAILABLE;
+    }
+    group.store(change.getStore(), index);
+    table.keep(group);
+    return GroupCode.NONE;
   }
 
   private KafkaGroupResponse commit(ConsumerGroup group) {
@@ -77,15 +82,18 @@ final class KafkaChange {
     if (error != GroupCode.NONE) {
       return error.response();
     }
-    if (!hasRoom(group)) {
-      return GroupCode.INVALID_COMMIT_OFFSET_SIZE.response();
-    }
+    // If a partition is named twice, its last offset counts.
+    Map<PartitionKey, PartitionRecord> records = new TreeMap<>();
     KafkaGroupResponse.Builder response = KafkaGroupResponse.newBuilder();
     for (KafkaOffset offset : change.getCommit().getOffsetsList()) {
-      group.replaceOffset(
-          offset.getOffset() < 0 ? partitionOf(offset).build() : committed(offset), index);
+      records.put(
+          keyOf(offset), offset.getOffset() < 0 ? partitionOf(offset).build() : committed(offset));
       response.addItemErrors(GroupCode.NONE.number());
     }
+    if (!hasRoom(group, records)) {
+      return GroupCode.INVALID_COMMIT_OFFSET_SIZE.response();
+    }
+    records.values().forEach(record -> group.replaceOffset(record, index));
     table.keepUnlessEmpty(group);
     return response.build();
   }
@@ -102,20 +110,24 @@ final class KafkaChange {
     return isCurrent ? GroupCode.NONE : GroupCode.ILLEGAL_GENERATION;
   }
 
-  private boolean hasRoom(ConsumerGroup group) {
-    int partitions = group.partitionCount();
-    long addedChars = 0;
-    for (KafkaOffset offset : change.getCommit().getOffsetsList()) {
-      PartitionRecord known = find(group, offset);
-      partitions += known == null ? 1 : 0;
-      addedChars +=
-          Math.max(0, offset.getNote().length() - (known == null ? 0 : known.getNote().length()));
+  private boolean hasRoom(ConsumerGroup group, Map<PartitionKey, PartitionRecord> records) {
+    int addedPartitions = 0;
+    long addedBytes = 0;
+    for (Map.Entry<PartitionKey, PartitionRecord> record : records.entrySet()) {
+      PartitionRecord before = group.partition(record.getKey());
+      PartitionRecord after = record.getValue().hasCommittedOffset() ? record.getValue() : null;
+      addedPartitions += (after == null ? 0 : 1) - (before == null ? 0 : 1);
+      addedBytes += CheckpointBytes.ofPartition(after) - CheckpointBytes.ofPartition(before);
     }
-    return partitions <= FrozenLimits.PARTITIONS_OF_GROUP_MAX
-        && (addedChars == 0
-            || addedChars
-                    + group.partitions().stream().mapToLong(one -> one.getNote().length()).sum()
-                <= NOTES_CHARS_MAX);
+    return (addedPartitions <= 0
+            || group.partitionCount() + addedPartitions <= FrozenLimits.PARTITIONS_OF_GROUP_MAX)
+        && fits(group, addedBytes, KafkaCoordinator.COMMIT_BYTES_MAX);
+  }
+
+  /** Only growth needs room, so a full coordinator still serves the groups that it has. */
+  private boolean fits(ConsumerGroup group, long addedBytes, long bytesMax) {
+    long newGroupBytes = table.find(group.name()) == null ? group.bytes() : 0;
+    return addedBytes <= 0 || table.bytes() + newGroupBytes + addedBytes <= bytesMax;
   }
 
   private KafkaGroupResponse deleteOffsets(ConsumerGroup group) {
@@ -128,7 +140,7 @@ final class KafkaChange {
     }
     KafkaGroupResponse.Builder response = KafkaGroupResponse.newBuilder();
     for (KafkaOffset offset : change.getDeleteOffsets().getOffsetsList()) {
-      PartitionRecord known = find(group, offset);
+      PartitionRecord known = group.partition(keyOf(offset));
       boolean isRead =
           subscribed.contains(offset.getTopic())
               || (known != null && !known.getMemberId().isEmpty());
@@ -149,8 +161,8 @@ final class KafkaChange {
     return GroupCode.NONE.response();
   }
 
-  private static @Nullable PartitionRecord find(ConsumerGroup group, KafkaOffset offset) {
-    return group.partition(new PartitionKey(offset.getTopicId(), offset.getPartition()));
+  private static PartitionKey keyOf(KafkaOffset offset) {
+    return new PartitionKey(offset.getTopicId(), offset.getPartition());
   }
 
   private static PartitionRecord.Builder partitionOf(KafkaOffset offset) {

@@ -222,6 +222,22 @@ class KafkaCoordinatorTest {
   }
 
   @Test
+  void aNewcomerThatDoesNotFitBesideTheOffsetsStartsNoRebalance() {
+    startGeneration("a");
+    call(sync("a"));
+    CoordinatorBytesTest.fillWithOffsets(replica);
+    var large = join("b");
+    large
+        .getJoinBuilder()
+        .getMemberBuilder()
+        .getProtocolsBuilder(0)
+        .setMetadata(ByteString.copyFrom(new byte[3 << 20]));
+
+    assertThat(call(large)).isEqualTo(GroupCode.COORDINATOR_NOT_AVAILABLE);
+    assertThat(call(from("a").setHeartbeat(true))).isEqualTo(GroupCode.NONE);
+  }
+
+  @Test
   void overlappingRetriesDoNotKeepAGroupClosed() {
     startGeneration("a");
     send(sync("a"));

@@ -228,8 +228,11 @@ class RandomGroupsTest {
   private void replicate(GroupCommand command, GroupResult result) {
     replica.timeMs = toy.timeMs;
     assertThat(replica.apply(command)).isEqualTo(result);
+    assertThat(replica.machine.groupBytes()).isEqualTo(toy.machine.groupBytes());
     if (random.nextInt(50) == 0) {
       byte[] checkpoint = toy.machine.checkpoint();
+      // The last session id belongs to no group.
+      assertThat(toy.machine.groupBytes() + Long.BYTES).isGreaterThanOrEqualTo(checkpoint.length);
       assertThat(replica.machine.checkpoint()).isEqualTo(checkpoint);
       assertThat(replica.machine.canRestore(checkpoint)).isTrue();
       replica = replica.restart(checkpoint);

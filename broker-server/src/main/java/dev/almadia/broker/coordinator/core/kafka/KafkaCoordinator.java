@@ -29,10 +29,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KafkaCoordinator {
   /**
-   * Most bytes of the members of all groups, because a checkpoint travels in one message of 16 MiB.
-   * A join or sync that would exceed it gets a retriable error.
+   * Joins and syncs may grow a coordinator's groups, with their offsets, to this size. A checkpoint
+   * travels in one message of 16 MiB. Other Raft messages may take 1 MiB of it, and 3 MiB are left
+   * for transactions. Replicas apply entries by this limit and the next, so a release freezes both.
    */
-  static final long BYTES_MAX = 12L << 20;
+  public static final long BYTES_MAX = 12L << 20;
+
+  /** Commits may grow the groups to this size. It is lower, so that members can still join. */
+  public static final long COMMIT_BYTES_MAX = 10L << 20;
 
   /** The replicated state of the coordinator. */
   public interface StoredGroups {
@@ -44,6 +48,9 @@ public final class KafkaCoordinator {
 
     /** Whether the group can take Kafka members now. */
     GroupCode checkJoin(String group);
+
+    /** The groups' size in a checkpoint, without the records of Kafka members. */
+    long bytesWithoutMembers();
   }
 
   private record Reply(Consumer<KafkaGroupResponse> to, KafkaGroupResponse response) {}
@@ -134,10 +141,13 @@ public final class KafkaCoordinator {
     };
   }
 
-  /** Only growth needs room, so the groups of a full coordinator can still rebalance. */
+  /**
+   * Only growth needs room, so the groups of a full coordinator can still rebalance. The state
+   * machine checks again, but its refusal fails the rebalance of all members.
+   */
   private boolean hasRoom(KafkaGroupRequest request, KafkaGroup group) {
     long addedBytes = group.addedBytes(request);
-    return (addedBytes <= 0 || bytes + addedBytes <= BYTES_MAX)
+    return (addedBytes <= 0 || stored.bytesWithoutMembers() + bytes + addedBytes <= BYTES_MAX)
         && (!group.isEmpty() || groups.size() <= FrozenLimits.GROUPS_OF_COORDINATOR_MAX);
   }
 

@@ -58,7 +58,7 @@ public final class KafkaGroup {
   /** Approximate memory of an offered member id. */
   private static final int OFFERED_ID_BYTES = 256;
 
-  /** An empty group keeps its protocol type, and no limit of bytes counts that. */
+  /** An empty group keeps its protocol type, so that must be short. */
   private static final int PROTOCOL_TYPE_CHARS_MAX = 255;
 
   /** Each join is compared with all protocols of all members. Clients offer a handful. */
