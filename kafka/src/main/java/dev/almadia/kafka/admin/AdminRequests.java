@@ -65,15 +65,18 @@ final class AdminRequests {
     };
   }
 
-  /** The keys that more than one part has. */
-  static <P, K> Set<K> duplicates(Collection<P> parts, Function<P, K> keyOf) {
+  /**
+   * The keys that more than one part has. Keys must be comparable, because a hash set is otherwise
+   * quadratic for equal hash codes.
+   */
+  static <P, K extends Comparable<K>> Set<K> duplicates(Collection<P> parts, Function<P, K> keyOf) {
     Set<K> seen = new HashSet<>();
     return parts.stream().map(keyOf).filter(key -> !seen.add(key)).collect(Collectors.toSet());
   }
 
   /** The first part of each key. */
-  static <P> List<P> distinct(Collection<P> parts, Function<P, ?> keyOf) {
-    Set<Object> seen = new HashSet<>();
+  static <P, K extends Comparable<K>> List<P> distinct(Collection<P> parts, Function<P, K> keyOf) {
+    Set<K> seen = new HashSet<>();
     return parts.stream().filter(part -> seen.add(keyOf.apply(part))).toList();
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.admin;
 
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
 import dev.almadia.broker.cluster.KafkaAdminGate;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.metadata.core.PartitionImage;
@@ -10,11 +12,10 @@ import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.raft.store.StoreSpace;
 import dev.almadia.v1.Permission;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.MismatchedEndpointTypeException;
@@ -22,7 +23,6 @@ import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
-import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
@@ -83,6 +83,7 @@ final class ClusterHandlers {
           new DescribeLogDirsResponseData()
               .setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code()));
     }
+    BiPredicate<String, Integer> isAsked = partitionsOf(request);
     return gate.logBytes()
         .thenApply(
             sizes -> {
@@ -93,7 +94,7 @@ final class ClusterHandlers {
                       .setTotalBytes(space.deviceBytes())
                       .setUsableBytes(space.freeBytes());
               for (TopicImage topic : cluster.topics()) {
-                List<DescribeLogDirsPartition> replicas = replicasOf(topic, request, sizes);
+                List<DescribeLogDirsPartition> replicas = replicasOf(topic, isAsked, sizes);
                 if (!replicas.isEmpty()
                     && context.shows(Permission.PERMISSION_TOPIC_DESCRIBE, topic.name())) {
                   directory
@@ -106,15 +107,22 @@ final class ClusterHandlers {
             });
   }
 
+  /** The request's own collection cannot be searched; see RequestParser. */
+  private static BiPredicate<String, Integer> partitionsOf(DescribeLogDirsRequestData request) {
+    if (request.topics() == null) {
+      return (topic, partition) -> true;
+    }
+    SetMultimap<String, Integer> asked = HashMultimap.create();
+    request.topics().forEach(topic -> asked.putAll(topic.topic(), topic.partitions()));
+    return asked::containsEntry;
+  }
+
   private static List<DescribeLogDirsPartition> replicasOf(
-      TopicImage topic, DescribeLogDirsRequestData request, Map<Long, Long> sizes) {
-    DescribableLogDirTopic named =
-        request.topics() == null ? null : request.topics().find(topic.name());
-    Set<Integer> asked = named == null ? Set.of() : new HashSet<>(named.partitions());
+      TopicImage topic, BiPredicate<String, Integer> isAsked, Map<Long, Long> sizes) {
     List<DescribeLogDirsPartition> replicas = new ArrayList<>();
     for (PartitionImage partition : topic.partitions()) {
       Long bytes = sizes.get(partition.groupId());
-      if (bytes != null && (request.topics() == null || asked.contains(partition.partition()))) {
+      if (bytes != null && isAsked.test(topic.name(), partition.partition())) {
         replicas.add(
             new DescribeLogDirsPartition()
                 .setPartitionIndex(partition.partition())

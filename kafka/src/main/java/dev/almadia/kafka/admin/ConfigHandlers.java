@@ -74,7 +74,12 @@ final class ConfigHandlers {
   private final KafkaAdminGate gate;
   private final TopicConfigMapping configs;
 
-  private record Resource(byte type, String name) {}
+  private record Resource(byte type, String name) implements Comparable<Resource> {
+    @Override
+    public int compareTo(Resource other) {
+      return type == other.type ? name.compareTo(other.name) : Byte.compare(type, other.type);
+    }
+  }
 
   /**
    * The change of one resource. If it replaces, the configs that it does not name return to their

@@ -14,11 +14,12 @@ import dev.almadia.v1.Permission;
 import dev.almadia.v1.TransferLeadershipRequest;
 import io.grpc.Deadline;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.ElectionType;
@@ -67,7 +68,11 @@ final class ElectionHandler
   }
 
   private List<TopicPartition> partitionsOf(ElectLeadersRequestData request) {
-    Set<TopicPartition> names = new LinkedHashSet<>();
+    // A hash set of TopicPartition is quadratic for equal hash codes.
+    Set<TopicPartition> names =
+        new TreeSet<>(
+            Comparator.comparing(TopicPartition::topic)
+                .thenComparingInt(TopicPartition::partition));
     if (request.topicPartitions() == null) {
       for (TopicImage topic : cluster.topics()) {
         topic

@@ -10,10 +10,11 @@ import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
@@ -65,8 +66,12 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
                   topic.setTopicAuthorizedOperations(
                       AuthorizedOperations.ofTopic(context, topic.name()));
                 }
-                response.topics().add(topic);
               }
+              KeyedRows.fillByName(
+                  response.topics(),
+                  described,
+                  MetadataResponseTopic::name,
+                  MetadataResponseTopic::setName);
               return request.includeClusterAuthorizedOperations()
                   ? response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(context))
                   : response;
@@ -91,7 +96,8 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
             .toList();
     if (!ids.isEmpty()) {
       if (context.version() < TOPIC_IDS_VERSION) {
-        throw new InvalidRequestException("Topic ids need version " + TOPIC_IDS_VERSION);
+        return CompletableFuture.completedFuture(
+            asked.stream().map(MetadataHandler::invalid).toList());
       }
       return CompletableFuture.completedFuture(ids.stream().map(id -> byId(context, id)).toList());
     }
@@ -112,11 +118,19 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
     return topics
         .createWithDefaults(context, missing)
         .thenApply(
+            results ->
+                results.stream().collect(Collectors.toMap(CreatableTopicResult::name, one -> one)))
+        .thenApply(
             created ->
                 found.stream()
-                    .map(
-                        topic -> afterCreation(context, topic, created.topics().find(topic.name())))
+                    .map(topic -> afterCreation(context, topic, created.get(topic.name())))
                     .toList());
+  }
+
+  /** The versions before topic ids cannot send a null name. */
+  private static MetadataResponseTopic invalid(MetadataRequestTopic asked) {
+    return failed(Objects.requireNonNullElse(asked.name(), ""), Errors.INVALID_REQUEST)
+        .setTopicId(asked.topicId());
   }
 
   /** Describes an existing topic again, because its leaders may have changed during the wait. */

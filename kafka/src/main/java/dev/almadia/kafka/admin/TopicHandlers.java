@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.admin;
 
+import com.google.common.base.Strings;
 import com.google.protobuf.FieldMask;
 import dev.almadia.broker.cluster.KafkaAdminGate;
 import dev.almadia.broker.config.BrokerConfig;
@@ -19,8 +20,8 @@ import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.UpdateTopicResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -46,7 +47,6 @@ import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
-import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 import org.apache.kafka.common.protocol.Errors;
@@ -65,6 +65,17 @@ final class TopicHandlers {
   private final KafkaAdminGate gate;
   private final TopicConfigMapping configs;
 
+  /** A topic to delete, by name or by id. */
+  private record Deletion(@Nullable String name, Uuid topicId) implements Comparable<Deletion> {
+    @Override
+    public int compareTo(Deletion other) {
+      int byId = topicId.compareTo(other.topicId);
+      return byId != 0
+          ? byId
+          : Strings.nullToEmpty(name).compareTo(Strings.nullToEmpty(other.name));
+    }
+  }
+
   TopicHandlers(
       ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate, TopicConfigMapping configs) {
     this.cluster = cluster;
@@ -78,46 +89,57 @@ final class TopicHandlers {
   }
 
   /** Creates the topics with the defaults, and waits once for all their leaders. */
-  CompletableFuture<CreateTopicsResponseData> createWithDefaults(
+  CompletableFuture<List<CreatableTopicResult>> createWithDefaults(
       RequestContext context, List<String> names) {
-    var request = new CreateTopicsRequestData();
-    for (String name : names) {
-      request
-          .topics()
-          .add(
-              new CreatableTopic()
-                  .setName(name)
-                  .setNumPartitions(DEFAULT)
-                  .setReplicationFactor(DEFAULT));
-    }
-    return create(context, request);
+    List<CreatableTopic> topics =
+        names.stream()
+            .map(
+                name ->
+                    new CreatableTopic()
+                        .setName(name)
+                        .setNumPartitions(DEFAULT)
+                        .setReplicationFactor(DEFAULT))
+            .toList();
+    return createAll(context, topics, false, LEADERS_WAIT_MS);
   }
 
   CompletableFuture<CreateTopicsResponseData> create(
       RequestContext context, CreateTopicsRequestData request) {
-    Set<String> duplicates = AdminRequests.duplicates(request.topics(), CreatableTopic::name);
+    long waitMs = Math.min(request.timeoutMs() / 2, LEADERS_WAIT_MS);
+    return createAll(context, request.topics(), request.validateOnly(), waitMs)
+        .thenApply(
+            results -> {
+              var response = new CreateTopicsResponseData();
+              KeyedRows.fillByName(
+                  response.topics(),
+                  results,
+                  CreatableTopicResult::name,
+                  CreatableTopicResult::setName);
+              return response;
+            });
+  }
+
+  private CompletableFuture<List<CreatableTopicResult>> createAll(
+      RequestContext context,
+      Collection<CreatableTopic> topics,
+      boolean validateOnly,
+      long waitMs) {
+    Set<String> duplicates = AdminRequests.duplicates(topics, CreatableTopic::name);
     return AdminRequests.eachPart(
             context,
-            AdminRequests.distinct(request.topics(), CreatableTopic::name),
+            AdminRequests.distinct(topics, CreatableTopic::name),
             topic -> {
               if (duplicates.contains(topic.name())) {
                 throw new InvalidRequestException("Duplicate topic name.");
               }
-              return createOne(context, topic, request.validateOnly());
+              return createOne(context, topic, validateOnly);
             },
             (topic, error) ->
                 new CreatableTopicResult()
                     .setName(topic.name())
                     .setErrorCode(error.error().code())
                     .setErrorMessage(error.message()))
-        .thenCompose(
-            results -> {
-              var response = new CreateTopicsResponseData();
-              response.topics().addAll(results);
-              return awaitUsable(
-                      context, results, Math.min(request.timeoutMs() / 2, LEADERS_WAIT_MS))
-                  .thenApply(usable -> response);
-            });
+        .thenCompose(results -> awaitUsable(context, results, waitMs).thenApply(usable -> results));
   }
 
   private CompletableFuture<CreatableTopicResult> createOne(
@@ -314,12 +336,13 @@ final class TopicHandlers {
 
   CompletableFuture<DeleteTopicsResponseData> delete(
       RequestContext context, DeleteTopicsRequestData request) {
-    List<DeleteTopicState> targets = new ArrayList<>(request.topics());
-    request.topicNames().forEach(name -> targets.add(new DeleteTopicState().setName(name)));
-    Set<DeleteTopicState> duplicates = AdminRequests.duplicates(targets, target -> target);
+    List<Deletion> targets = new ArrayList<>();
+    request.topics().forEach(topic -> targets.add(new Deletion(topic.name(), topic.topicId())));
+    request.topicNames().forEach(name -> targets.add(new Deletion(name, Uuid.ZERO_UUID)));
+    Set<Deletion> duplicates = AdminRequests.duplicates(targets, target -> target);
     return AdminRequests.eachPart(
             context,
-            new LinkedHashSet<>(targets),
+            AdminRequests.distinct(targets, target -> target),
             target -> {
               if (duplicates.contains(target)) {
                 throw new InvalidRequestException("Duplicate topic name or id.");
@@ -335,21 +358,25 @@ final class TopicHandlers {
         .thenCompose(
             results -> {
               var response = new DeleteTopicsResponseData();
-              response.responses().addAll(results);
+              KeyedRows.fillByName(
+                  response.responses(),
+                  results,
+                  DeletableTopicResult::name,
+                  DeletableTopicResult::setName);
               return gate.awaitPropagation().thenApply(known -> response);
             });
   }
 
   private CompletableFuture<DeletableTopicResult> deleteOne(
-      RequestContext context, DeleteTopicState target) {
-    boolean isById = !target.topicId().equals(Uuid.ZERO_UUID);
-    if (isById == (target.name() != null)) {
+      RequestContext context, Deletion target) {
+    String name = target.name();
+    if (target.topicId().equals(Uuid.ZERO_UUID) == (name == null)) {
       throw new InvalidRequestException("Give either the topic's name or its id.");
     }
-    TopicImage topic = isById ? cluster.topic(target.topicId()) : cluster.topic(target.name());
+    TopicImage topic = name == null ? cluster.topic(target.topicId()) : cluster.topic(name);
     DeleteTopicRequest.Builder request = DeleteTopicRequest.newBuilder();
-    if (!isById) {
-      request.setTopic(target.name());
+    if (name != null) {
+      request.setTopic(name);
     } else if (topic == null) {
       throw Errors.UNKNOWN_TOPIC_ID.exception();
     } else {

@@ -9,6 +9,7 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.kafka.admin.KeyedRows;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.RequestContext;
@@ -188,14 +189,31 @@ public final class GroupApis {
 
   private CompletableFuture<DeleteGroupsResponseData> delete(
       RequestContext context, DeleteGroupsRequestData request) {
-    return GroupGate.forEach(context, request.groupsNames(), group -> deleteOne(context, group))
-        .thenApplyAsync(
-            results -> {
-              var response = new DeleteGroupsResponseData();
-              response.results().addAll(results);
-              return response;
-            },
-            context.executor());
+    List<String> groups = request.groupsNames();
+    if (groups.size() > GroupGate.GROUPS_MAX) {
+      // An exception would fill the response without KeyedRows.
+      return CompletableFuture.completedFuture(
+          responseOf(
+              groups.stream()
+                  .map(group -> resultOf(group, Errors.INVALID_REQUEST.code()))
+                  .toList()));
+    }
+    return GroupGate.forEach(context, groups, group -> deleteOne(context, group))
+        .thenApplyAsync(GroupApis::responseOf, context.executor());
+  }
+
+  private static DeleteGroupsResponseData responseOf(List<DeletableGroupResult> results) {
+    var response = new DeleteGroupsResponseData();
+    KeyedRows.fillByName(
+        response.results(),
+        results,
+        DeletableGroupResult::groupId,
+        DeletableGroupResult::setGroupId);
+    return response;
+  }
+
+  private static DeletableGroupResult resultOf(String group, short errorCode) {
+    return new DeletableGroupResult().setGroupId(group).setErrorCode(errorCode);
   }
 
   private CompletableFuture<DeletableGroupResult> deleteOne(RequestContext context, String group) {
@@ -208,9 +226,7 @@ public final class GroupApis {
               if (response.getError() == 0) {
                 context.auditChange("groups/" + group);
               }
-              return new DeletableGroupResult()
-                  .setGroupId(group)
-                  .setErrorCode((short) response.getError());
+              return resultOf(group, (short) response.getError());
             });
   }
 }

@@ -28,7 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class GroupGate {
   /** Most groups that one request may name: all that a cluster can hold. */
-  private static final int GROUPS_MAX = 160_000;
+  static final int GROUPS_MAX = 160_000;
 
   /** Groups of one request that are in progress at once. */
   private static final int GROUPS_AT_ONCE = 64;

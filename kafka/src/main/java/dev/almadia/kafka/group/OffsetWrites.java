@@ -10,6 +10,7 @@ import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.internal.v1.KafkaOffset;
 import dev.almadia.internal.v1.KafkaOffsets;
+import dev.almadia.kafka.admin.KeyedRows;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
@@ -26,6 +27,7 @@ import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResp
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
@@ -144,21 +146,13 @@ final class OffsetWrites {
     require(context, PERMISSION_GROUP_MANAGE, request.groupId());
     var response = new OffsetDeleteResponseData();
     Batch batch = new Batch();
-    for (var topic : request.topics()) {
-      Target target = target(context, topic.name());
-      var results = new OffsetDeleteResponseTopic().setName(topic.name());
-      response.topics().add(results);
-      topic.partitions().stream()
-          .map(OffsetDeleteRequestPartition::partitionIndex)
-          .distinct()
-          .forEach(
-              number -> {
-                var result = new OffsetDeleteResponsePartition().setPartitionIndex(number);
-                results.partitions().add(result);
-                batch.add(
-                    target, KafkaOffset.newBuilder().setPartition(number), result::setErrorCode);
-              });
-    }
+    List<OffsetDeleteResponseTopic> topics = new ArrayList<>();
+    request.topics().forEach(topic -> topics.add(addDeletions(context, topic, batch)));
+    KeyedRows.fillByName(
+        response.topics(),
+        topics,
+        OffsetDeleteResponseTopic::name,
+        OffsetDeleteResponseTopic::setName);
     return gate.sendAllowed(
             KafkaGroupRequest.newBuilder()
                 .setGroup(request.groupId())
@@ -173,6 +167,31 @@ final class OffsetWrites {
               batch.complete(answer);
               return response;
             });
+  }
+
+  /** Adds a topic's partitions to the batch, and returns the places for their results. */
+  private OffsetDeleteResponseTopic addDeletions(
+      RequestContext context, OffsetDeleteRequestTopic topic, Batch batch) {
+    Target target = target(context, topic.name());
+    List<OffsetDeleteResponsePartition> partitions =
+        topic.partitions().stream()
+            .map(OffsetDeleteRequestPartition::partitionIndex)
+            .distinct()
+            .map(number -> new OffsetDeleteResponsePartition().setPartitionIndex(number))
+            .toList();
+    for (OffsetDeleteResponsePartition result : partitions) {
+      batch.add(
+          target,
+          KafkaOffset.newBuilder().setPartition(result.partitionIndex()),
+          result::setErrorCode);
+    }
+    var results = new OffsetDeleteResponseTopic().setName(topic.name());
+    KeyedRows.fillByNumber(
+        results.partitions(),
+        partitions,
+        OffsetDeleteResponsePartition::partitionIndex,
+        OffsetDeleteResponsePartition::setPartitionIndex);
+    return results;
   }
 
   private static void require(RequestContext context, Permission permission, String group) {
