@@ -2,18 +2,42 @@
 package dev.almadia.kafka.port;
 
 import java.nio.ByteBuffer;
+import java.util.EnumSet;
+import java.util.IdentityHashMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses one request with Kafka's generated code, and bounds the work. Two bytes on the wire can
- * become an object of fifty, and equal keys make Kafka's collections quadratic.
+ * become an object of fifty.
+ *
+ * <p>Kafka's keyed collections need cubic time to grow if their keys collide, and no clock can
+ * interrupt that. So the generated code reads random stand-ins for the texts and topic ids of a
+ * large request, and the real ones are put back afterwards. Handlers can iterate these collections,
+ * but must not search them by name. Responses do the same with {@code KeyedRows}.
  */
 final class RequestParser extends ByteBufferAccessor {
   /** Enough for a fetch or commit of 30,000 partitions. */
@@ -25,8 +49,30 @@ final class RequestParser extends ByteBufferAccessor {
   private static final long PARSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
   private static final int FIELDS_PER_CLOCK_READ = 4096;
 
+  /** So few keys are harmless, and most requests have no more. */
+  private static final int KEYS_WITHOUT_STAND_IN = 64;
+
+  /** The APIs whose requests have keyed collections. {@link #restoreKeys} knows each of them. */
+  private static final Set<ApiKeys> KEYED =
+      EnumSet.of(
+          ApiKeys.PRODUCE,
+          ApiKeys.OFFSET_FOR_LEADER_EPOCH,
+          ApiKeys.JOIN_GROUP,
+          ApiKeys.OFFSET_DELETE,
+          ApiKeys.CREATE_TOPICS,
+          ApiKeys.CREATE_PARTITIONS,
+          ApiKeys.ALTER_CONFIGS,
+          ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+          ApiKeys.DESCRIBE_LOG_DIRS,
+          ApiKeys.ELECT_LEADERS);
+
   private final long startNanos = System.nanoTime();
   private int fields;
+  private boolean isKeyed;
+  private int keys;
+
+  /** The real values by their stand-ins; null until there is one. */
+  private @Nullable IdentityHashMap<Object, Object> originals;
 
   /**
    * A parsed request.
@@ -72,13 +118,85 @@ final class RequestParser extends ByteBufferAccessor {
               + " is not supported");
     }
     int frameBytes = remaining();
+    isKeyed = KEYED.contains(api);
     boolean isKnown = api.isVersionSupported(version);
     var header = new RequestHeaderData(this, isKnown ? api.requestHeaderVersion(version) : 1);
     AbstractRequest body =
         isKnown
             ? AbstractRequest.parseRequest(api, version, this).request
             : new ApiVersionsRequest(new ApiVersionsRequestData(), (short) 0, version);
+    if (originals != null) {
+      restoreKeys(body.data());
+    }
     return new Parsed(header, body, frameBytes, frameBytes + (long) fields * FIELD_BYTES);
+  }
+
+  /** Restores every text and topic id that lies in or behind a keyed collection. */
+  private void restoreKeys(ApiMessage request) {
+    if (request instanceof ProduceRequestData produce) {
+      produce
+          .topicData()
+          .forEach(one -> one.setName(real(one.name())).setTopicId(real(one.topicId())));
+    } else if (request instanceof OffsetForLeaderEpochRequestData epochs) {
+      epochs.topics().forEach(one -> one.setTopic(real(one.topic())));
+    } else if (request instanceof JoinGroupRequestData join) {
+      join.setReason(real(join.reason()));
+      join.protocols().forEach(one -> one.setName(real(one.name())));
+    } else if (request instanceof OffsetDeleteRequestData delete) {
+      delete.topics().forEach(one -> one.setName(real(one.name())));
+    } else if (request instanceof CreateTopicsRequestData create) {
+      for (var topic : create.topics()) {
+        topic.setName(real(topic.name()));
+        topic.configs().forEach(one -> one.setName(real(one.name())).setValue(real(one.value())));
+      }
+    } else if (request instanceof CreatePartitionsRequestData grow) {
+      grow.topics().forEach(one -> one.setName(real(one.name())));
+    } else if (request instanceof AlterConfigsRequestData replace) {
+      for (var resource : replace.resources()) {
+        resource.setResourceName(real(resource.resourceName()));
+        resource
+            .configs()
+            .forEach(one -> one.setName(real(one.name())).setValue(real(one.value())));
+      }
+    } else if (request instanceof IncrementalAlterConfigsRequestData edit) {
+      for (var resource : edit.resources()) {
+        resource.setResourceName(real(resource.resourceName()));
+        resource
+            .configs()
+            .forEach(one -> one.setName(real(one.name())).setValue(real(one.value())));
+      }
+    } else if (request instanceof DescribeLogDirsRequestData describe) {
+      describe.topics().forEach(one -> one.setTopic(real(one.topic())));
+    } else if (request instanceof ElectLeadersRequestData elect) {
+      elect.topicPartitions().forEach(one -> one.setTopic(real(one.topic())));
+    }
+  }
+
+  @SuppressWarnings("unchecked") // A stand-in has the type of its original.
+  private <T> T real(T value) {
+    return (T) Objects.requireNonNull(originals).getOrDefault(value, value);
+  }
+
+  private <T> T maskIfMany(T value, LongFunction<T> toStandIn) {
+    if (!isKeyed || ++keys <= KEYS_WITHOUT_STAND_IN) {
+      return value;
+    }
+    if (originals == null) {
+      originals = new IdentityHashMap<>();
+    }
+    T standIn = toStandIn.apply(ThreadLocalRandom.current().nextLong());
+    originals.put(standIn, value);
+    return standIn;
+  }
+
+  @Override
+  public String readString(int length) {
+    return maskIfMany(super.readString(length), Long::toString);
+  }
+
+  @Override
+  public Uuid readUuid() {
+    return maskIfMany(super.readUuid(), number -> new Uuid(0, number));
   }
 
   private void count() {
