@@ -6,6 +6,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.kafka.api.ApiHandler;
 import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.KeyedRows;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
 import java.util.LinkedHashSet;

@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.KeyedRows;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteTopicRequest;

@@ -8,8 +8,10 @@ import dev.almadia.internal.v1.KafkaOffsetQuery;
 import dev.almadia.internal.v1.KafkaOffsetResult;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.KafkaErrors;
+import dev.almadia.kafka.api.KeyedRows;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -121,12 +123,13 @@ final class OffsetHandlers {
       RequestContext context, OffsetForLeaderEpochRequestData request) {
     var response = new OffsetForLeaderEpochResponseData();
     Queries queries = new Queries();
+    List<OffsetForLeaderTopicResult> topics = new ArrayList<>();
     for (OffsetForLeaderTopic sent : request.topics()) {
       var topic =
           RequestedTopic.byName(
               cluster, context, Permission.PERMISSION_TOPIC_DESCRIBE, sent.topic());
       var answers = new OffsetForLeaderTopicResult().setTopic(sent.topic());
-      response.topics().add(answers);
+      topics.add(answers);
       for (OffsetForLeaderPartition one : sent.partitions()) {
         Errors error = topic.check(one.partition(), one.currentLeaderEpoch());
         var answer = new EpochEndOffset().setPartition(one.partition()).setErrorCode(error.code());
@@ -143,6 +146,11 @@ final class OffsetHandlers {
         }
       }
     }
+    KeyedRows.fillByName(
+        response.topics(),
+        topics,
+        OffsetForLeaderTopicResult::topic,
+        OffsetForLeaderTopicResult::setTopic);
     return queries.run(context, response);
   }
 
@@ -150,11 +158,13 @@ final class OffsetHandlers {
       RequestContext context, DeleteRecordsRequestData request) {
     var response = new DeleteRecordsResponseData();
     Queries queries = new Queries();
+    List<DeleteRecordsTopicResult> topics = new ArrayList<>();
     for (DeleteRecordsTopic sent : request.topics()) {
       var topic =
           RequestedTopic.byName(cluster, context, Permission.PERMISSION_TOPIC_MANAGE, sent.name());
       var answers = new DeleteRecordsTopicResult().setName(sent.name());
-      response.topics().add(answers);
+      topics.add(answers);
+      List<DeleteRecordsPartitionResult> partitions = new ArrayList<>();
       for (DeleteRecordsPartition one : sent.partitions()) {
         Errors error = topic.check(one.partitionIndex());
         if (error == Errors.NONE && !KafkaChecks.hasCleanupPolicy(topic.image(), "delete")) {
@@ -165,7 +175,7 @@ final class OffsetHandlers {
                 .setPartitionIndex(one.partitionIndex())
                 .setLowWatermark(-1)
                 .setErrorCode(error.code());
-        answers.partitions().add(answer);
+        partitions.add(answer);
         if (error == Errors.NONE) {
           queries.add(
               about(topic, one.partitionIndex()).setTrimBefore(one.offset()),
@@ -176,7 +186,17 @@ final class OffsetHandlers {
               });
         }
       }
+      KeyedRows.fillByNumber(
+          answers.partitions(),
+          partitions,
+          DeleteRecordsPartitionResult::partitionIndex,
+          DeleteRecordsPartitionResult::setPartitionIndex);
     }
+    KeyedRows.fillByName(
+        response.topics(),
+        topics,
+        DeleteRecordsTopicResult::name,
+        DeleteRecordsTopicResult::setName);
     return queries.run(context, response);
   }
 

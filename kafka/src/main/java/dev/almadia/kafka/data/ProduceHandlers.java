@@ -10,6 +10,7 @@ import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaCompression;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.KafkaErrors;
+import dev.almadia.kafka.api.KeyedRows;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.kafka.api.SharedRecords;
 import dev.almadia.raft.shard.GroupView;
@@ -65,9 +66,6 @@ final class ProduceHandlers {
 
   CompletableFuture<ProduceResponseData> produce(
       RequestContext context, ProduceRequestData request) {
-    if (Math.abs(request.acks()) > 1) {
-      throw Errors.INVALID_REQUIRED_ACKS.exception();
-    }
     return new Produce(context).start(request);
   }
 
@@ -94,6 +92,7 @@ final class ProduceHandlers {
     }
 
     private CompletableFuture<ProduceResponseData> start(ProduceRequestData request) {
+      List<TopicProduceResponse> topics = new ArrayList<>();
       for (TopicProduceData sent : request.topicData()) {
         RequestedTopic topic =
             context.version() >= TOPIC_ID_VERSION
@@ -102,18 +101,23 @@ final class ProduceHandlers {
                 : RequestedTopic.byName(
                     cluster, context, Permission.PERMISSION_TOPIC_WRITE, sent.name());
         var answers = new TopicProduceResponse().setName(sent.name()).setTopicId(sent.topicId());
-        response.responses().add(answers);
+        topics.add(answers);
         sent.partitionData()
-            .forEach(partition -> answers.partitionResponses().add(append(topic, partition)));
+            .forEach(
+                partition ->
+                    answers.partitionResponses().add(append(topic, partition, request.acks())));
       }
+      KeyedRows.fillByName(
+          response.responses(), topics, TopicProduceResponse::name, TopicProduceResponse::setName);
       return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
           .thenApply(unused -> response);
     }
 
     /** Returns an answer that is filled in when the write ends. */
-    private PartitionProduceResponse append(RequestedTopic topic, PartitionProduceData sent) {
+    private PartitionProduceResponse append(
+        RequestedTopic topic, PartitionProduceData sent, short acks) {
       var answer = new PartitionProduceResponse().setIndex(sent.index()).setBaseOffset(-1);
-      Errors error = topic.check(sent.index());
+      Errors error = Math.abs(acks) > 1 ? Errors.INVALID_REQUIRED_ACKS : topic.check(sent.index());
       if (error != Errors.NONE) {
         return answer.setErrorCode(error.code());
       }

@@ -9,9 +9,9 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.internal.v1.KafkaGroupRequest;
-import dev.almadia.kafka.admin.KeyedRows;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.KeyedRows;
 import dev.almadia.kafka.api.RequestContext;
 import java.util.List;
 import java.util.UUID;

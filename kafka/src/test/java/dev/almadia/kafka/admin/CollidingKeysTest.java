@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
+import dev.almadia.kafka.api.KeyedRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -20,12 +21,18 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -37,6 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Requests whose keys have one hash code get complete answers. A handler that fills its response
@@ -134,6 +142,36 @@ class CollidingKeysTest {
     Struct answered = (Struct) ((Object[]) call(request, 0).get("topics"))[0];
 
     assertThat(column(answered, "partitions", "partition_index")).isEqualTo(numbers);
+  }
+
+  @ParameterizedTest
+  @ValueSource(shorts = {-1, 7})
+  void produceAnswersForEachTopicWhateverItsAcks(short acks) throws IOException {
+    var request = new ProduceRequestData().setAcks(acks);
+    var topics = NAMES.stream().map(name -> new TopicProduceData().setName(name)).toList();
+    KeyedRows.fillByName(
+        request.topicData(), topics, TopicProduceData::name, TopicProduceData::setName);
+
+    assertThat(column(call(request, 12), "responses", "name")).isEqualTo(NAMES);
+  }
+
+  @Test
+  void offsetForLeaderEpochAnswersForEachTopic() throws IOException {
+    var request = new OffsetForLeaderEpochRequestData();
+    var topics = NAMES.stream().map(name -> new OffsetForLeaderTopic().setTopic(name)).toList();
+    KeyedRows.fillByName(
+        request.topics(), topics, OffsetForLeaderTopic::topic, OffsetForLeaderTopic::setTopic);
+
+    assertThat(column(call(request, 4), "topics", "topic")).isEqualTo(NAMES);
+  }
+
+  @Test
+  void deleteRecordsAnswersForEachTopic() throws IOException {
+    var topics = NAMES.stream().map(name -> new DeleteRecordsTopic().setName(name)).toList();
+
+    Struct response = call(new DeleteRecordsRequestData().setTopics(topics), 2);
+
+    assertThat(column(response, "topics", "name")).isEqualTo(NAMES);
   }
 
   @Test

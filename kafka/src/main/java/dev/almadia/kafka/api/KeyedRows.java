@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.kafka.admin;
+package dev.almadia.kafka.api;
 
 import java.util.ArrayList;
 import java.util.Collection;
