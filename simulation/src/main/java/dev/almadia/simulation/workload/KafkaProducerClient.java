@@ -25,6 +25,9 @@ import java.util.TreeMap;
  * An idempotent Kafka producer. It sends up to five batches to one partition at once, and resends
  * each on its own until it is acknowledged, so they overtake each other. Each record must be stored
  * once, in sequence order.
+ *
+ * <p>Half of these producers have an id that is older than all topics. Brokers let such a producer
+ * start at the batch that it retries first, so it retries in sequence order, as Kafka's clients do.
  */
 final class KafkaProducerClient implements WorkloadClient {
   private static final int IN_FLIGHT_MAX = 5;
@@ -37,6 +40,7 @@ final class KafkaProducerClient implements WorkloadClient {
   private final SimCluster cluster;
   private final RecordMaker maker;
   private final boolean direct;
+  private final boolean isOlderThanTopics;
   private final SortedMap<PartitionId, Integer> nextSequences = new TreeMap<>();
 
   /** Unacknowledged batches, in sequence order. */
@@ -52,6 +56,7 @@ final class KafkaProducerClient implements WorkloadClient {
     this.cluster = cluster;
     this.maker = new RecordMaker(caller.process(), caller.client());
     this.direct = caller.random().chance(0.7);
+    this.isOlderThanTopics = caller.random().chance(0.5);
   }
 
   @Override
@@ -115,7 +120,7 @@ final class KafkaProducerClient implements WorkloadClient {
       KafkaBatch batch =
           writer.finish(
               caller.random().chance(0.05) ? KafkaCompression.LZ4 : KafkaCompression.NONE,
-              caller.client(),
+              isOlderThanTopics ? caller.client() : Long.MAX_VALUE - caller.client(),
               epoch,
               sequence);
       nextSequences.put(id, sequence + batch.count());
@@ -174,7 +179,15 @@ final class KafkaProducerClient implements WorkloadClient {
             .process()
             .afterMillis(
                 isRedirected ? REDIRECT_MILLIS : caller.random().between(1, RETRY_MILLIS_MAX),
-                this::send);
+                this::retry);
+      }
+    }
+
+    private void retry() {
+      if (isOlderThanTopics && window.indexOf(this) > 0) {
+        caller.process().afterMillis(REDIRECT_MILLIS, this::retry);
+      } else {
+        send();
       }
     }
 
