@@ -2,101 +2,81 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.raft.shard.RaftAgent;
+import dev.almadia.raft.shard.RaftShard;
 import dev.almadia.raft.shard.Waker;
-import java.util.ArrayList;
+import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs each Raft agent on its own thread. An idle agent spins briefly, because the next message is
- * often microseconds away. It then parks: on two cores, a spinning thread takes time from the
- * thread that it waits for.
+ * Gives each Raft agent a thread. If the broker has one shard and one event loop for its links, the
+ * two share a thread. With more of either, most messages would cross threads anyway. Any thread.
  */
 final class AgentThreads {
-  private static final int SPINS = 20;
-  private static final long JOIN_MILLIS = 5000;
+  /** Runs one agent. */
+  interface Runner extends Waker {
+    void start();
 
-  /** Agents' threads by name; a waker may be made before its thread. */
-  private final Map<String, AtomicReference<@Nullable Thread>> threads = new ConcurrentHashMap<>();
+    /** Returns when the agent's last turn has ended. */
+    void stop();
+  }
 
+  /** By the agent's name; a waker may be made before its runner. */
+  private final Map<String, AtomicReference<@Nullable Runner>> slots = new ConcurrentHashMap<>();
+
+  private final List<Runner> started = new CopyOnWriteArrayList<>();
   private final String prefix;
+  private final @Nullable EventLoop linkLoop;
   private final BiConsumer<String, Throwable> onFailure;
-  // Read by all agents' threads each turn.
-  private volatile boolean stopped;
 
   /**
    * Creates no thread yet.
    *
+   * @param linkLoop the event loop of all links; null if there are several
    * @param onFailure called if an agent throws, which is a defect; that agent does not run again
    */
-  AgentThreads(String prefix, BiConsumer<String, Throwable> onFailure) {
+  AgentThreads(
+      String prefix, @Nullable EventLoop linkLoop, BiConsumer<String, Throwable> onFailure) {
     this.prefix = prefix;
+    this.linkLoop = linkLoop;
     this.onFailure = onFailure;
   }
 
   /** Wakes the agent of this name. */
   Waker waker(String name) {
-    AtomicReference<@Nullable Thread> thread = slot(name);
-    return () -> LockSupport.unpark(thread.get());
+    AtomicReference<@Nullable Runner> slot = slot(name);
+    return () -> {
+      Runner runner = slot.get();
+      if (runner != null) {
+        runner.wake();
+      }
+    };
   }
 
-  private AtomicReference<@Nullable Thread> slot(String name) {
-    return threads.computeIfAbsent(name, unused -> new AtomicReference<>());
+  private AtomicReference<@Nullable Runner> slot(String name) {
+    return slots.computeIfAbsent(name, unused -> new AtomicReference<>());
   }
 
   void start(List<RaftAgent> agents) {
+    boolean hasOneShard = agents.stream().filter(RaftShard.class::isInstance).count() == 1;
     for (RaftAgent agent : agents) {
-      Thread thread = new Thread(() -> run(agent), prefix + agent.name());
-      thread.setDaemon(false);
-      slot(agent.name()).set(thread);
-      thread.start();
+      Runner runner =
+          agent instanceof RaftShard && hasOneShard && linkLoop != null
+              ? new LoopAgent(agent, linkLoop, onFailure)
+              : new ThreadAgent(agent, prefix + agent.name(), onFailure);
+      slot(agent.name()).set(runner);
+      started.add(runner);
+      runner.start();
     }
   }
 
-  private void run(RaftAgent agent) {
-    int idle = 0;
-    while (!stopped) {
-      int done;
-      try {
-        done = agent.doWork();
-      } catch (RuntimeException | Error e) {
-        onFailure.accept(agent.name(), e);
-        return;
-      }
-      if (done > 0) {
-        idle = 0;
-      } else if (idle < SPINS) {
-        idle++;
-        Thread.onSpinWait();
-      } else {
-        LockSupport.parkNanos(agent.idleNanos());
-      }
-    }
-  }
-
-  /** Ends all threads after their present turn, and waits for them. */
+  /** Ends all agents after their present turn, and waits for them. */
   void stop() {
-    stopped = true;
-    List<Thread> all = new ArrayList<>();
-    for (AtomicReference<@Nullable Thread> slot : threads.values()) {
-      Thread thread = slot.get();
-      if (thread != null && thread != Thread.currentThread()) {
-        LockSupport.unpark(thread);
-        all.add(thread);
-      }
-    }
-    for (Thread thread : all) {
-      try {
-        thread.join(JOIN_MILLIS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return;
-      }
-    }
+    started.forEach(Runner::stop);
   }
 }

@@ -17,6 +17,7 @@ import dev.almadia.broker.security.tls.GrpcSecurity;
 import dev.almadia.broker.security.tls.PeerPolicy;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.HealthService;
+import dev.almadia.broker.transport.grpc.PeerLoops;
 import dev.almadia.broker.transport.http.HttpFront;
 import dev.almadia.broker.transport.http.HttpLimits;
 import dev.almadia.broker.transport.http.HttpSecurity;
@@ -87,6 +88,7 @@ public final class Broker {
   private final BrokerServices services;
   private final HealthService health;
   private final GrpcSecurity grpcSecurity;
+  private final PeerLoops peerLoops;
 
   /** Set by the first stop or kill; later ones only wait. */
   private final AtomicBoolean ending = new AtomicBoolean();
@@ -117,7 +119,12 @@ public final class Broker {
     BrokerMeters.registerProcess(meters);
     BrokerMeters.register(meters, store.counters());
     grpcSecurity = new GrpcSecurity(tls, this::peerPolicy, meters);
-    SystemPlatform platform = new SystemPlatform(config, meters, grpcSecurity, this::onFatal);
+    peerLoops =
+        new PeerLoops(
+            "almadia-" + config.brokerId() + "-peers",
+            Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+    SystemPlatform platform =
+        new SystemPlatform(config, meters, grpcSecurity, peerLoops, this::onFatal);
     running =
         new RunningBroker(
             config,
@@ -232,7 +239,10 @@ public final class Broker {
         new GrpcServers(meters, running::checkMethod, config.limits().maxCallsPerConnection());
     internalServer =
         servers.startInternal(
-            network.internalListen(), services.forBrokers(), grpcSecurity.internalPort());
+            network.internalListen(),
+            services.forBrokers(),
+            grpcSecurity.internalPort(),
+            peerLoops);
     publicServer =
         servers.startPublic(
             network.listen(),
@@ -484,6 +494,7 @@ public final class Broker {
     services.close();
     shutdownAwait(publicServer);
     shutdownAwait(internalServer);
+    peerLoops.close();
     try {
       store.close();
       if (beginsAnew) {

@@ -6,6 +6,7 @@ import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.security.tls.GrpcSecurity;
 import dev.almadia.broker.transport.grpc.PeerChannels;
+import dev.almadia.broker.transport.grpc.PeerLoops;
 import dev.almadia.broker.transport.peer.GrpcPeerLinks;
 import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
@@ -30,6 +31,7 @@ public final class SystemPlatform implements Platform {
   private final SystemEnvironment environment = new SystemEnvironment();
   private final MeterRegistry meters;
   private final GrpcSecurity security;
+  private final PeerLoops loops;
   private final Pools pools;
   private final AgentThreads threads;
 
@@ -43,12 +45,14 @@ public final class SystemPlatform implements Platform {
       BrokerConfig config,
       MeterRegistry meters,
       GrpcSecurity security,
+      PeerLoops loops,
       BiConsumer<String, Throwable> onFailure) {
     String prefix = "almadia-" + config.brokerId() + "-";
     this.meters = meters;
     this.security = security;
+    this.loops = loops;
     pools = new Pools(prefix, config.threads(), meters, onFailure);
-    threads = new AgentThreads(prefix, onFailure);
+    threads = new AgentThreads(prefix, loops.onlyLoop(), onFailure);
   }
 
   @Override
@@ -105,7 +109,7 @@ public final class SystemPlatform implements Platform {
 
   @Override
   public PeerNetwork links(PeerContext peerContext, PeerInbox inbox) {
-    return new GrpcPeerLinks(peerContext, inbox, meters, security.toBrokers());
+    return new GrpcPeerLinks(peerContext, inbox, meters, security.toBrokers(), loops);
   }
 
   @Override

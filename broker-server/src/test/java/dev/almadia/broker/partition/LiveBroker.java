@@ -22,6 +22,7 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.GrpcServers;
+import dev.almadia.broker.transport.grpc.PeerLoops;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import dev.almadia.raft.core.config.GroupConfig;
@@ -77,6 +78,7 @@ import org.jspecify.annotations.Nullable;
 final class LiveBroker implements BrokerContext {
   private final AccessControl access = new TestAccess().control;
 
+  private static final PeerLoops LOOPS = new PeerLoops("live-broker", 2);
   private static final RaftTimings TIMINGS = new RaftTimings(20, 75, 5);
 
   private final LiveCluster cluster;
@@ -139,7 +141,8 @@ final class LiveBroker implements BrokerContext {
             .startInternal(
                 new Endpoint("127.0.0.1", 0),
                 services.definitions(this::consume),
-                InsecureServerCredentials.create());
+                InsecureServerCredentials.create(),
+                LOOPS);
   }
 
   @Override

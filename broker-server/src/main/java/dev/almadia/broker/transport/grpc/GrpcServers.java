@@ -139,10 +139,14 @@ public final class GrpcServers {
    * @throws StartupException naming port and setting if it is in use
    */
   public Server startInternal(
-      Endpoint endpoint, List<ServerServiceDefinition> services, ServerCredentials credentials)
+      Endpoint endpoint,
+      List<ServerServiceDefinition> services,
+      ServerCredentials credentials,
+      PeerLoops loops)
       throws StartupException {
     NettyServerBuilder builder =
-        builder(endpoint, credentials)
+        loops
+            .serve(builder(endpoint, credentials))
             .flowControlWindow(PEER_WINDOW_BYTES)
             .maxInboundMetadataSize(PEER_METADATA_BYTES_MAX)
             .maxInboundMessageSize(INTERNAL_MESSAGE_BYTES_MAX)

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
+import dev.almadia.broker.transport.grpc.PeerLoops;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.PeerFrame;
 import dev.almadia.internal.v1.PeerHello;
@@ -71,8 +72,13 @@ public final class GrpcPeerLinks implements PeerNetwork {
       PeerContext peerContext,
       PeerInbox inbox,
       MeterRegistry meters,
-      ChannelCredentials credentials) {
-    this(peerContext, inbox, meters, address -> OutboundPeer.nettyChannel(address, credentials));
+      ChannelCredentials credentials,
+      PeerLoops loops) {
+    this(
+        peerContext,
+        inbox,
+        meters,
+        address -> OutboundPeer.nettyChannel(address, credentials, loops));
   }
 
   /**

@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.security.tls.BulkTransfer;
 import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.transport.grpc.GrpcServers;
+import dev.almadia.broker.transport.grpc.PeerLoops;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.ControlRequest;
 import dev.almadia.internal.v1.ControlResponse;
@@ -93,9 +94,11 @@ final class OutboundPeer {
   }
 
   /** A channel over the machine's own network. */
-  static ManagedChannel nettyChannel(Endpoint address, ChannelCredentials credentials) {
-    return NettyChannelBuilder.forTarget(
-            HostTargets.of(address.host(), address.port()), credentials)
+  static ManagedChannel nettyChannel(
+      Endpoint address, ChannelCredentials credentials, PeerLoops loops) {
+    String target = HostTargets.of(address.host(), address.port());
+    return loops
+        .connect(NettyChannelBuilder.forTarget(target, credentials))
         .directExecutor()
         .disableRetry()
         .maxInboundMessageSize(GrpcServers.INTERNAL_MESSAGE_BYTES_MAX)

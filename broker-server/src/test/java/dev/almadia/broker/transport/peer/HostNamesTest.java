@@ -4,6 +4,7 @@ package dev.almadia.broker.transport.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.transport.grpc.PeerLoops;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -50,7 +51,9 @@ class HostNamesTest {
               .start();
       ManagedChannel channel =
           OutboundPeer.nettyChannel(
-              new Endpoint("shop_broker_1", server.getPort()), InsecureChannelCredentials.create());
+              new Endpoint("shop_broker_1", server.getPort()),
+              InsecureChannelCredentials.create(),
+              new PeerLoops("test", 1));
       System.out.print(
           HealthGrpc.newBlockingStub(channel)
               .check(HealthCheckRequest.getDefaultInstance())
