@@ -173,8 +173,15 @@ final class Applier {
 
   /** Whether the log has grown enough since the newest checkpoint to justify another one. */
   boolean isCheckpointDue() {
+    return hasGrownBy(slot.limits().checkpointBytes());
+  }
+
+  /**
+   * Whether so many bytes were applied since the newest checkpoint, or more if the state is large.
+   */
+  boolean hasGrownBy(long bytes) {
     long pauseBytes = Math.min(PAUSE_BYTES_MAX, PAUSE_STATES * savedBytes);
-    return isChanged() && bytesSinceSaved >= Math.max(slot.limits().checkpointBytes(), pauseBytes);
+    return isChanged() && bytesSinceSaved >= Math.max(bytes, pauseBytes);
   }
 
   /** Index of the newest checkpoint that was given out, 0 for none. */

@@ -27,6 +27,6 @@ public record GroupLimits(
 
   /** For thousands of groups on a few GiB of heap. */
   public static GroupLimits defaults() {
-    return new GroupLimits(64, 8 * KIB * KIB, KIB * KIB, 32 * KIB * KIB, 64 * KIB, 256 * KIB);
+    return new GroupLimits(64, 8 * KIB * KIB, KIB * KIB, 32 * KIB * KIB, 64 * KIB, 2 * KIB * KIB);
   }
 }

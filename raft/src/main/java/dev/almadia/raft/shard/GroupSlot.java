@@ -419,6 +419,9 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     core.applied(applier.appliedIndex());
     if (isHandedOver && applier.isCheckpointDue()) {
       context.rounds.save(this, applier.takeCheckpoint());
+      context.lateCheckpoints.remove(this);
+    } else if (applier.hasGrownBy(LateCheckpoints.BYTES_MIN)) {
+      context.lateCheckpoints.add(this, context.ticks.now());
     }
     // A start of the log may have waited for that.
     if (goesOn || core.hasEffects()) {
@@ -426,7 +429,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
   }
 
-  /** Saves a checkpoint at a clean shutdown, so that the next start need not replay the log. */
+  /** Saves a checkpoint out of turn, so that the next start need not replay the log. */
   void saveState() {
     if (applier.isChanged() && !core.hasEffects()) {
       context.rounds.save(this, applier.takeCheckpoint());
@@ -511,6 +514,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     requests.failAll(notAppended);
     force.end(ForceResult.NO_SUCH_GROUP);
     context.outboxes.forget(groupId);
+    context.lateCheckpoints.remove(this);
     leadership.close();
     context.parts.cache().close(groupId);
     context.parts.views().close(groupId);

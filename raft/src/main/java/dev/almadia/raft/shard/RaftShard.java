@@ -162,6 +162,9 @@ public final class RaftShard implements RaftAgent {
     int ticks = clock.due(context.turnNanos);
     tick(ticks);
     work += runReady();
+    if (ticks > 0) {
+      context.lateCheckpoints.save(context.ticks.now());
+    }
     context.catchUp.start(context.turnNanos);
     work += context.rounds.maybeHandOver();
     openDeferred();

@@ -16,6 +16,7 @@ final class ShardContext {
   final CatchUpQueue catchUp;
   final ShardCounters counters = new ShardCounters();
   final TickWheel ticks = new TickWheel();
+  final LateCheckpoints lateCheckpoints = new LateCheckpoints();
 
   /** Reused for all groups; a group is done with it before the next has its turn. */
   final Effects effects = new Effects();

@@ -99,6 +99,48 @@ class CheckpointTest {
   }
 
   @Test
+  void aGroupThatFallsSilentLeavesNothingToLoadOrReplayAfterACrash() {
+    MemoryCluster quiet = usualCluster(150);
+    assertThat(quiet.broker(2).store().checkpoint(GROUP)).isNull();
+
+    quiet.run(LateCheckpoints.DELAY_TICKS * RaftTimings.defaults().tickMillis() + 500);
+
+    for (int broker = 1; broker <= 3; broker++) {
+      quiet.killProcess(broker);
+      quiet.broker(broker).store().reopen();
+      RestoredLog log = quiet.broker(broker).store().restore().get(0).log();
+      assertThat(log.tail()).isEmpty();
+      assertThat(log.checkpoint().index()).isEqualTo(151);
+    }
+  }
+
+  @Test
+  void aFewSmallEntriesCauseNoFurtherWrite() {
+    MemoryCluster quiet = usualCluster(20);
+    long writes = quiet.broker(2).store().writes();
+
+    quiet.run(10_000);
+
+    assertThat(quiet.broker(2).store().writes()).isEqualTo(writes);
+  }
+
+  /** A cluster with the default limits, which has just committed so many entries. */
+  private static MemoryCluster usualCluster(int entries) {
+    MemoryCluster usual =
+        new MemoryCluster(
+            1,
+            3,
+            id ->
+                new RaftNodeConfig(
+                    id, 1, RaftTimings.defaults(), DEFAULTS, ShardLimits.defaults()));
+    usual.create(GROUP);
+    usual.awaitLeaders();
+    usual.proposeAll(GROUP, entries);
+    usual.run(100);
+    return usual;
+  }
+
+  @Test
   void aNodeThatStopsKeepsTheStateSoThatNothingIsReadAtTheNextStart() {
     cluster.proposeAll(GROUP, 20);
     cluster.run(500);
