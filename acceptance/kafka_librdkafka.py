@@ -65,7 +65,8 @@ def prepare(cluster: KafkaCluster, scenario: str) -> None:
         environment["ALMADIA_KAFKA_AUTO_CREATE_PARTITIONS"] = str(SCENARIOS[scenario])
     cluster.start()
     cluster.wait_ready(seconds=180)
-    (cluster.directory / "test.conf").write_text(f"bootstrap.servers={cluster.bootstrap()}\ntest.timeout.multiplier=3\n")
+    # The test with a Java consumer skips itself unless the default mechanism is cleared.
+    (cluster.directory / "test.conf").write_text(f"bootstrap.servers={cluster.bootstrap()}\ntest.timeout.multiplier=3\nsasl.mechanism=\n")
     write_scripts(cluster.directory)
 
 
