@@ -150,9 +150,6 @@ def report(facts, results):
         text.append(f"## By {TITLES[part]}")
         text.append(table([TITLES[part], *names.values()],
                           [[f"{value:,}", *(f"{result[field]:,.1f}" for field in names)] for value, result in by_value.items()]))
-        if part == "partitions" and 16 in by_value and 1000 in by_value:
-            ratio = by_value[1000]["mbPerSecond"] / by_value[16]["mbPerSecond"]
-            text.append(f"1,000 partitions carry {ratio:.2f} times the throughput of 16; the target is at least 0.7.")
         text.append(f"![{part}](scale-{part}.svg)")
         files[f"scale-{part}.svg"] = lines(
             f"by {TITLES[part]}", {name: {"": [(value, result[field]) for value, result in by_value.items()]} for field, name in names.items()})

@@ -8,7 +8,7 @@ import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
-from measure import WARM, Failed  # noqa: E402
+from measure import ALMADIA, WARM, Failed  # noqa: E402
 from kafka_cluster import KafkaCluster  # noqa: E402
 from languages import class_path  # noqa: E402
 from warm_client import WarmClient  # noqa: E402
@@ -19,10 +19,11 @@ def figures(client):
 
 
 class Almadia:
-    def __init__(self, directory, prepared=False):
+    def __init__(self, directory, prepared=False, command=ALMADIA, jvm_options=""):
         self.cluster = KafkaCluster(directory)
-        # Without the JVM options of the acceptance parts.
-        self.cluster.environments = {b: {**os.environ, "ALMADIA_KAFKA_LISTEN": f"127.0.0.1:{port}"} for b, port in self.cluster.kafka.items()}
+        self.cluster.environments = {b: {**os.environ, "ALMADIA_KAFKA_LISTEN": f"127.0.0.1:{port}", "ALMADIA_JVM_OPTS": jvm_options}
+                                     for b, port in self.cluster.kafka.items()}
+        self.cluster.commands = dict.fromkeys(self.cluster.ids, command)
         self.directory = self.cluster.directory
         self.prepared = prepared
         options = "-Dlog4j2.configurationFile=classpath:almadia-cli-log4j2.xml", "-Dio.netty.leakDetection.level=disabled"
@@ -41,10 +42,12 @@ class Almadia:
 
     def create(self, topic, partitions, synced):
         """Always synced: that is its default."""
-        self.cluster.cli("topics", "create", topic, "--partitions", str(partitions), "--replication-factor", "3")
+        self.cluster.call("TopicService/CreateTopic", {"topic": {"topic": topic, "partitions": partitions, "replicationFactor": 3}})
+        # This waits for the leaders.
+        self.cluster.call("ConsumerService/ResolveOffsets", {"topic": topic, "position": {"latest": {}}})
 
     def delete(self, topic):
-        self.cluster.cli("topics", "delete", topic, "--yes")
+        self.cluster.call("TopicService/DeleteTopic", {"topic": topic})
 
     def produce(self, topic, load, records, uncounted=0):
         """Records one by one, as Kafka's tool gives them to its client; with a rate always, as batches form by time then."""

@@ -23,6 +23,9 @@ BROKER = ["-Xmx1G", "-Xms1G", *JVM]
 # For what is not measured.
 QUICK = ["-Xmx256M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto"]
 
+# These are set to an hour, so that a paused cluster continues with the same leaders and in-sync replicas.
+PAUSE_TIMEOUTS = ("broker.session.timeout.ms", "replica.lag.time.max.ms", "controller.quorum.fetch.timeout.ms")
+
 CLUSTER_ID = "YWxtYWRpYS12ZXJzdXMtMQ"
 PAYLOADS = 1000
 PRODUCED = re.compile(r"(\d+) (?:steady state )?records sent, ([\d.]+) records/sec \(([\d.]+) MB/sec\), ([\d.]+) ms avg latency, "
@@ -65,14 +68,6 @@ class KafkaClients:
         if done.returncode != 0:
             raise Failed(f"{main} {' '.join(args)}: {done.stdout}{done.stderr}")
         return done.stdout
-
-    def create(self, topic, partitions, synced):
-        flush = ["--config", "flush.messages=1"] if synced else []
-        self.run("org.apache.kafka.tools.TopicCommand", "--bootstrap-server", self.servers(), "--create", "--topic", topic,
-                 "--partitions", str(partitions), "--replication-factor", "3", *flush)
-
-    def delete(self, topic):
-        self.run("org.apache.kafka.tools.TopicCommand", "--bootstrap-server", self.servers(), "--delete", "--topic", topic)
 
     def payloads(self, size):
         """Records to choose from: else its tool makes each letter by letter, and that costs more than all the rest."""
@@ -141,7 +136,17 @@ class KafkaClients:
 class Kafka(KafkaClients):
     def __init__(self, directory):
         super().__init__(directory, free_ports(6), [WarmClient(fetch()), WarmClient(fetch())])
+        self.admin = WarmClient(fetch())
         self.processes = []
+
+    def administer(self, *args):
+        self.admin.start("KafkaAdmin", self.servers(), *args).output()
+
+    def create(self, topic, partitions, synced):
+        self.administer("create", topic, partitions, *(["flush.messages=1"] if synced else []))
+
+    def delete(self, topic):
+        self.administer("delete", topic)
 
     def start(self):
         voters = ",".join(f"{b}@127.0.0.1:{self.ports[2 + b]}" for b in (1, 2, 3))
@@ -154,31 +159,23 @@ class Kafka(KafkaClients):
                 f"log.dirs={self.directory}/data-{b}", "offsets.topic.replication.factor=3", "min.insync.replicas=2",
                 "default.replication.factor=3", "auto.create.topics.enable=false",
                 # So that the disk is free again soon, and a consumer begins at once: neither changes what is measured.
-                "log.segment.delete.delay.ms=1000", "group.initial.rebalance.delay.ms=0", ""]))
+                "log.segment.delete.delay.ms=1000", "group.initial.rebalance.delay.ms=0",
+                *(f"{name}=3600000" for name in PAUSE_TIMEOUTS), ""]))
             self.run("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(settings))
             log = open(self.directory / f"{b}.log", "ab")
             self.processes.append(subprocess.Popen(self.java(BROKER, "kafka.Kafka", str(settings)), stdout=log, stderr=log))
             log.close()
-        self.wait_ready()
+        self.create("ready", 3, False)
 
     def wait_ready(self):
-        end = time.monotonic() + 90
-        while subprocess.run(self.java(QUICK, "org.apache.kafka.tools.TopicCommand", "--bootstrap-server", self.servers(), "--list"),
-                             capture_output=True, check=False).returncode != 0:
-            if time.monotonic() > end:
-                raise Failed("Kafka does not start; see " + str(self.directory))
+        self.administer("write", "ready")
 
     def pids(self):
         return [process.pid for process in self.processes]
 
     def stop(self):
-        for client in self.clients:
+        for client in (*self.clients, self.admin):
             client.stop()
         for process in self.processes:
-            process.terminate()
-        for process in self.processes:
-            try:
-                process.wait(timeout=20)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.wait()
+            process.kill()
+            process.wait()

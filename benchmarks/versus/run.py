@@ -7,7 +7,6 @@ output and, with --out, as a report with charts to a directory. Figures of diffe
 """
 
 import argparse
-import contextlib
 import json
 import os
 import pathlib
@@ -27,39 +26,13 @@ from chart import bars  # noqa: E402
 from kafka import Kafka  # noqa: E402
 from kafka_port import KafkaPort  # noqa: E402
 from measure import KIB, MIB, WARM, median, table  # noqa: E402
-from warm_client import compiler_seconds, use_java  # noqa: E402
+from turns import COMPILER_CPU_MAX, FIRST, LOADS, Turns  # noqa: E402
+from warm_client import use_java  # noqa: E402
 
-BIG, SMALL = 128 * KIB, 16 * KIB
 PORT = "almadia-kafka-port"
 MAIN = ("almadia", PORT, "kafka")
-ALL = (*MAIN, "kafka-synced")
-
-# guess: records/s of a small machine, set right by what the warm-up reaches. Only how long the first runs take depends on it.
-# rate: records/s that are sent, one by one, or as many at once as burst says. records: of old data, so much that the start of a client
-# does not count.
-# linger: milliseconds that a batch waits for more records; without it 5, the default of both clients.
-LOADS = {
-    "1KiB-1p-128KiB": {"kind": "produce", "who": MAIN, "record": KIB, "partitions": 1, "batch": BIG, "guess": 80_000},
-    "1KiB-16p-128KiB": {"kind": "produce", "who": MAIN, "record": KIB, "partitions": 16, "batch": BIG, "guess": 100_000},
-    "100B-1p-128KiB": {"kind": "produce", "who": MAIN, "record": 100, "partitions": 1, "batch": BIG, "guess": 500_000},
-    "100B-16p-128KiB": {"kind": "produce", "who": MAIN, "record": 100, "partitions": 16, "batch": BIG, "guess": 500_000},
-    "1KiB-1000p-128KiB": {"kind": "produce", "who": MAIN, "record": KIB, "partitions": 1000, "batch": BIG, "guess": 50_000},
-    "1KiB-1p-16KiB": {"kind": "produce", "who": ALL, "record": KIB, "partitions": 1, "batch": SMALL, "guess": 15_000},
-    "1KiB-16p-16KiB": {"kind": "produce", "who": ALL, "record": KIB, "partitions": 16, "batch": SMALL, "guess": 40_000},
-    "500/s-1p": {"kind": "latency", "who": MAIN, "record": KIB, "partitions": 1, "batch": SMALL, "rate": 500, "linger": 0},
-    "5000/s-16p": {"kind": "latency", "who": MAIN, "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000, "linger": 0},
-    "5000/s-16p-tens": {"kind": "latency", "who": MAIN, "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000, "linger": 0, "burst": 10},
-    "5000/s-16p-5ms": {"kind": "latency", "who": MAIN, "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000},
-    "tail-16p": {"kind": "follow", "who": MAIN, "record": KIB, "partitions": 16, "batch": BIG, "guess": 60_000},
-    "cached-1p": {"kind": "cached", "who": MAIN, "record": KIB, "partitions": 1, "batch": BIG, "records": 1_000_000},
-    "cached-16p": {"kind": "cached", "who": MAIN, "record": KIB, "partitions": 16, "batch": BIG, "records": 1_000_000},
-    "old-1p": {"kind": "read", "who": MAIN, "record": KIB, "partitions": 1, "batch": BIG, "records": 1_000_000},
-    "old-16p": {"kind": "read", "who": MAIN, "record": KIB, "partitions": 16, "batch": BIG, "records": 1_000_000},
-}
-FIRST = LOADS["1KiB-16p-128KiB"]
-# A system is warm when its JIT compilers use less than this, in per cent of a core.
-COMPILER_CPU_MAX = 10
-WARM_RUNS_MAX = 3
+# These loads are measured again after the soak.
+REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16p", "cached-16p")
 TITLES = {
     "produce": "Produce at full speed, acks from a quorum",
     "latency": "Produce at a fixed rate",
@@ -68,20 +41,19 @@ TITLES = {
     "read": "Read old data once, from the disk",
 }
 
-# Seconds of a run beside its load: starting a client, syncing what is left, topics.
-OVERHEAD, OVERHEAD_OF_LOAD, START = 3, 12, 40
-
 SETTINGS = """\
 - Each system has three brokers on this machine. The systems alternate within each round. The idle one is paused with `SIGSTOP`, because idle
-  brokers also wake up: Kafka's twice a second, for tens of milliseconds soon after their start. Dirty pages are synced before each run.
+  brokers also wake up: Kafka's twice a second, for tens of milliseconds soon after their start. Dirty pages are synced before each run,
+  and a topic is replaced when it holds 0.5 GB. So the figures do not show what the disk sustains.
 - Replication factor 3, acks from a quorum (Kafka: `acks=all`, `min.insync.replicas=2`), idempotent producers, no compression, one
   producer, one consumer.
 - **almadia** syncs each record on a quorum before it acknowledges it, which is its default. **kafka** does not sync, which is its
   default and what its documentation recommends. **kafka-synced** syncs each append (`flush.messages=1`).
 - **almadia-kafka-port** is the same Almadia cluster, also synced, driven through its Kafka port by the same clients, tools and settings as Kafka.
 - Kafka uses the JVM options of its start scripts and its default settings, with these exceptions. `batch.size` follows the load. `linger.ms` is 0
-  at fixed rates, except for `5ms`. Deleted topics are removed after a second and consumers join without delay (`log.segment.delete.delay.ms`,
-  `group.initial.rebalance.delay.ms`); neither affects a figure.
+  at fixed rates, except for `5ms`. Deleted topics are removed after a second, consumers join without delay, and a pause changes no
+  leader (`log.segment.delete.delay.ms`, `group.initial.rebalance.delay.ms`, `broker.session.timeout.ms`, `replica.lag.time.max.ms`,
+  `controller.quorum.fetch.timeout.ms`).
 - Kafka's own load tools drive it, except at fixed rates. They read records from a file, since generating them would take most of their time.
 - Almadia's brokers use the defaults of `almadia`. Both systems run on the same Java with both JIT compilers.
 - The load tools of both run in long-lived JVMs with the same options. Each system warms up until its compilers use less than {warm_cpu} % of a core,
@@ -96,127 +68,11 @@ SETTINGS = """\
 - Old data is evicted from the page cache before each run."""
 
 
-def warm_seconds(load):
-    return WARM if load["kind"] in ("produce", "latency") else 0
-
-
-def parts(args):
-    """Loads with what a run of each takes, in seconds."""
-    chosen = {name: LOADS[name] for name in args.load or LOADS}
-    seconds = START + args.warm * len(MAIN) + (30 if args.log_store else 0)
-    for load in chosen.values():
-        runs = (args.rounds + 2) * len(load["who"])
-        length = args.seconds + warm_seconds(load)
-        fill = 40 if "records" in load else 0
-        seconds += OVERHEAD_OF_LOAD + fill + runs * (length + OVERHEAD + (3 if load["kind"] == "follow" else 0))
-    return chosen, seconds
-
-
-class Versus:
-    def __init__(self, args, directory):
-        self.args = args
-        self.directory = directory
-        kafka = Kafka(f"{directory}/kafka")
-        almadia = Almadia(f"{directory}/almadia", args.prepared)
-        self.systems = {"almadia": almadia, PORT: KafkaPort(almadia, kafka), "kafka": kafka, "kafka-synced": kafka}
-        self.synced = {"almadia": True, PORT: True, "kafka": False, "kafka-synced": True}
-        self.warm_up = {}
-
-    def start(self):
-        self.systems["almadia"].start()
-        self.systems["kafka"].start()
-
-    def stop(self):
-        self.systems["almadia"].stop()
-        self.systems["kafka"].stop()
-
-    def warm(self):
-        """Repeats large writes, reads and small writes until the compilers are done. Keeps the figures of the large writes."""
-        for who in ("almadia", "kafka", PORT):
-            system, begun, rate = self.systems[who], time.monotonic(), FIRST["guess"] / 2
-            runs = self.warm_up[who] = []
-            with self.alone(system):
-                while not runs or (runs[-1]["compilerCpu"] > COMPILER_CPU_MAX and time.monotonic() - begun < self.args.warm):
-                    topic = f"warm-{who}-{len(runs)}"
-                    system.create(topic, FIRST["partitions"], self.synced[who])
-                    runs.append({"after": time.monotonic() - begun, **self.once("warm-up", who, topic, FIRST, rate)})
-                    rate = runs[-1]["rate"]
-                    system.read(topic, runs[-1]["records"])
-                    system.produce(topic, LOADS["5000/s-16p"], 50_000)
-                    system.delete(topic)
-
-    def run(self, name, load):
-        """In turns; how many records a run has follows from how fast the one before was."""
-        results = {who: [] for who in load["who"]}
-        topics = {who: re.sub("[^0-9A-Za-z]", "-", f"{who}-{name}") for who in load["who"]}
-        rates = dict.fromkeys(topics, load.get("guess", 0) / 2)
-        for who, topic in topics.items():
-            with self.alone(self.systems[who]):
-                self.systems[who].create(topic, load["partitions"], self.synced[who])
-                if "records" in load:
-                    self.systems[who].produce(topic, load, load["records"])
-                for _ in range(WARM_RUNS_MAX):
-                    result = self.once("warm-up", who, topic, load, rates[who])
-                    rates[who] = result["rate"]
-                    if result["compilerCpu"] <= COMPILER_CPU_MAX:
-                        break
-        for _ in range(self.args.rounds):
-            for who, topic in topics.items():
-                with self.alone(self.systems[who]):
-                    results[who].append(self.once(name, who, topic, load, rates[who]))
-                rates[who] = results[who][-1]["rate"]
-        for who, topic in topics.items():
-            self.systems[who].delete(topic)
-        return results
-
-    @contextlib.contextmanager
-    def alone(self, system):
-        """Stops the others' processes meanwhile. Both systems go on afterwards as if nothing had been, each partition with its leader."""
-        others = {other for other in self.systems.values() if other.pids() != system.pids()}
-        pids = [pid for other in others for pid in other.pids()]
-        try:
-            for pid in pids:
-                os.kill(pid, signal.SIGSTOP)
-            yield
-        finally:
-            for pid in pids:
-                os.kill(pid, signal.SIGCONT)
-        for other in others:
-            other.wait_ready()
-
-    def once(self, name, who, topic, load, guess):
-        records = load.get("records") or int(load.get("rate", guess) * (self.args.seconds + warm_seconds(load)))
-        result = self.measured(self.systems[who], topic, load, records)
-        if result["rate"] == 0:  # It got so much faster that all records were sent before they count.
-            return self.once(name, who, topic, load, 4 * guess)
-        latency = f"p50 {result['p50']:7.2f}  p99 {result['p99']:7.1f} ms  " if "p50" in result else ""
-        print(f"  {name:17} {who:18} {result['rate']:10,.0f}/s  {latency}{result['brokerMsPerMb']:5.1f} ms CPU/MB  "
-              f"compilers {result['compilerCpu']:3.0f} %  others {result['othersCpu']:3.0f} %", flush=True)
-        return result
-
-    def measured(self, system, topic, load, records):
-        if load["kind"] == "read":
-            measure.forget(system.directory)
-        else:
-            measure.settle()
-        disk = measure.sync_ms(self.directory) if load["kind"] == "latency" else 0
-        client_pids = [client.process.pid for client in system.clients]
-
-        def clocks():
-            return (time.monotonic(), measure.machine_seconds(), measure.cpu_seconds(system.pids()), measure.cpu_seconds(client_pids),
-                    compiler_seconds(system.pids() + client_pids))
-
-        before = clocks()
-        if "records" in load:
-            result = system.read(topic, records)
-        elif load["kind"] == "follow":
-            result = system.follow(topic, load, records)
-        else:
-            result = system.produce(topic, load, records, records * WARM // (self.args.seconds + WARM))
-        seconds, machine, brokers, clients, compilers = (end - start for start, end in zip(before, clocks()))
-        megabytes = records * load["record"] / 1e6
-        return {**result, "syncMs": disk, "brokerMsPerMb": brokers * 1000 / megabytes, "clientMsPerMb": clients * 1000 / megabytes,
-                "othersCpu": 100 * (machine - brokers - clients) / seconds, "compilerCpu": 100 * compilers / seconds, "records": records}
+def soak(turns, minutes, names):
+    """Keeps Almadia under load until it has had so many minutes of it, and then repeats these loads."""
+    while turns.busy_seconds("almadia") < 60 * minutes:
+        turns.run("soak", FIRST, ["almadia"])
+    return {name: turns.run(name, LOADS[name], ["almadia", "kafka"]) for name in names}
 
 
 def log_store(directory):
@@ -250,7 +106,7 @@ def demands(results, ratios):
         demand("brokers' processor time, produce {}", load, "brokerMsPerMb", 1, most=True)
     for load in ("1KiB-1p-16KiB", "1KiB-16p-16KiB"):
         demand("produce {}, against Kafka synced", load, "rate", 3, "kafka-synced")
-    for load in ("500/s-1p", "5000/s-16p", "5000/s-16p-tens", "5000/s-16p-5ms"):
+    for load in (name for name in results if LOADS[name]["kind"] == "latency"):
         demand("p50 at {}, against Kafka unsynced", load, "p50", 1, most=True)
         demand("p99 at {}, against Kafka unsynced", load, "p99", 0.5, most=True)
     if "500/s-1p" in results:
@@ -258,9 +114,12 @@ def demands(results, ratios):
         ratio = median(ours, "p50") / median(ours, "syncMs")
         rows.append((f"p50 at 500/s, against an append and fdatasync of 4 KiB ({median(ours, 'syncMs'):.2f} ms)", f"{ratio:.2f}×", "at most 3×",
                      "yes" if ratio <= 3 else "**no**"))
-    for load in ("tail-16p", "cached-1p", "cached-16p", "old-1p", "old-16p"):
+    for load in (name for name in results if LOADS[name]["kind"] in ("follow", "cached", "read")):
         demand("consume {}, against Kafka", load, "rate", 1)
         demand("brokers' processor time, consume {}", load, "brokerMsPerMb", 1.5, most=True)
+    if {"1KiB-16p-128KiB", "1KiB-1000p-128KiB"} <= set(results):
+        ratio = median(results["1KiB-1000p-128KiB"]["almadia"], "rate") / median(results["1KiB-16p-128KiB"]["almadia"], "rate")
+        rows.append(("produce to 1,000 partitions, against 16", f"{ratio:.2f}×", "at least 0.8×", "yes" if ratio >= 0.8 else "**no**"))
     for load in results:
         if LOADS[load]["kind"] == "latency":
             demand("Kafka port: p99 at {}, against Kafka unsynced", load, "p99", 1, most=True, who=PORT)
@@ -323,7 +182,17 @@ def cold_table(warm_up):
                   for who, runs in warm_up.items() if who != PORT for name, run in (("first", runs[0]), ("last", runs[-1]))])
 
 
-def report(facts, results, warm_up, store, args):
+def soak_table(results, later):
+    rows = []
+    for name, systems in later.items():
+        fields = {"p50": "p50 ms", "p99": "p99 ms"} if LOADS[name]["kind"] == "latency" else {"rate": "records/s"}
+        for field, unit in {**fields, "brokerMsPerMb": "brokers' CPU ms/MB"}.items():
+            figures = [median(runs[who], field) for who in systems for runs in (results[name], systems)]
+            rows.append([name, unit, *(f"{figure:,.0f}" if figure >= 100 else f"{figure:.1f}" for figure in figures)])
+    return table(["load", "figure", "Almadia before", "Almadia after", "Kafka before", "Kafka after"], rows)
+
+
+def report(facts, results, later, warm_up, store, args):
     ratios, appends = store
     files = charts(results)
     text = ["# Almadia compared with Kafka", measure.facts(facts),
@@ -334,6 +203,9 @@ def report(facts, results, warm_up, store, args):
         if any(LOADS[load]["kind"] == kind for load in results):
             text += ["## " + title, load_table(kind, results)]
             text += ["![latency](latency.svg)"] if kind == "latency" else ["![throughput](throughput.svg)"] if kind == "produce" else []
+    if later:
+        text += [f"## After {args.soak} minutes of load", "The same brokers ran these loads again. Kafka had less load in between, and shows how "
+                 "much the machine itself varies.", soak_table(results, later)]
     text += ["## Cold start", "The load 1KiB-16p-128KiB during the warm-up, in single runs.", cold_table(warm_up)]
     if appends:
         text += ["## Log store compared with a plain file", f"```\n{appends.rstrip()}\n```"]
@@ -342,7 +214,7 @@ def report(facts, results, warm_up, store, args):
     prepared = "; Almadia's client instead sends prebuilt batches (`--prepared`)" if args.prepared else ""
     text += ["## Method", SETTINGS.format(prepared=prepared, warm=WARM, others=statistics.median(others), most=max(others),
                                           warm_cpu=COMPILER_CPU_MAX, compilers=compilers)]
-    return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps(results, indent=1) + "\n", **files}
+    return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps({**results, **{f"{name} after the soak": runs for name, runs in later.items()}}, indent=1) + "\n", **files}
 
 
 def main():
@@ -350,6 +222,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load and system")
     parser.add_argument("--seconds", type=int, default=5, help="length of a run, about")
     parser.add_argument("--warm", type=int, default=300, help="longest warm-up of each system, in seconds")
+    parser.add_argument("--soak", type=int, default=30, help="minutes of load on Almadia after which some loads are repeated; 0 for none")
     parser.add_argument("--java", default="", metavar="HOME", help="the JDK for both systems (default: the newest in /usr/lib/jvm)")
     parser.add_argument("--load", action="append", choices=LOADS, help="only these (default: all)")
     parser.add_argument("--prepared", action="store_true", help="Almadia's client sends batches that were made before, which costs it little")
@@ -359,23 +232,25 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     subprocess.run([measure.ALMADIA, "--version"], check=True)  # Builds with the usual JDK.
     use_java(args.java)
-    loads, seconds = parts(args)
     begun = time.monotonic()
-    print(f"{len(loads)} loads, {args.rounds} rounds: about {seconds / 60:.0f} minutes", flush=True)
     with tempfile.TemporaryDirectory(prefix="almadia-versus-") as directory:
-        measure.need_space(directory, 20 + 10 * args.rounds)
-        versus = Versus(args, directory)
-        facts = {**measure.machine(directory), "Kafka": versus.systems["kafka"].version()}
+        measure.need_space(directory, 50)
+        kafka, almadia = Kafka(f"{directory}/kafka"), Almadia(f"{directory}/almadia", args.prepared)
+        turns = Turns({"almadia": almadia, "kafka": kafka, PORT: KafkaPort(almadia, kafka), "kafka-synced": kafka}, args.rounds, args.seconds)
+        facts = {**measure.machine(directory), "Kafka": kafka.version()}
         print(measure.facts(facts), flush=True)
         try:
-            versus.start()
-            versus.warm()
-            results = {name: versus.run(name, load) for name, load in loads.items()}
+            almadia.start()
+            kafka.start()
+            warm_up = {who: turns.warm(who, args.warm) for who in ("almadia", "kafka", PORT)}
+            results = {name: turns.run(name, LOADS[name], [*MAIN, *LOADS[name].get("also", ())]) for name in args.load or LOADS}
+            later = soak(turns, args.soak, [name for name in REPEATED if name in results]) if args.soak else {}
         finally:
-            versus.stop()
+            almadia.stop()
+            kafka.stop()
         store = log_store(directory) if args.log_store else ({}, "")
     print(f"took {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
-    files = report(facts, results, versus.warm_up, store, args)
+    files = report(facts, results, later, warm_up, store, args)
     print(files["versus.md"])
     if args.out:
         measure.write(args.out, files)

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The Java that both systems get, and client JVMs that outlive their runs."""
 
+import contextlib
 import os
 import pathlib
 import re
 import subprocess
 import time
+from typing import Iterator
 
 from cluster import Failed
 
@@ -25,17 +27,17 @@ def use_java(home: str) -> None:
         os.environ["PATH"] = f"{os.environ['JAVA_HOME']}/bin:{os.environ['PATH']}"
 
 
+def thread_files(pids: list[int], name: str) -> Iterator[str]:
+    """The content of one file in /proc for each thread of these processes."""
+    for path in (path for pid in pids for path in pathlib.Path(f"/proc/{pid}/task").glob(f"*/{name}")):
+        with contextlib.suppress(OSError):  # The thread has ended.
+            yield path.read_text()
+
+
 def compiler_seconds(pids: list[int]) -> float:
     """Processor time of the JIT compilers in these JVMs."""
-    ticks = 0
-    for stat in (path for pid in pids for path in pathlib.Path(f"/proc/{pid}/task").glob("*/stat")):
-        try:
-            name, fields = stat.read_text().rsplit(")", 1)
-        except OSError:
-            continue  # The thread has ended.
-        if "CompilerThre" in name:
-            ticks += sum(map(int, fields.split()[11:13]))
-    return ticks / os.sysconf("SC_CLK_TCK")
+    threads = (stat.rsplit(")", 1) for stat in thread_files(pids, "stat"))
+    return sum(sum(map(int, fields.split()[11:13])) for name, fields in threads if "CompilerThre" in name) / os.sysconf("SC_CLK_TCK")
 
 
 class WarmClient:

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/** Creates and deletes topics of a Kafka cluster, and waits until they take writes. */
+final class KafkaAdmin {
+  private KafkaAdmin() {}
+
+  /**
+   * Runs one action.
+   *
+   * @param args servers, then {@code create TOPIC PARTITIONS [NAME=VALUE]}, {@code delete TOPIC} or
+   *     {@code write TOPIC}
+   */
+  public static void main(String[] args) throws Exception {
+    Properties options = new Properties();
+    options.put("bootstrap.servers", args[0]);
+    String action = args[1];
+    String topic = args[2];
+    try (Admin admin = Admin.create(options)) {
+      if (action.equals("delete")) {
+        admin.deleteTopics(List.of(topic)).all().get();
+        return;
+      }
+      if (action.equals("create")) {
+        Map<String, String> configs = new HashMap<>();
+        for (String config : List.of(args).subList(4, args.length)) {
+          configs.put(config.split("=")[0], config.split("=")[1]);
+        }
+        NewTopic wanted = new NewTopic(topic, Integer.parseInt(args[3]), (short) 3);
+        admin.createTopics(List.of(wanted.configs(configs))).all().get();
+      }
+    }
+    writeToEachPartition(options, topic);
+  }
+
+  /**
+   * Returns when all leaders and followers are at work. Before that, an idempotent producer's second
+   * batch can overtake its first, which then never gets in.
+   */
+  private static void writeToEachPartition(Properties options, String topic) throws Exception {
+    options.put("enable.idempotence", "false");
+    var bytes = new ByteArraySerializer();
+    try (var producer = new KafkaProducer<>(options, bytes, bytes)) {
+      var sent =
+          producer.partitionsFor(topic).stream()
+              .map(at -> producer.send(new ProducerRecord<>(topic, at.partition(), null, null)))
+              .toList();
+      for (var result : sent) {
+        result.get();
+      }
+    }
+  }
+}

@@ -1,0 +1,178 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The loads, and how several warm clusters run them in turns on one machine."""
+
+import collections
+import os
+import re
+import shutil
+import signal
+import time
+from typing import Any, Sequence
+
+import measure
+from measure import KIB, MIB, WARM
+from warm_client import compiler_seconds, thread_files
+
+Load = dict[str, Any]
+Figures = dict[str, float]
+
+BIG, SMALL = 128 * KIB, 16 * KIB
+SYNCED = ["kafka-synced"]
+
+# guess: records/s of a small machine; it only sets the length of the first run.
+# rate: records/s that are sent, one by one, or as many at once as burst says.
+# records: of old data, so many that the start of a client does not count.
+# linger: milliseconds that a batch waits for more records; without it 5, the default of both clients.
+# also: further systems that run this load.
+LOADS: dict[str, Load] = {
+    "1KiB-1p-128KiB": {"kind": "produce", "record": KIB, "partitions": 1, "batch": BIG, "guess": 80_000},
+    "1KiB-16p-128KiB": {"kind": "produce", "record": KIB, "partitions": 16, "batch": BIG, "guess": 100_000},
+    "1KiB-1000p-128KiB": {"kind": "produce", "record": KIB, "partitions": 1000, "batch": BIG, "guess": 60_000},
+    "100B-1p-128KiB": {"kind": "produce", "record": 100, "partitions": 1, "batch": BIG, "guess": 500_000},
+    "100B-16p-128KiB": {"kind": "produce", "record": 100, "partitions": 16, "batch": BIG, "guess": 500_000},
+    "1KiB-1p-16KiB": {"kind": "produce", "record": KIB, "partitions": 1, "batch": SMALL, "guess": 15_000, "also": SYNCED},
+    "1KiB-16p-16KiB": {"kind": "produce", "record": KIB, "partitions": 16, "batch": SMALL, "guess": 20_000, "also": SYNCED},
+    "500/s-1p": {"kind": "latency", "record": KIB, "partitions": 1, "batch": SMALL, "rate": 500, "linger": 0},
+    "5000/s-16p": {"kind": "latency", "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000, "linger": 0},
+    "5000/s-16p-tens": {"kind": "latency", "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000, "linger": 0, "burst": 10},
+    "5000/s-16p-5ms": {"kind": "latency", "record": KIB, "partitions": 16, "batch": SMALL, "rate": 5_000},
+    "5000/s-1000p": {"kind": "latency", "record": KIB, "partitions": 1000, "batch": SMALL, "rate": 5_000, "linger": 0},
+    "tail-16p": {"kind": "follow", "record": KIB, "partitions": 16, "batch": BIG, "guess": 60_000},
+    "cached-1p": {"kind": "cached", "record": KIB, "partitions": 1, "batch": BIG, "records": 1_000_000},
+    "cached-16p": {"kind": "cached", "record": KIB, "partitions": 16, "batch": BIG, "records": 1_000_000},
+    "cached-1000p": {"kind": "cached", "record": KIB, "partitions": 1000, "batch": BIG, "records": 1_000_000},
+    "cached-100B-16p": {"kind": "cached", "record": 100, "partitions": 16, "batch": BIG, "records": 5_000_000},
+    "old-1p": {"kind": "read", "record": KIB, "partitions": 1, "batch": BIG, "records": 1_000_000},
+    "old-16p": {"kind": "read", "record": KIB, "partitions": 16, "batch": BIG, "records": 1_000_000},
+}
+FIRST = LOADS["1KiB-16p-128KiB"]
+WARMING = [FIRST, {**LOADS["cached-16p"], "records": 300_000}, LOADS["5000/s-16p"]]
+# A system is warm when its JIT compilers use less than this, in per cent of a core.
+COMPILER_CPU_MAX = 10
+WARM_RUNS_MAX = 3
+# A topic with more bytes is deleted after its run. A virtual disk may stall for seconds once it has taken several GB.
+TOPIC_BYTES_MAX = 5e8
+
+
+class Turns:
+    """Systems have the methods of `almadia.Almadia`. Several names may share the processes of one cluster."""
+
+    def __init__(self, systems: dict[str, Any], rounds: int, seconds: int) -> None:
+        self.systems = systems
+        self.rounds = rounds
+        self.seconds = seconds
+        self.running: list[int] = []
+        self.topics_made = 0
+        self.topics: dict[str, str] = {}
+        self.topic_bytes: dict[str, int] = {}
+        # Records/s of the last run, by system and kind of load. They set the length of the next run.
+        self.rates: dict[tuple[str, str], float] = {}
+        self.busy: dict[tuple[int, ...], float] = collections.defaultdict(float)
+
+    def busy_seconds(self, who: str) -> float:
+        """How long the system's brokers have been under load."""
+        return self.busy[tuple(self.systems[who].pids())]
+
+    def switch_to(self, who: str) -> Any:
+        """Pauses all other clusters."""
+        system = self.systems[who]
+        if system.pids() != self.running:
+            self.running = system.pids()
+            for pid in {pid for other in self.systems.values() for pid in other.pids()}:
+                os.kill(pid, signal.SIGCONT if pid in self.running else signal.SIGSTOP)
+            system.wait_ready()
+        return system
+
+    def create(self, who: str, load: Load) -> None:
+        system = self.switch_to(who)
+        self.topics_made += 1
+        self.topics[who], self.topic_bytes[who] = f"load-{self.topics_made}", 0
+        system.create(self.topics[who], load["partitions"], who != "kafka")
+        if "records" in load:
+            system.produce(self.topics[who], load, load["records"])
+
+    def delete(self, who: str) -> None:
+        """Waits until the disk is free again, because that work would slow the next run."""
+        system = self.switch_to(who)
+        system.delete(self.topics.pop(who))
+        time.sleep(1.5)
+        free = 0
+        while (now := shutil.disk_usage(system.directory).free) > free + 16 * MIB:
+            free = now
+            time.sleep(0.5)
+
+    def warm(self, who: str, seconds_max: int) -> list[Figures]:
+        """Repeats large writes, reads and small writes until the compilers are done. Returns the figures of the large writes."""
+        runs: list[Figures] = []
+        begun = self.busy_seconds(who)
+        while not runs or (runs[-1]["compilerCpu"] > COMPILER_CPU_MAX and runs[-1]["after"] < seconds_max):
+            runs.append({"after": self.busy_seconds(who) - begun, **self.once("warm-up", who, FIRST)})
+            for load in WARMING:
+                self.once("warm-up", who, load)
+                if who in self.topics:
+                    self.delete(who)
+        return runs
+
+    def run(self, name: str, load: Load, names: Sequence[str]) -> dict[str, list[Figures]]:
+        for who in names:
+            for _ in range(WARM_RUNS_MAX):
+                if self.once("warm-up", who, load)["compilerCpu"] <= COMPILER_CPU_MAX:
+                    break
+        results: dict[str, list[Figures]] = {who: [] for who in names}
+        for _ in range(self.rounds):
+            for who in names:
+                results[who].append(self.once(name, who, load))
+        for who in list(self.topics):
+            self.delete(who)
+        return results
+
+    def once(self, name: str, who: str, load: Load) -> Figures:
+        if who not in self.topics:
+            self.create(who, load)
+        key = who, repr(load)
+        rate = load.get("rate") or self.rates.get(key, load.get("guess", 0) / 2)
+        seconds = self.seconds + (0 if load["kind"] == "follow" else WARM)
+        result = self.measured(who, load, load.get("records") or int(rate * seconds))
+        # A consumer of the tail would read the topic's earlier records too.
+        if self.topic_bytes[who] > TOPIC_BYTES_MAX or load["kind"] == "follow":
+            self.delete(who)
+        self.rates[key] = result["rate"] or 4 * rate
+        if result["rate"] == 0:  # It got so much faster that all records were sent before they count.
+            return self.once(name, who, load)
+        latency = f"p50 {result['p50']:7.2f}  p99 {result['p99']:7.1f} ms  " if "p50" in result else ""
+        print(f"  {name:17} {who:18} {result['rate']:10,.0f}/s  {latency}{result['brokerMsPerMb']:5.2f} ms CPU/MB  "
+              f"compilers {result['compilerCpu']:3.0f} %  others {result['othersCpu']:3.0f} %", flush=True)
+        return result
+
+    def measured(self, who: str, load: Load, records: int) -> Figures:
+        system, topic = self.switch_to(who), self.topics[who]
+        if load["kind"] == "read":
+            measure.forget(system.directory)
+        else:
+            measure.settle()
+        disk = measure.sync_ms(system.directory) if load["kind"] == "latency" else 0
+        client_pids = [client.process.pid for client in system.clients]
+
+        def clocks() -> tuple[float, ...]:
+            return (time.monotonic(), measure.machine_seconds(), measure.cpu_seconds(system.pids()), measure.cpu_seconds(client_pids),
+                    compiler_seconds(system.pids() + client_pids), wake_ups(system.pids()))
+
+        before = clocks()
+        if "records" in load:
+            result = system.read(topic, records)
+        elif load["kind"] == "follow":
+            result = system.follow(topic, load, records)
+        else:
+            result = system.produce(topic, load, records, records * WARM // (self.seconds + WARM))
+        seconds, machine, brokers, clients, compilers, woken = (end - start for start, end in zip(before, clocks()))
+        self.busy[tuple(system.pids())] += seconds
+        self.topic_bytes[who] += 0 if "records" in load else records * load["record"]
+        megabytes = records * load["record"] / 1e6
+        return {**result, "syncMs": disk, "brokerMsPerMb": brokers * 1000 / megabytes, "clientMsPerMb": clients * 1000 / megabytes,
+                "wakeUpsPerMb": woken / megabytes, "othersCpu": 100 * (machine - brokers - clients) / seconds,
+                "compilerCpu": 100 * compilers / seconds, "records": records}
+
+
+def wake_ups(pids: list[int]) -> int:
+    """How often the living threads of these processes have slept."""
+    return sum(int(count) for status in thread_files(pids, "status") for count in re.findall(r"\nvoluntary_ctxt_switches:\s*(\d+)", status))
