@@ -58,7 +58,7 @@ class Almadia:
         if how or not self.prepared:
             how += ["--single", "--linger", f"{load.get('linger', 5)}ms"]
         told = figures(self.bench("produce", "--topic", topic, "--record-bytes", load["record"], "--batch-bytes", batch,
-                             "--records", records, "--idempotent", *how))
+                                  "--records", records, "--idempotent", *how))
         latency = told["latencyMs"]
         # Without a latency all records were sent while the client warmed up, and the rate is that of a moment.
         rate = told["recordsPerSecond"] if latency["max"] else 0

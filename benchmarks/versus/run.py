@@ -214,13 +214,14 @@ def report(facts, results, later, warm_up, store, args):
     prepared = "; Almadia's client instead sends prebuilt batches (`--prepared`)" if args.prepared else ""
     text += ["## Method", SETTINGS.format(prepared=prepared, warm=WARM, others=statistics.median(others), most=max(others),
                                           warm_cpu=COMPILER_CPU_MAX, compilers=compilers)]
-    return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps({**results, **{f"{name} after the soak": runs for name, runs in later.items()}}, indent=1) + "\n", **files}
+    runs = {**results, **{f"{name} after the soak": systems for name, systems in later.items()}}
+    return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps(runs, indent=1) + "\n", **files}
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load and system")
-    parser.add_argument("--seconds", type=int, default=5, help="length of a run, about")
+    parser.add_argument("--seconds", type=int, default=4, help="length of a run, about")
     parser.add_argument("--warm", type=int, default=300, help="longest warm-up of each system, in seconds")
     parser.add_argument("--soak", type=int, default=30, help="minutes of load on Almadia after which some loads are repeated; 0 for none")
     parser.add_argument("--java", default="", metavar="HOME", help="the JDK for both systems (default: the newest in /usr/lib/jvm)")

@@ -49,7 +49,8 @@ FIRST = LOADS["1KiB-16p-128KiB"]
 WARMING = [FIRST, {**LOADS["cached-16p"], "records": 300_000}, LOADS["5000/s-16p"]]
 # A system is warm when its JIT compilers use less than this, in per cent of a core.
 COMPILER_CPU_MAX = 10
-WARM_RUNS_MAX = 3
+# The longest warm-up before each load.
+LOAD_WARM_SECONDS = 15
 # A topic with more bytes is deleted after its run. A virtual disk may stall for seconds once it has taken several GB.
 TOPIC_BYTES_MAX = 5e8
 
@@ -115,9 +116,9 @@ class Turns:
 
     def run(self, name: str, load: Load, names: Sequence[str]) -> dict[str, list[Figures]]:
         for who in names:
-            for _ in range(WARM_RUNS_MAX):
-                if self.once("warm-up", who, load)["compilerCpu"] <= COMPILER_CPU_MAX:
-                    break
+            end = self.busy_seconds(who) + LOAD_WARM_SECONDS
+            while self.once("warm-up", who, load)["compilerCpu"] > COMPILER_CPU_MAX and self.busy_seconds(who) < end:
+                pass
         results: dict[str, list[Figures]] = {who: [] for who in names}
         for _ in range(self.rounds):
             for who in names:
