@@ -3,6 +3,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -30,6 +31,7 @@ final class KafkaAdmin {
         return;
       }
       if (action.equals("create")) {
+        awaitBrokers(admin);
         Map<String, String> configs = new HashMap<>();
         for (String config : List.of(args).subList(4, args.length)) {
           configs.put(config.split("=")[0], config.split("=")[1]);
@@ -39,6 +41,12 @@ final class KafkaAdmin {
       }
     }
     writeToEachPartition(options, topic);
+  }
+
+  private static void awaitBrokers(Admin admin) throws Exception {
+    for (int tries = 0; tries < 600 && admin.describeCluster().nodes().get().size() < 3; tries++) {
+      LockSupport.parkNanos(100_000_000);
+    }
   }
 
   /**
