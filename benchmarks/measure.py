@@ -9,6 +9,7 @@ import shutil
 import statistics
 import subprocess
 import sys
+import tempfile
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -93,6 +94,29 @@ def forget(directory):
                 continue
             os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
             os.close(file)
+
+
+class PageCache:
+    """Keeps the page cache full, as it is on a broker that has run for a while.
+
+    A virtual machine may return free memory to its host. The first write to such a page is slow, which would count against a system
+    that writes through the page cache.
+    """
+
+    FREE_BYTES = 400 * MIB
+
+    def __init__(self):
+        self.holes = tempfile.TemporaryFile()
+        self.position = 0
+
+    def fill(self):
+        """Reads as many holes of a file as there is free memory. They take no disk space."""
+        free = int(pathlib.Path("/proc/meminfo").read_text().split("MemFree:")[1].split()[0]) * KIB
+        end = self.position + max(0, free - self.FREE_BYTES)
+        self.holes.truncate(end)
+        with open(os.devnull, "wb") as sink:
+            while self.position < end:
+                self.position += os.sendfile(sink.fileno(), self.holes.fileno(), self.position, end - self.position)
 
 
 def sync_ms(directory):

@@ -65,6 +65,8 @@ SETTINGS = """\
   `PacedKafkaProducer.java` replaces Kafka's tool here, because that tool sends 2 ms bursts and counts from the send.
 - The first {warm} s of each producer's run do not count.
 - `othersCpu` in `versus.json` is the CPU use of the kernel and other programs, in per cent of a core: median {others:.0f}, highest {most:.0f}.
+- The page cache is filled before each run, as on a broker that has run for a while. On a virtual machine free memory can be slow at its first
+  use, which would count against Kafka.
 - Old data is evicted from the page cache before each run."""
 
 

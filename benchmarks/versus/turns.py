@@ -63,6 +63,7 @@ class Turns:
         self.rounds = rounds
         self.seconds = seconds
         self.running: list[int] = []
+        self.page_cache = measure.PageCache()
         self.topics_made = 0
         self.topics: dict[str, str] = {}
         self.topic_bytes: dict[str, int] = {}
@@ -90,17 +91,19 @@ class Turns:
         self.topics[who], self.topic_bytes[who] = f"load-{self.topics_made}", 0
         system.create(self.topics[who], load["partitions"], who != "kafka")
         if "records" in load:
+            self.page_cache.fill()
             system.produce(self.topics[who], load, load["records"])
 
     def delete(self, who: str) -> None:
         """Waits until the disk is free again, because that work would slow the next run."""
         system = self.switch_to(who)
         system.delete(self.topics.pop(who))
-        time.sleep(1.5)
+        time.sleep(1.2)
         free = 0
         while (now := shutil.disk_usage(system.directory).free) > free + 16 * MIB:
             free = now
-            time.sleep(0.5)
+            self.page_cache.fill()
+            time.sleep(0.3)
 
     def warm(self, who: str, seconds_max: int) -> list[Figures]:
         """Repeats large writes, reads and small writes until the compilers are done. Returns the figures of the large writes."""
@@ -151,6 +154,7 @@ class Turns:
             measure.forget(system.directory)
         else:
             measure.settle()
+        self.page_cache.fill()
         disk = measure.sync_ms(system.directory) if load["kind"] == "latency" else 0
         client_pids = [client.process.pid for client in system.clients]
 
