@@ -134,7 +134,7 @@ class Turns:
         if who not in self.topics:
             self.create(who, load)
         key = who, repr(load)
-        rate = load.get("rate") or self.rates.get(key, load.get("guess", 0) / 2)
+        rate: float = load["rate"] if "rate" in load else self.rates.get(key, load.get("guess", 0) / 2)
         seconds = self.seconds + (0 if load["kind"] == "follow" else WARM)
         result = self.measured(who, load, load.get("records") or int(rate * seconds))
         # A consumer of the tail would read the topic's earlier records too.
