@@ -65,8 +65,11 @@ def prepare(cluster: KafkaCluster, scenario: str) -> None:
         environment["ALMADIA_KAFKA_AUTO_CREATE_PARTITIONS"] = str(SCENARIOS[scenario])
     cluster.start()
     cluster.wait_ready(seconds=180)
-    # The test with a Java consumer skips itself unless the default mechanism is cleared.
-    (cluster.directory / "test.conf").write_text(f"bootstrap.servers={cluster.bootstrap()}\ntest.timeout.multiplier=3\nsasl.mechanism=\n")
+    settings = f"bootstrap.servers={cluster.bootstrap()}\ntest.timeout.multiplier=3\n"
+    (cluster.directory / "test.conf").write_text(settings)
+    # The test with a Java consumer skips itself unless the mechanism is empty, and librdkafka refuses an empty value.
+    # A form feed passes the suite's C++ reader, which trims blanks and tabs, and librdkafka then trims it.
+    (cluster.directory / "java.conf").write_text(f"{settings}sasl.mechanism=\f\n")
     write_scripts(cluster.directory)
 
 
@@ -77,6 +80,8 @@ def run_test(cluster: KafkaCluster, scenario: str, name: str) -> str:
     # Nothing else is inherited: the suite takes addresses of other services from variables.
     environment = {"PATH": os.environ["PATH"], "LD_LIBRARY_PATH": f"{SOURCE}/src:{SOURCE}/src-cpp", "TESTS": test[:4],
                    "KAFKA_PATH": str(cluster.directory), "BROKERS": cluster.bootstrap(), **({"SUBTESTS": subtest} if subtest else {})}
+    if subtest == "o_java_interop":
+        environment["RDKAFKA_TEST_CONF"] = "java.conf"
     program = cluster.spawn(re.sub(r"\W+", "-", name), [RUNNER, "-p1", "-L", "-V", "4.4.0.0", "-s", scenario], env=environment)
     try:
         code = program.process.wait(TEST_SECONDS)
