@@ -26,6 +26,12 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
+    <!-- For dev.almadia.net.Bulk*. The client and the broker bring it; users of the stubs choose their transport. -->
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty</artifactId>
+      <scope>provided</scope>
+    </dependency>
   </dependencies>
 
   <build>

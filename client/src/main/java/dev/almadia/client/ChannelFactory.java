@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import dev.almadia.net.BulkCredentials;
 import dev.almadia.net.HostTargets;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettySslContextChannelCredentials;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslContext;
 import java.time.Duration;
@@ -58,8 +62,10 @@ final class ChannelFactory {
   ManagedChannel open(HostAndPort address) {
     checkTokenIsSafe(address);
     return tls == null
-        ? builder(address).usePlaintext().build()
-        : new RenewingChannel(tls::get, context -> builder(address).sslContext(context).build());
+        ? builder(address, InsecureChannelCredentials.create()).build()
+        : new RenewingChannel(
+            tls::get,
+            context -> builder(address, NettySslContextChannelCredentials.create(context)).build());
   }
 
   private void checkTokenIsSafe(HostAndPort address) {
@@ -69,9 +75,10 @@ final class ChannelFactory {
     }
   }
 
-  private NettyChannelBuilder builder(HostAndPort address) {
+  private NettyChannelBuilder builder(HostAndPort address, ChannelCredentials credentials) {
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forTarget(HostTargets.of(address.host(), address.port()))
+        NettyChannelBuilder.forTarget(
+                HostTargets.of(address.host(), address.port()), BulkCredentials.around(credentials))
             .userAgent(userAgent(options.name()))
             .withOption(
                 ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.connectTimeout().toMillis())

@@ -3,6 +3,7 @@ package dev.almadia.broker.security.tls;
 
 import com.google.common.base.Throwables;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.net.BulkTransfer;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;

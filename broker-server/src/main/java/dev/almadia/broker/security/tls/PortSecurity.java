@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.security.tls;
 
+import dev.almadia.net.BulkTransfer;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalGracefulServerCloseCommand;
 import io.grpc.netty.InternalProtocolNegotiator;

@@ -2,12 +2,11 @@
 package dev.almadia.broker.transport.grpc;
 
 import dev.almadia.broker.config.Endpoint;
-import dev.almadia.broker.security.tls.BulkTransfer;
+import dev.almadia.net.BulkCredentials;
 import dev.almadia.net.HostTargets;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.netty.channel.ChannelOption;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -93,12 +92,11 @@ public final class PeerChannels implements AutoCloseable {
   /** A channel to an internal port. */
   public static ManagedChannel open(Endpoint address, ChannelCredentials credentials) {
     return NettyChannelBuilder.forTarget(
-            HostTargets.of(address.host(), address.port()), credentials)
+            HostTargets.of(address.host(), address.port()), BulkCredentials.around(credentials))
         .directExecutor()
         .disableRetry()
         .maxInboundMessageSize(GrpcServers.INTERNAL_MESSAGE_BYTES_MAX)
         .flowControlWindow(WINDOW_BYTES)
-        .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, BulkTransfer.WRITE_MARKS)
         .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .build();

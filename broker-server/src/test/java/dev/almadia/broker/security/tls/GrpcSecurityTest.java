@@ -9,6 +9,7 @@ import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.server.FreePorts;
+import dev.almadia.net.BulkTransfer;
 import io.grpc.Attributes;
 import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.security.tls;
+package dev.almadia.net;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
@@ -19,10 +19,9 @@ import io.netty.handler.codec.http2.Http2Settings;
  */
 public final class BulkTransfer extends ChannelInboundHandlerAdapter {
   /**
-   * The size of a read, of a frame between brokers, and of the plaintext per call of the TLS
-   * engine.
+   * The size of a read, of a frame from a broker, and of the plaintext per call of the TLS engine.
    */
-  static final int PIECE_BYTES = 256 << 10;
+  public static final int PIECE_BYTES = 256 << 10;
 
   /**
    * HTTP/2 writes up to the high mark at once. Messages of the connection's other streams wait
@@ -48,8 +47,8 @@ public final class BulkTransfer extends ChannelInboundHandlerAdapter {
     this.grpc = grpc;
   }
 
-  /** Enlarges the reads and writes of an accepted connection. */
-  static void useLargeBuffers(Channel channel, GrpcHttp2ConnectionHandler grpc) {
+  /** Enlarges the reads and writes of a connection. */
+  public static void useLargeBuffers(Channel channel, GrpcHttp2ConnectionHandler grpc) {
     AdaptiveRecvByteBufAllocator reads =
         new AdaptiveRecvByteBufAllocator(
             AdaptiveRecvByteBufAllocator.DEFAULT_MINIMUM,
@@ -63,15 +62,15 @@ public final class BulkTransfer extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Invites large frames. Only brokers get that, because an incomplete frame takes memory before
+   * Invites large frames. The public port does not, because an incomplete frame takes memory before
    * any call is authenticated.
    */
-  static void allowLargeFrames(Channel channel, GrpcHttp2ConnectionHandler grpc) {
+  public static void allowLargeFrames(Channel channel, GrpcHttp2ConnectionHandler grpc) {
     channel.pipeline().addFirst(new BulkTransfer(grpc));
   }
 
   /** Joins a read to the incomplete frame before it. Netty's default would copy the whole read. */
-  static ByteBuf cumulate(ByteBufAllocator allocator, ByteBuf earlier, ByteBuf read) {
+  public static ByteBuf cumulate(ByteBufAllocator allocator, ByteBuf earlier, ByteBuf read) {
     return (read.readableBytes() < SHARED_BYTES_MIN
             ? ByteToMessageDecoder.MERGE_CUMULATOR
             : ByteToMessageDecoder.COMPOSITE_CUMULATOR)
