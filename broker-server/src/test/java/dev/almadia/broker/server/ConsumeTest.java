@@ -27,6 +27,7 @@ import dev.almadia.v1.RevokeReason;
 import dev.almadia.v1.WaitReason;
 import io.grpc.Channel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -96,6 +97,29 @@ class ConsumeTest {
     assertThat(second.awaitOwned(3)).allMatch(assigned -> assigned.getStartOffset() == 4);
     assertThat(second.awaitValues(2)).containsExactly("v4", "v5");
     second.leave();
+  }
+
+  @Test
+  void manyPartitionsWithABacklogAllGetTheirTurnOnLittleCredit() {
+    int partitions = 24;
+    createTopic("turns", partitions);
+    for (int partition = 0; partition < partitions; partition++) {
+      produce("turns", partition, 0, 4);
+    }
+    GroupStream member = GroupStream.open(broker(1), GroupStream.terms("turns", "turns"));
+    member.awaitOwned(partitions);
+
+    // Each read gets one record, so a partition that jumps the queue shows up early.
+    for (int granted = 1; granted <= 2 * partitions; granted++) {
+      member.credit(1, 0);
+      int count = granted;
+      await().pollInterval(Duration.ofMillis(1)).until(() -> member.values().size() == count);
+    }
+    assertThat(member.values()).filteredOn("v0"::equals).hasSize(partitions);
+
+    member.credit(PLENTY, 0);
+    assertThat(member.awaitValues(4 * partitions)).hasSize(4 * partitions);
+    member.leave();
   }
 
   @Test

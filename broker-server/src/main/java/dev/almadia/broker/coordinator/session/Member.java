@@ -230,6 +230,7 @@ final class Member implements Membership.Listener, RecordSender.Session {
   /** To be called a few times a second. */
   void tick() {
     assignment.tick();
+    sender.tick();
     progress.tick();
     if (!leaving) {
       commits.commitSkipped();

@@ -6,6 +6,7 @@ import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.partition.read.PartitionPoller;
 import dev.almadia.broker.partition.read.PartitionReader;
+import dev.almadia.broker.partition.read.ReadTurns;
 import dev.almadia.broker.partition.read.SendQueue;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -66,6 +67,7 @@ final class RecordSender {
   private final OffsetFinder finder;
   private final Counter delivered;
   private final BooleanSupplier hasQuota;
+  private final ReadTurns turns;
   private final Credit credit = new Credit();
 
   /** Partitions with buffered batches. */
@@ -90,6 +92,8 @@ final class RecordSender {
     this.session = session;
     this.finder = new OffsetFinder(context);
     this.delivered = delivered;
+    this.turns =
+        new ReadTurns(() -> ReadTurns.BUFFER_BYTES_MAX, session::partitionCount, this::mayRead);
     this.hasQuota =
         QuotaGate.sendPermit(
             context.call().context(), () -> context.executor().execute(this::resume));
@@ -124,7 +128,13 @@ final class RecordSender {
       waiting.clear();
       those.forEach(this::read);
     }
+    turns.resume();
     membership.flush();
+  }
+
+  /** To be called a few times a second. */
+  void tick() {
+    turns.tick();
   }
 
   /** Starts the partition's next read if possible, then resumes the others. */
@@ -168,7 +178,7 @@ final class RecordSender {
 
   /** Half of the buffer must be free; otherwise reads would often not fit and be wasted. */
   private boolean mayRead() {
-    return mayDeliver() && bufferedBytes < SendQueue.BYTES_MAX / 2;
+    return mayDeliver() && bufferedBytes < ReadTurns.BUFFER_BYTES_MAX / 2;
   }
 
   private void read(OwnedPartition partition) {
@@ -192,15 +202,14 @@ final class RecordSender {
             .setFilter(options.getFilter())
             .build();
     CallContext call = context.call().about(source.getTopicId());
-    return new PartitionPoller(
-        context.reads(), context.executor(), spec, call, options.getOnDataLoss());
+    var stream = new PartitionPoller.Stream(context.reads(), context.executor(), turns);
+    return new PartitionPoller(stream, spec, call, options.getOnDataLoss());
   }
 
   private PartitionReader.Limits limitsOf(OwnedPartition partition) {
     Credit own = partition.credit();
     long records = credit.recordsLeft();
-    long shareBytes = SendQueue.readBytes(SendQueue.BYTES_MAX, session.partitionCount());
-    long bytes = Math.min(credit.bytesLeft(), shareBytes);
+    long bytes = credit.bytesLeft();
     if (own.isGranted()) {
       records = Math.min(records, own.recordsLeft());
       bytes = Math.min(bytes, own.bytesLeft());
@@ -265,10 +274,15 @@ final class RecordSender {
       return error.reason() != ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE
           && (Retryable.isForRepeatable(error) || failingNanos <= ERROR_GRACE_NANOS);
     }
+
+    @Override
+    public boolean isBuffering() {
+      return partition.buffered() != null;
+    }
   }
 
   private boolean buffer(OwnedPartition partition, BufferedBatches batches) {
-    if (bufferedBytes > 0 && bufferedBytes + batches.bytes() > SendQueue.BYTES_MAX) {
+    if (bufferedBytes > 0 && bufferedBytes + batches.bytes() > ReadTurns.BUFFER_BYTES_MAX) {
       return false;
     }
     if (partition.maySend()) {

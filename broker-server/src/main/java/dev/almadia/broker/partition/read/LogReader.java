@@ -170,7 +170,7 @@ public final class LogReader {
       index = collect(collector, index, searches);
       long gained = collector.scannedBytes() - before;
       searches = searches ? gained >= SEARCH_BYTES_MIN : gained == 0;
-      if ((searches || wanted.isKafka())
+      if (wanted.filter() == null
           && !collector.batches.isEmpty()
           && gained > collector.bytesLeft()) {
         // Another one like it would be loaded and then not fit.

@@ -2,14 +2,19 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.DataLosses;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
+import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.OnDataLoss;
 import io.grpc.Context;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the {@link PartitionReader} of one partition for a Subscribe or Consume stream. It runs one
@@ -28,7 +33,9 @@ public final class PartitionPoller {
     /** The offset was trimmed, and the client asked to skip lost records. */
     void onDataLoss(DataLoss loss);
 
-    /** The backoff or a cancelled poll is over, so the stream may poll again. */
+    /**
+     * The backoff, a cancelled poll or the wait for a turn is over, so the stream may poll again.
+     */
     void onRetry();
 
     /** The read failed and is not retried. */
@@ -36,13 +43,21 @@ public final class PartitionPoller {
 
     /** Whether to retry, given how long reads have been failing without a success. */
     boolean shouldRetry(BrokerError error, long failingNanos);
+
+    /** Whether records of the last read are still unsent. */
+    boolean isBuffering();
   }
+
+  /** The parts that all pollers of one stream share. */
+  public record Stream(PartitionReads reads, StreamExecutor executor, ReadTurns turns) {}
 
   private final PartitionReads reads;
   private final StreamExecutor executor;
+  private final ReadTurns turns;
   private final FetchRequest spec;
   private final CallContext call;
   private final boolean skipsLost;
+  private final Turn turn = new Turn();
 
   /** The reader's context; {@link #reset} replaces both. */
   private Context.CancellableContext context;
@@ -50,6 +65,9 @@ public final class PartitionPoller {
   private PartitionReader reader;
   private boolean busy;
   private boolean failing;
+
+  /** The high watermark in the last response; -1 before the first. */
+  private long highWatermark = -1;
 
   /** Time of the first failure in a row; valid while failing. */
   private long failingSinceNanos;
@@ -61,13 +79,10 @@ public final class PartitionPoller {
    * @param call names the topic's id
    */
   public PartitionPoller(
-      PartitionReads reads,
-      StreamExecutor executor,
-      FetchRequest spec,
-      CallContext call,
-      OnDataLoss onDataLoss) {
-    this.reads = reads;
-    this.executor = executor;
+      Stream stream, FetchRequest spec, CallContext call, OnDataLoss onDataLoss) {
+    this.reads = stream.reads();
+    this.executor = stream.executor();
+    this.turns = stream.turns();
     this.spec = spec;
     this.call = call;
     this.skipsLost = onDataLoss == OnDataLoss.ON_DATA_LOSS_SKIP;
@@ -79,7 +94,10 @@ public final class PartitionPoller {
     reader = new PartitionReader(reads, spec, call.in(context), new ReadCursor.Single());
   }
 
-  /** Whether a poll or its backoff is in progress; no other poll may start then. */
+  /**
+   * Whether a poll, its backoff or its wait for a turn is in progress; no other poll may start
+   * then.
+   */
   public boolean isBusy() {
     return busy;
   }
@@ -93,18 +111,52 @@ public final class PartitionPoller {
   public void reset() {
     context.cancel(null);
     failing = false;
+    if (turns.leave(turn)) {
+      busy = false;
+    }
     open();
   }
 
-  /** Reads from the stream's next offset, which is the reader's unless the stream moved it. */
+  /**
+   * Reads from the stream's next offset, which is the reader's unless the stream moved it. The
+   * stream's {@link ReadTurns} may lower the limits.
+   */
   public void poll(long offset, PartitionReader.Limits limits, Listener listener) {
     busy = true;
+    turn.listener = listener;
+    ReadTurns.Permit permit = turns.begin(turn, !failing && offset < knownEnd());
+    if (permit == null) {
+      return;
+    }
+    turn.isReading = true;
     PartitionReader polled = reader;
     polled.seek(offset);
+    long bytesMax = Math.min(limits.bytesMax(), permit.bytesMax());
+    int waitMs = permit.isTurn() ? 0 : limits.waitMs();
     Later.whenDone(
-        polled.read(limits),
-        response -> executor.execute(() -> onRead(polled, response, listener)),
-        error -> executor.handOff(() -> onError(polled, error, listener)));
+        polled.read(new PartitionReader.Limits(limits.recordsMax(), bytesMax, waitMs)),
+        response -> executor.execute(() -> end(() -> onRead(polled, response, listener))),
+        error -> executor.handOff(() -> end(() -> onError(polled, error, listener))));
+  }
+
+  /** The partition has records up to here. Before the first response, the local replica tells. */
+  private long knownEnd() {
+    if (highWatermark >= 0) {
+      return highWatermark;
+    }
+    BrokerContext broker = reads.leaders().broker();
+    TopicImage topic = broker.image().topic(spec.getTopic());
+    GroupView view =
+        topic == null || spec.getPartition() >= topic.partitions().size()
+            ? null
+            : broker.groups().view(topic.partitions().get(spec.getPartition()).groupId());
+    return view == null ? 0 : view.highWatermark();
+  }
+
+  private void end(Runnable outcome) {
+    turn.isReading = false;
+    outcome.run();
+    turns.resume();
   }
 
   private void onRead(PartitionReader polled, OpaqueFetchResponse response, Listener listener) {
@@ -114,6 +166,7 @@ public final class PartitionPoller {
     }
     busy = false;
     failing = false;
+    highWatermark = response.getHighWatermark();
     listener.onRead(response);
   }
 
@@ -143,5 +196,28 @@ public final class PartitionPoller {
   private void retry(Listener listener) {
     busy = false;
     listener.onRetry();
+  }
+
+  /** This poller as the stream's turns see it. */
+  private final class Turn implements ReadTurns.Reader {
+    /** Of the latest poll; null before the first. */
+    private @Nullable Listener listener;
+
+    private boolean isReading;
+
+    @Override
+    public boolean isReading() {
+      return isReading;
+    }
+
+    @Override
+    public boolean isBuffering() {
+      return listener != null && listener.isBuffering();
+    }
+
+    @Override
+    public void retry() {
+      PartitionPoller.this.retry(Objects.requireNonNull(listener));
+    }
   }
 }

@@ -13,19 +13,7 @@ import java.util.function.Consumer;
  * @param <P> the stream's state of a partition
  */
 public final class SendQueue<P> {
-  /** Approximate limit on the bytes that one stream buffers over all its partitions. */
-  public static final long BYTES_MAX = 8 << 20;
-
-  private static final long READ_BYTES_MAX = 1 << 20;
-  private static final long READ_BYTES_MIN = 16 << 10;
-
   private final Set<P> partitions = new LinkedHashSet<>();
-
-  /** The byte limit of one read: a partition's share of the stream's buffer. */
-  public static long readBytes(long bufferBytes, int partitionCount) {
-    long shareBytes = Math.min(BYTES_MAX, bufferBytes) / partitionCount;
-    return Math.max(READ_BYTES_MIN, Math.min(READ_BYTES_MAX, shareBytes));
-  }
 
   /** Queues a partition last, unless it is queued. */
   public void add(P partition) {

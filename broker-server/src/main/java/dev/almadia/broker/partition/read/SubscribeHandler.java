@@ -18,9 +18,9 @@ import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,9 +33,7 @@ public final class SubscribeHandler {
 
   private final PartitionReads reads;
   private final ResolveOffsetsHandler resolver;
-  private final Queue<SubscribeSession> sessions = new ConcurrentLinkedQueue<>();
-  // Written by the ticker, read by each fetch.
-  private volatile long heldBytesEach = HELD_BYTES_MAX;
+  private final Set<SubscribeSession> sessions = ConcurrentHashMap.newKeySet();
 
   public SubscribeHandler(PartitionReads reads) {
     this.reads = reads;
@@ -46,7 +44,10 @@ public final class SubscribeHandler {
   public void tick() {
     sessions.forEach(SubscribeSession::tick);
     sessions.removeIf(SubscribeSession::ended);
-    heldBytesEach = HELD_BYTES_MAX / Math.max(1, sessions.size());
+  }
+
+  private long heldBytesEach() {
+    return HELD_BYTES_MAX / Math.max(1, sessions.size());
   }
 
   public int sessionCount() {
@@ -73,7 +74,7 @@ public final class SubscribeHandler {
             .find(request.getTopic(), request.getPartitionsList(), call)
             .thenCompose(topic -> plan(request, topic, call.about(topic.topicId()))),
         plan -> {
-          var session = new SubscribeSession(reads, request, plan, () -> heldBytesEach, out);
+          var session = new SubscribeSession(reads, request, plan, this::heldBytesEach, out);
           sessions.add(session);
           holder.session = session;
           if (holder.gone) {

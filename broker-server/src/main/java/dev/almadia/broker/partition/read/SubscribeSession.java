@@ -59,9 +59,7 @@ final class SubscribeSession {
   private final StreamExecutor executor;
   private final GoAwayNotifier goAway;
   private final BooleanSupplier hasQuota;
-
-  /** This stream's current share of the broker's buffer for all subscriptions. */
-  private final LongSupplier bufferBytes;
+  private final ReadTurns turns;
 
   /** The topic's number of partitions if it has grown, otherwise 0. */
   private int grownTo;
@@ -69,6 +67,11 @@ final class SubscribeSession {
   // Set on the stream executor; the ticker reads it to forget the session.
   private volatile boolean ended;
 
+  /**
+   * Creates a session that has not started.
+   *
+   * @param bufferBytes this stream's current share of the broker's buffer for all subscriptions
+   */
   SubscribeSession(
       PartitionReads reads,
       SubscribeRequest request,
@@ -80,7 +83,7 @@ final class SubscribeSession {
         TimeUnit.MILLISECONDS.toNanos(progressMs == 0 ? PROGRESS_MS_DEFAULT : progressMs);
     this.broker = reads.leaders().broker();
     this.call = plan.call();
-    this.bufferBytes = bufferBytes;
+    this.turns = new ReadTurns(bufferBytes, partitions::size, () -> !ended);
     this.out = out;
     this.hasQuota = QuotaGate.sendPermit(call.context(), this::ready);
     this.executor = new StreamExecutor(broker, this::fail);
@@ -98,10 +101,9 @@ final class SubscribeSession {
             .setPartition(start.getPartition())
             .setEndOffset(stopOffset)
             .build();
+    var stream = new PartitionPoller.Stream(reads, executor, turns);
     return new Partition(
-        new PartitionPoller(reads, executor, spec, call, request.getOnDataLoss()),
-        start,
-        stopOffset);
+        new PartitionPoller(stream, spec, call, request.getOnDataLoss()), start, stopOffset);
   }
 
   /**
@@ -179,6 +181,7 @@ final class SubscribeSession {
           }
           notifyGoAway();
           followGrowth();
+          turns.tick();
           long now = broker.nanoTime();
           for (Partition partition : partitions) {
             boolean isDue = partition.owesProgress || now - partition.sentNanos >= progressNanos;
@@ -192,6 +195,7 @@ final class SubscribeSession {
   private void drain() {
     sendQueue.drain(
         () -> !ended && out.isReady() && hasQuota.getAsBoolean(), Partition::sendBuffered);
+    turns.resume();
     endIfDone();
   }
 
@@ -256,10 +260,9 @@ final class SubscribeSession {
 
     private void poll() {
       if (!ended && !isDone()) {
-        long bytes = SendQueue.readBytes(bufferBytes.getAsLong(), partitions.size());
         // A client that starts at the end learns at once that it is caught up.
         int waitMs = highWatermark < 0 ? 0 : PartitionPoller.WAIT_MS;
-        poller.poll(nextOffset, new PartitionReader.Limits(0, bytes, waitMs), this);
+        poller.poll(nextOffset, new PartitionReader.Limits(0, Long.MAX_VALUE, waitMs), this);
       }
     }
 
@@ -299,6 +302,11 @@ final class SubscribeSession {
           && call.hop() == Hop.PROXY
           && !broker.isCutOff()
           && failingNanos <= LEADERLESS_NANOS_MAX;
+    }
+
+    @Override
+    public boolean isBuffering() {
+      return buffered.getBatchesCount() > 0;
     }
 
     private void sendBuffered() {

@@ -23,12 +23,4 @@ class SendQueueTest {
 
     assertThat(sent).containsExactly("a", "b", "c", "a", "b");
   }
-
-  @Test
-  void partitionsShareTheBufferWithinTheLimitsOfOneRead() {
-    assertThat(SendQueue.readBytes(128 << 20, 1)).isEqualTo(1 << 20);
-    assertThat(SendQueue.readBytes(128 << 20, 64)).isEqualTo(128 << 10);
-    assertThat(SendQueue.readBytes(2 << 20, 64)).isEqualTo(32 << 10);
-    assertThat(SendQueue.readBytes(2 << 20, 1000)).isEqualTo(16 << 10);
-  }
 }
