@@ -7,13 +7,17 @@ import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.GetServerInfoRequest;
 import dev.almadia.v1.GetServerInfoResponse;
 import dev.almadia.v1.Latest;
+import dev.almadia.v1.ListPartitionsRequest;
+import dev.almadia.v1.Partition;
 import dev.almadia.v1.Position;
+import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.ConnectivityState;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +42,12 @@ final class LeaderLocator {
 
   /** Timeout of each of the three calls. A lookup ends before the next one may start. */
   private static final Duration ANSWER = Duration.ofSeconds(3);
+
+  /** A dead broker can delay {@link #findAll}; the reader then starts with what is known. */
+  private static final long FIND_ALL_MS_MAX = 500;
+
+  /** The largest page of ListPartitions. */
+  private static final int PAGE_MAX = 10_000;
 
   /**
    * What is known of the way to a broker.
@@ -68,16 +78,58 @@ final class LeaderLocator {
    * @return null if there is no way yet
    */
   synchronized BrokerConnections.@Nullable Target find(int brokerId, String topic, int partition) {
+    BrokerConnections.Target target = connectedTo(brokerId);
+    if (target == null) {
+      var unused = maybeSeek(brokerId, topic, partition);
+    }
+    return target;
+  }
+
+  private BrokerConnections.@Nullable Target connectedTo(int brokerId) {
     Way known = ways.get(brokerId);
-    if (known != null && known.target != null && isConnected(known.target)) {
-      return known.target;
-    }
+    return known != null && known.target != null && isConnected(known.target) ? known.target : null;
+  }
+
+  /**
+   * Looks up the leaders of a topic's first partitions, and connects to them.
+   *
+   * @return broker ids by partition; it never fails, and lacks what was not found in time
+   */
+  CompletableFuture<Map<Integer, Integer>> findAll(String topic, int partitionCount) {
+    Map<Integer, Integer> leaders = new ConcurrentHashMap<>();
+    ListPartitionsRequest request =
+        ListPartitionsRequest.newBuilder()
+            .setTopic(topic)
+            .setPageSize(Math.min(PAGE_MAX, partitionCount))
+            .build();
+    return UnaryCalls.ask(
+            brokers.current(), TopicServiceGrpc.getListPartitionsMethod(), request, ANSWER)
+        .thenCompose(
+            page -> {
+              Map<Integer, CompletableFuture<Void>> lookups = new HashMap<>();
+              for (Partition each : page.getPartitionsList()) {
+                leaders.put(each.getPartition(), each.getLeaderBrokerId());
+                var unused =
+                    lookups.computeIfAbsent(
+                        each.getLeaderBrokerId(), id -> maybeSeek(id, topic, each.getPartition()));
+              }
+              return CompletableFuture.allOf(lookups.values().toArray(CompletableFuture[]::new));
+            })
+        .orTimeout(FIND_ALL_MS_MAX, TimeUnit.MILLISECONDS)
+        .handle((found, error) -> leaders);
+  }
+
+  /** Starts a lookup, unless the broker is connected or the last lookup is recent. */
+  private synchronized CompletableFuture<Void> maybeSeek(
+      int brokerId, String topic, int partition) {
+    Way known = ways.get(brokerId);
     long now = nanoTime.getAsLong();
-    if (brokerId > 0 && (known == null || now - known.sinceNanos >= PAUSE_NANOS)) {
-      ways.put(brokerId, new Way(null, now));
-      seek(brokerId, topic, partition);
+    boolean isRecent = known != null && now - known.sinceNanos < PAUSE_NANOS;
+    if (brokerId <= 0 || isRecent || connectedTo(brokerId) != null) {
+      return CompletableFuture.completedFuture(null);
     }
-    return null;
+    ways.put(brokerId, new Way(null, now));
+    return seek(brokerId, topic, partition);
   }
 
   private static boolean isConnected(BrokerConnections.Target target) {
@@ -94,17 +146,16 @@ final class LeaderLocator {
     ways.put(brokerId, new Way(target, nanoTime.getAsLong()));
   }
 
-  private void seek(int brokerId, String topic, int partition) {
+  private CompletableFuture<Void> seek(int brokerId, String topic, int partition) {
     BrokerConnections.Target inUse = brokers.current();
-    var unused =
-        fetchServerInfo(inUse)
-            .thenCompose(
-                own ->
-                    own.getBrokerId() == brokerId
-                        ? CompletableFuture.completedFuture(Optional.of(inUse))
-                        : ask(inUse, topic, partition)
-                            .thenCompose(answer -> check(brokerId, own.getClusterId(), answer)))
-            .thenAccept(target -> target.ifPresent(way -> found(brokerId, way)));
+    return fetchServerInfo(inUse)
+        .thenCompose(
+            own ->
+                own.getBrokerId() == brokerId
+                    ? CompletableFuture.completedFuture(Optional.of(inUse))
+                    : ask(inUse, topic, partition)
+                        .thenCompose(answer -> check(brokerId, own.getClusterId(), answer)))
+        .thenAccept(target -> target.ifPresent(way -> found(brokerId, way)));
   }
 
   /**

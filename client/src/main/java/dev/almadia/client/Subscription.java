@@ -19,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -42,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  * the leader, and the partition moves there once {@link LeaderLocator} has found it. If the direct
  * stream fails, the partition returns to the current broker at once; only errors from that broker
  * count as failures. Shared streams are regrouped by leader at most once a second, because that
- * restarts them.
+ * restarts them. A subscription of more than {@value #CALLS_SURE} partitions looks up the leaders
+ * first, for at most half a second, and starts there.
  */
 public final class Subscription implements AutoCloseable {
   /** Beyond so many streams, partitions share them. */
@@ -83,6 +85,12 @@ public final class Subscription implements AutoCloseable {
 
   /** Volatile because another thread, such as a shutdown hook, may close the subscription. */
   private volatile boolean closed;
+
+  /** The first lookup of leaders, and the stream that waits for it. */
+  private CompletableFuture<Map<Integer, Integer>> firstLeaders =
+      CompletableFuture.completedFuture(Map.of());
+
+  private @Nullable SubscribeStream firstStream;
 
   private long sortedNanos = System.nanoTime();
 
@@ -134,7 +142,20 @@ public final class Subscription implements AutoCloseable {
         Math.min(
             PROGRESS_INTERVAL_MS_MAX,
             PROGRESS_INTERVAL_MS * Math.max(1, unfinished / PROGRESS_PARTITIONS));
-    open(partitions);
+    if (partitions.size() > CALLS_SURE && context.options().isDirect()) {
+      findLeaders(partitions);
+    } else {
+      open(partitions);
+    }
+  }
+
+  /** The partitions wait in a stream that never begins, until its event reopens them. */
+  private void findLeaders(List<SubscribedPartition> partitions) {
+    SubscribeStream waiting = start(brokers.current(), false, partitions);
+    firstLeaders = context.leaders().findAll(context.topic(), nextPartition);
+    firstStream = waiting;
+    var unused =
+        firstLeaders.thenRun(() -> queue.add(new SubscribeStream.Event(waiting, null, null)));
   }
 
   /**
@@ -268,6 +289,11 @@ public final class Subscription implements AutoCloseable {
       failed(from, event.failure());
     } else if (event.message() != null) {
       return take(from, event.message());
+    } else if (from.equals(firstStream)) {
+      end(from);
+      from.partitions()
+          .forEach(each -> each.servedBy(firstLeaders.join().getOrDefault(each.number(), 0)));
+      openAtLeaders(from.partitions());
     } else {
       // A pause is over, or the broker said what it can do.
       end(from);
@@ -398,17 +424,20 @@ public final class Subscription implements AutoCloseable {
         torn.add(stream);
       }
     }
+    torn.forEach(this::end);
+    openAtLeaders(torn.stream().flatMap(stream -> stream.partitions().stream()).toList());
+  }
+
+  /** Reads each partition at its leader if there is a way, and otherwise at the broker in use. */
+  private void openAtLeaders(List<SubscribedPartition> partitions) {
     List<SubscribedPartition> back = new ArrayList<>();
     Map<BrokerConnections.Target, List<SubscribedPartition>> led = new LinkedHashMap<>();
-    for (SubscribeStream stream : torn) {
-      end(stream);
-      for (SubscribedPartition each : stream.partitions()) {
-        BrokerConnections.Target way = wayTo(each);
-        (way == null ? back : led.computeIfAbsent(way, w -> new ArrayList<>())).add(each);
-      }
+    for (SubscribedPartition each : partitions) {
+      BrokerConnections.Target way = wayTo(each);
+      (way == null ? back : led.computeIfAbsent(way, w -> new ArrayList<>())).add(each);
     }
     open(back);
-    led.forEach((leader, partitions) -> open(leader, true, partitions));
+    led.forEach((leader, its) -> open(leader, true, its));
   }
 
   /** Carries on elsewhere at once, if there is another broker; else until this one ends it. */

@@ -45,6 +45,34 @@ class DirectSubscriptionTest {
   }
 
   @Test
+  void manyPartitionsStartAtTheirLeaders() throws Exception {
+    try (var cluster = new ReadCluster(2, 12);
+        var client = client(cluster, 1)) {
+      cluster.node(1).listing = ReadCluster.Listing.ANSWERED;
+      // Connects to both leaders, so that the lookup below is one call on a slow machine too.
+      try (var earlier = new Reading(client, 2, ReadOptions.defaults())) {
+        earlier.until(() -> cluster.node(2).subscribed.contains(1));
+      }
+      try (var reading = new Reading(client, 12, ReadOptions.defaults())) {
+        reading.more(1);
+      }
+      assertThat(cluster.node(1).subscribed).doesNotContain(3, 5, 7, 9, 11);
+    }
+  }
+
+  @Test
+  void aLookupWithoutAnAnswerDoesNotStopTheStart() throws Exception {
+    try (var cluster = new ReadCluster(2, 12);
+        var client = client(cluster, 1)) {
+      cluster.node(1).listing = ReadCluster.Listing.SILENT;
+      try (var reading = new Reading(client, 12, ReadOptions.defaults())) {
+        reading.until(cluster::isReadAtLeaders);
+      }
+      assertThat(cluster.node(1).subscribed).hasSize(12);
+    }
+  }
+
+  @Test
   void streamsShareAConnectionAndShortCallsHaveTheirOwn() throws Exception {
     try (var cluster = new ReadCluster(3, 60);
         var client = client(cluster, 1);

@@ -9,6 +9,8 @@ import dev.almadia.v1.FetchResponse;
 import dev.almadia.v1.GetServerInfoRequest;
 import dev.almadia.v1.GetServerInfoResponse;
 import dev.almadia.v1.GoingAway;
+import dev.almadia.v1.ListPartitionsRequest;
+import dev.almadia.v1.ListPartitionsResponse;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RoutingHint;
@@ -17,6 +19,7 @@ import dev.almadia.v1.StoredBatch;
 import dev.almadia.v1.SubscribeRequest;
 import dev.almadia.v1.SubscribeResponse;
 import dev.almadia.v1.SubscribedRecords;
+import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -24,6 +27,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -101,11 +105,18 @@ final class ReadCluster implements AutoCloseable {
     /** Whether it reads several partitions on a stream, each from its own offset. */
     volatile boolean sharesStreams;
 
+    /** Whether ListPartitions is answered, refused, or left without an answer. */
+    volatile Listing listing = Listing.REFUSED;
+
+    /** The partitions that were ever subscribed here. */
+    final Set<Integer> subscribed = ConcurrentHashMap.newKeySet();
+
     private final int id;
 
     Node(int id) throws IOException {
       this.id = id;
-      this.server = new ScriptedServer(callsPerConnection, this, new Identity(this));
+      this.server =
+          new ScriptedServer(callsPerConnection, this, new Identity(this), new Topics(this));
       this.endpoint = server.address().toString();
     }
 
@@ -120,6 +131,7 @@ final class ReadCluster implements AutoCloseable {
         out.onError(Status.NOT_FOUND.withDescription("no such topic").asRuntimeException());
         return;
       }
+      subscribed.addAll(request.getPartitionsList());
       List<Long> offsets =
           request.getStartOffsetsCount() > 0
               ? request.getStartOffsetsList()
@@ -145,6 +157,36 @@ final class ReadCluster implements AutoCloseable {
                       .setEndpoint(leader.endpoint))
               .build());
       out.onCompleted();
+    }
+  }
+
+  enum Listing {
+    ANSWERED,
+    REFUSED,
+    SILENT
+  }
+
+  /** Says who leads each partition. */
+  private final class Topics extends TopicServiceGrpc.TopicServiceImplBase {
+    private final Node node;
+
+    private Topics(Node node) {
+      this.node = node;
+    }
+
+    @Override
+    public void listPartitions(
+        ListPartitionsRequest request, StreamObserver<ListPartitionsResponse> out) {
+      if (node.listing == Listing.REFUSED) {
+        out.onError(Status.PERMISSION_DENIED.asRuntimeException());
+      } else if (node.listing == Listing.ANSWERED) {
+        ListPartitionsResponse.Builder page = ListPartitionsResponse.newBuilder();
+        for (int number = 0; number < leaders.length(); number++) {
+          page.addPartitionsBuilder().setPartition(number).setLeaderBrokerId(leaders.get(number));
+        }
+        out.onNext(page.build());
+        out.onCompleted();
+      }
     }
   }
 
