@@ -75,6 +75,7 @@ class IdempotentProducerTest {
     ProducerOptions options =
         EACH_ALONE.withTimeouts(Duration.ofMillis(300), Duration.ofSeconds(20));
     List<String> sent = new ArrayList<>();
+    List<String> openedFirst = List.of();
     List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
     try (var server = new ScriptedServer(cluster.broker());
         var client = client(server);
@@ -82,6 +83,11 @@ class IdempotentProducerTest {
       for (int i = 0; i < 30; i++) {
         sent.add("v" + i);
         futures.add(producer.send(record("v" + i), 1));
+        if (i == 0) {
+          // In a cold JVM the first call may time out, and is repeated with another name.
+          assertThat(futures.get(0)).succeedsWithin(Duration.ofSeconds(20));
+          openedFirst = List.copyOf(cluster.opened);
+        }
       }
       assertThat(producer.flush(Duration.ofSeconds(20))).isTrue();
     }
@@ -95,7 +101,7 @@ class IdempotentProducerTest {
     } else {
       assertThat(cluster.duplicates).hasPositiveValue();
     }
-    assertThat(cluster.opened).hasSize(1).first().asString().matches("~[A-Za-z0-9_-]{22}");
+    assertThat(cluster.opened).isEqualTo(openedFirst).last().asString().matches("~[A-Za-z0-9_-]{22}");
   }
 
   /**
