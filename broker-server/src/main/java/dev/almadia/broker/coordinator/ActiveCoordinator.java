@@ -105,7 +105,7 @@ final class ActiveCoordinator {
         SafeText.of(group),
         machine.groupCount(),
         machine.groupBytes() >> 10,
-        (isCommit ? KafkaCoordinator.COMMIT_BYTES_MAX : KafkaCoordinator.BYTES_MAX) >> 10,
+        (isCommit ? FrozenLimits.KAFKA_COMMIT_BYTES_MAX : FrozenLimits.KAFKA_JOIN_BYTES_MAX) >> 10,
         isCommit
             ? FrozenLimits.PARTITIONS_OF_GROUP_MAX + " offsets of a group"
             : FrozenLimits.GROUPS_OF_COORDINATOR_MAX + " groups");

@@ -2,7 +2,6 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
-import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.GroupCommand;
@@ -69,7 +68,7 @@ final class KafkaChange {
     long addedBytes =
         CheckpointBytes.ofGeneration(change.getStore())
             - CheckpointBytes.ofGeneration(group.kafka());
-    if (!fits(group, addedBytes, KafkaCoordinator.BYTES_MAX)) {
+    if (!fits(group, addedBytes, FrozenLimits.KAFKA_JOIN_BYTES_MAX)) {
       return GroupCode.COORDINATOR_NOT_AVAILABLE;
     }
     group.store(change.getStore(), index);
@@ -121,7 +120,7 @@ final class KafkaChange {
     }
     return (addedPartitions <= 0
             || group.partitionCount() + addedPartitions <= FrozenLimits.PARTITIONS_OF_GROUP_MAX)
-        && fits(group, addedBytes, KafkaCoordinator.COMMIT_BYTES_MAX);
+        && fits(group, addedBytes, FrozenLimits.KAFKA_COMMIT_BYTES_MAX);
   }
 
   /** Only growth needs room, so a full coordinator still serves the groups that it has. */

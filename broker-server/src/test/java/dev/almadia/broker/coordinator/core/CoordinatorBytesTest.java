@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
-import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.GroupCommand;
@@ -34,11 +33,11 @@ class CoordinatorBytesTest {
   void offsetsAndMembersTogetherStayWithinTheBudget() {
     fillWithOffsets(toy);
     assertThat(toy.machine.checkpoint().length)
-        .isBetween(9 << 20, (int) KafkaCoordinator.COMMIT_BYTES_MAX);
+        .isBetween(9 << 20, (int) FrozenLimits.KAFKA_COMMIT_BYTES_MAX);
 
     assertThat(IntStream.range(0, 8).mapToObj(i -> apply(toy, "g" + i, store(1, 1_000_000, "a"))))
         .startsWith(GroupCode.NONE, GroupCode.NONE, GroupCode.COORDINATOR_NOT_AVAILABLE);
-    assertThat(toy.machine.checkpoint().length).isLessThan((int) KafkaCoordinator.BYTES_MAX);
+    assertThat(toy.machine.checkpoint().length).isLessThan((int) FrozenLimits.KAFKA_JOIN_BYTES_MAX);
   }
 
   @Test
@@ -183,7 +182,7 @@ class CoordinatorBytesTest {
     fillWithOffsets(toy);
     var session = ToyCoordinator.reader("session", "t".repeat(3 << 20));
     toy.apply(GroupCommand.newBuilder().setGroup("sessions").setJoin(session).build());
-    assertThat(toy.machine.groupBytes()).isGreaterThan(KafkaCoordinator.BYTES_MAX);
+    assertThat(toy.machine.groupBytes()).isGreaterThan(FrozenLimits.KAFKA_JOIN_BYTES_MAX);
   }
 
   private static GroupCode apply(

@@ -28,16 +28,6 @@ import org.jspecify.annotations.Nullable;
  * state, as after a failover.
  */
 public final class KafkaCoordinator {
-  /**
-   * Joins and syncs may grow a coordinator's groups, with their offsets, to this size. A checkpoint
-   * travels in one message of 16 MiB. Other Raft messages may take 1 MiB of it, and 3 MiB are left
-   * for transactions. Replicas apply entries by this limit and the next, so a release freezes both.
-   */
-  public static final long BYTES_MAX = 12L << 20;
-
-  /** Commits may grow the groups to this size. It is lower, so that members can still join. */
-  public static final long COMMIT_BYTES_MAX = 10L << 20;
-
   /** The replicated state of the coordinator. */
   public interface StoredGroups {
     /** A group's stored generation; the default instance if it has none. */
@@ -147,7 +137,9 @@ public final class KafkaCoordinator {
    */
   private boolean hasRoom(KafkaGroupRequest request, KafkaGroup group) {
     long addedBytes = group.addedBytes(request);
-    return (addedBytes <= 0 || stored.bytesWithoutMembers() + bytes + addedBytes <= BYTES_MAX)
+    return (addedBytes <= 0
+            || stored.bytesWithoutMembers() + bytes + addedBytes
+                <= FrozenLimits.KAFKA_JOIN_BYTES_MAX)
         && (!group.isEmpty() || groups.size() <= FrozenLimits.GROUPS_OF_COORDINATOR_MAX);
   }
 

@@ -16,6 +16,16 @@ public final class FrozenLimits {
   public static final int PARTITIONS_OF_GROUP_MAX = 20_000;
 
   /**
+   * Kafka's joins and syncs may grow a coordinator's groups, with their offsets, to this size. A
+   * checkpoint travels in one message of 16 MiB. Other Raft messages may take 1 MiB of it, and 3
+   * MiB are left for transactions.
+   */
+  public static final long KAFKA_JOIN_BYTES_MAX = 12L << 20;
+
+  /** Kafka's commits may grow the groups to this size. It is lower, so that members can join. */
+  public static final long KAFKA_COMMIT_BYTES_MAX = 10L << 20;
+
+  /**
    * Departed members that are remembered, so that their sessions learn the reason. Sessions ask
    * within seconds; a later one is told that it expired.
    */
