@@ -93,7 +93,7 @@ final class LeaderLocator {
   /**
    * Looks up the leaders of a topic's first partitions, and connects to them.
    *
-   * @return broker ids by partition; it never fails, and lacks what was not found in time
+   * @return broker ids by partition; it never fails, and a late answer is added to the map later
    */
   CompletableFuture<Map<Integer, Integer>> findAll(String topic, int partitionCount) {
     Map<Integer, Integer> leaders = new ConcurrentHashMap<>();

@@ -291,8 +291,6 @@ public final class Subscription implements AutoCloseable {
       return take(from, event.message());
     } else if (from.equals(firstStream)) {
       end(from);
-      from.partitions()
-          .forEach(each -> each.servedBy(firstLeaders.join().getOrDefault(each.number(), 0)));
       openAtLeaders(from.partitions());
     } else {
       // A pause is over, or the broker said what it can do.
@@ -393,6 +391,9 @@ public final class Subscription implements AutoCloseable {
   }
 
   private BrokerConnections.@Nullable Target wayTo(SubscribedPartition of) {
+    if (of.leader() == 0) {
+      of.servedBy(firstLeaders.getNow(Map.of()).getOrDefault(of.number(), 0));
+    }
     return context.options().isDirect()
         ? context.leaders().find(of.leader(), context.topic(), of.number())
         : null;

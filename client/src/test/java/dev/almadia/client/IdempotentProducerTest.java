@@ -101,7 +101,11 @@ class IdempotentProducerTest {
     } else {
       assertThat(cluster.duplicates).hasPositiveValue();
     }
-    assertThat(cluster.opened).isEqualTo(openedFirst).last().asString().matches("~[A-Za-z0-9_-]{22}");
+    assertThat(cluster.opened)
+        .isEqualTo(openedFirst)
+        .last()
+        .asString()
+        .matches("~[A-Za-z0-9_-]{22}");
   }
 
   /**
