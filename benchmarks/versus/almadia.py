@@ -40,9 +40,10 @@ class Almadia:
     def wait_ready(self):
         self.cluster.wait_ready()
 
-    def create(self, topic, partitions, synced):
+    def create(self, topic, partitions, synced, retention_bytes=0):
         """Always synced: that is its default."""
-        self.cluster.call("TopicService/CreateTopic", {"topic": {"topic": topic, "partitions": partitions, "replicationFactor": 3}})
+        wanted = {"topic": topic, "partitions": partitions, "replicationFactor": 3, "config": {"retentionBytes": retention_bytes}}
+        self.cluster.call("TopicService/CreateTopic", {"topic": wanted})
         # This waits for the leaders.
         self.cluster.call("ConsumerService/ResolveOffsets", {"topic": topic, "position": {"latest": {}}})
 

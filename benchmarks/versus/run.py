@@ -26,7 +26,7 @@ from chart import bars  # noqa: E402
 from kafka import Kafka  # noqa: E402
 from kafka_port import KafkaPort  # noqa: E402
 from measure import KIB, MIB, WARM, median, table  # noqa: E402
-from turns import COMPILER_CPU_MAX, FIRST, LOADS, Turns  # noqa: E402
+from turns import COMPILER_CPU_MAX, LATENCY_ROUNDS_MORE, LOADS, Turns  # noqa: E402
 from warm_client import use_java  # noqa: E402
 
 PORT = "almadia-kafka-port"
@@ -68,13 +68,6 @@ SETTINGS = """\
 - The page cache is filled before each run, as on a broker that has run for a while. On a virtual machine free memory can be slow at its first
   use, which would count against Kafka.
 - Old data is evicted from the page cache before each run."""
-
-
-def soak(turns, minutes, names):
-    """Keeps Almadia under load until it has had so many minutes of it, and then repeats these loads."""
-    while turns.busy_seconds("almadia") < 60 * minutes:
-        turns.run("soak", FIRST, ["almadia"])
-    return {name: turns.run(name, LOADS[name], ["almadia", "kafka"]) for name in names}
 
 
 def log_store(directory):
@@ -194,20 +187,24 @@ def soak_table(results, later):
     return table(["load", "figure", "Almadia before", "Almadia after", "Kafka before", "Kafka after"], rows)
 
 
-def report(facts, results, later, warm_up, store, args):
+def report(facts, results, soak, warm_up, store, args):
     ratios, appends = store
+    soaked, later = soak
     files = charts(results)
     text = ["# Almadia compared with Kafka", measure.facts(facts),
-            f"Medians of {args.rounds} runs of about {args.seconds} s each, in turns. A load's name is the size of its records, the number of "
-            "partitions and the size of batches.", "## Targets", demands(results, ratios),
+            f"Medians of {args.rounds} runs of about {args.seconds} s each, in turns; {args.rounds + LATENCY_ROUNDS_MORE} runs at fixed rates. "
+            "A load's name is the size of its records, the number of partitions and the size of batches.",
+            "## Targets", demands(results, ratios),
             "Profiles and analysis: [performance](../../broker-server/design/performance.md)."]
     for kind, title in TITLES.items():
         if any(LOADS[load]["kind"] == kind for load in results):
             text += ["## " + title, load_table(kind, results)]
             text += ["![latency](latency.svg)"] if kind == "latency" else ["![throughput](throughput.svg)"] if kind == "produce" else []
     if later:
-        text += [f"## After {args.soak} minutes of load", "The same brokers ran these loads again. Kafka had less load in between, and shows how "
-                 "much the machine itself varies.", soak_table(results, later)]
+        written = (f"Almadia took {sum(run['records'] for run in soaked) * KIB / 1e9:,.0f} GB more at full speed, in {len(soaked)} runs with "
+                   f"{spread(soaked, 'rate')} records/s. " if soaked else "")
+        text += [f"## After {args.soak} minutes of load", f"The runs above count as load. {written}Then the same brokers ran these loads "
+                 "again. Kafka was paused in between, and shows how much the machine itself varies.", soak_table(results, later)]
     text += ["## Cold start", "The load 1KiB-16p-128KiB during the warm-up, in single runs.", cold_table(warm_up)]
     if appends:
         text += ["## Log store compared with a plain file", f"```\n{appends.rstrip()}\n```"]
@@ -216,7 +213,7 @@ def report(facts, results, later, warm_up, store, args):
     prepared = "; Almadia's client instead sends prebuilt batches (`--prepared`)" if args.prepared else ""
     text += ["## Method", SETTINGS.format(prepared=prepared, warm=WARM, others=statistics.median(others), most=max(others),
                                           warm_cpu=COMPILER_CPU_MAX, compilers=compilers)]
-    runs = {**results, **{f"{name} after the soak": systems for name, systems in later.items()}}
+    runs = {**results, **({"soak": {"almadia": soaked}} if soaked else {}), **{f"{name} after the soak": systems for name, systems in later.items()}}
     return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps(runs, indent=1) + "\n", **files}
 
 
@@ -242,18 +239,23 @@ def main():
         turns = Turns({"almadia": almadia, "kafka": kafka, PORT: KafkaPort(almadia, kafka), "kafka-synced": kafka}, args.rounds, args.seconds)
         facts = {**measure.machine(directory), "Kafka": kafka.version()}
         print(measure.facts(facts), flush=True)
+        soaked, later = [], {}
         try:
             almadia.start()
             kafka.start()
             warm_up = {who: turns.warm(who, args.warm) for who in ("almadia", "kafka", PORT)}
             results = {name: turns.run(name, LOADS[name], [*MAIN, *LOADS[name].get("also", ())]) for name in args.load or LOADS}
-            later = soak(turns, args.soak, [name for name in REPEATED if name in results]) if args.soak else {}
+            if args.soak:
+                if args.out:  # A failed soak must not cost the figures so far.
+                    measure.write(args.out, report(facts, results, ([], {}), warm_up, ({}, ""), args))
+                soaked = turns.soak("almadia", args.soak)
+                later = {name: turns.run(name, LOADS[name], ["almadia", "kafka"]) for name in REPEATED if name in results}
         finally:
             almadia.stop()
             kafka.stop()
         store = log_store(directory) if args.log_store else ({}, "")
     print(f"took {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
-    files = report(facts, results, later, warm_up, store, args)
+    files = report(facts, results, (soaked, later), warm_up, store, args)
     print(files["versus.md"])
     if args.out:
         measure.write(args.out, files)

@@ -53,6 +53,11 @@ COMPILER_CPU_MAX = 10
 LOAD_WARM_SECONDS = 15
 # A topic with more bytes is deleted after its run. A virtual disk may stall for seconds once it has taken several GB.
 TOPIC_BYTES_MAX = 5e8
+# A p99 varies most from run to run, so loads at a fixed rate get this many more rounds.
+LATENCY_ROUNDS_MORE = 2
+# The soak writes runs of this length to a topic whose partitions keep this much.
+SOAK_RUN_SECONDS = 60
+SOAK_RETENTION_BYTES = 64 * MIB
 
 
 class Turns:
@@ -123,12 +128,24 @@ class Turns:
             while self.once("warm-up", who, load)["compilerCpu"] > COMPILER_CPU_MAX and self.busy_seconds(who) < end:
                 pass
         results: dict[str, list[Figures]] = {who: [] for who in names}
-        for _ in range(self.rounds):
+        for _ in range(self.rounds + (LATENCY_ROUNDS_MORE if load["kind"] == "latency" else 0)):
             for who in names:
                 results[who].append(self.once(name, who, load))
         for who in list(self.topics):
             self.delete(who)
         return results
+
+    def soak(self, who: str, minutes: float) -> list[Figures]:
+        """Writes at full speed until an Almadia cluster has had so many minutes of load, the earlier runs included."""
+        self.topics[who], self.topic_bytes[who] = "soak", 0
+        self.switch_to(who).create("soak", FIRST["partitions"], True, SOAK_RETENTION_BYTES)
+        runs: list[Figures] = []
+        while self.busy_seconds(who) < 60 * minutes:
+            rate = runs[-1]["rate"] if runs else FIRST["guess"]
+            runs.append(self.measured(who, FIRST, int(rate * SOAK_RUN_SECONDS), SOAK_RUN_SECONDS))
+            show("soak", who, runs[-1])
+        self.delete(who)
+        return runs
 
     def once(self, name: str, who: str, load: Load) -> Figures:
         if who not in self.topics:
@@ -136,19 +153,17 @@ class Turns:
         key = who, repr(load)
         rate: float = load["rate"] if "rate" in load else self.rates.get(key, load.get("guess", 0) / 2)
         seconds = self.seconds + (0 if load["kind"] == "follow" else WARM)
-        result = self.measured(who, load, load.get("records") or int(rate * seconds))
+        result = self.measured(who, load, load.get("records") or int(rate * seconds), self.seconds)
         # A consumer of the tail would read the topic's earlier records too.
         if self.topic_bytes[who] > TOPIC_BYTES_MAX or load["kind"] == "follow":
             self.delete(who)
         self.rates[key] = result["rate"] or 4 * rate
         if result["rate"] == 0:  # It got so much faster that all records were sent before they count.
             return self.once(name, who, load)
-        latency = f"p50 {result['p50']:7.2f}  p99 {result['p99']:7.1f} ms  " if "p50" in result else ""
-        print(f"  {name:17} {who:18} {result['rate']:10,.0f}/s  {latency}{result['brokerMsPerMb']:5.2f} ms CPU/MB  "
-              f"compilers {result['compilerCpu']:3.0f} %  others {result['othersCpu']:3.0f} %", flush=True)
+        show(name, who, result)
         return result
 
-    def measured(self, who: str, load: Load, records: int) -> Figures:
+    def measured(self, who: str, load: Load, records: int, counted_seconds: int) -> Figures:
         system, topic = self.switch_to(who), self.topics[who]
         if load["kind"] == "read":
             measure.forget(system.directory)
@@ -168,7 +183,7 @@ class Turns:
         elif load["kind"] == "follow":
             result = system.follow(topic, load, records)
         else:
-            result = system.produce(topic, load, records, records * WARM // (self.seconds + WARM))
+            result = system.produce(topic, load, records, records * WARM // (counted_seconds + WARM))
         seconds, machine, brokers, clients, compilers, woken = (end - start for start, end in zip(before, clocks()))
         self.busy[tuple(system.pids())] += seconds
         self.topic_bytes[who] += 0 if "records" in load else records * load["record"]
@@ -176,6 +191,12 @@ class Turns:
         return {**result, "syncMs": disk, "brokerMsPerMb": brokers * 1000 / megabytes, "clientMsPerMb": clients * 1000 / megabytes,
                 "wakeUpsPerMb": woken / megabytes, "othersCpu": 100 * (machine - brokers - clients) / seconds,
                 "compilerCpu": 100 * compilers / seconds, "records": records}
+
+
+def show(name: str, who: str, result: Figures) -> None:
+    latency = f"p50 {result['p50']:7.2f}  p99 {result['p99']:7.1f} ms  " if "p50" in result else ""
+    print(f"  {name:17} {who:18} {result['rate']:10,.0f}/s  {latency}{result['brokerMsPerMb']:5.2f} ms CPU/MB  "
+          f"compilers {result['compilerCpu']:3.0f} %  others {result['othersCpu']:3.0f} %", flush=True)
 
 
 def wake_ups(pids: list[int]) -> int:
