@@ -17,10 +17,12 @@ import dev.almadia.v1.SubscribeRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Set;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +35,12 @@ public final class SubscribeHandler {
 
   private final PartitionReads reads;
   private final ResolveOffsetsHandler resolver;
-  private final Set<SubscribeSession> sessions = ConcurrentHashMap.newKeySet();
+
+  /** Sessions tick in their order of arrival, so that a simulation replays. */
+  private final Queue<SubscribeSession> sessions = new ConcurrentLinkedQueue<>();
+
+  /** Each read needs the count, and the queue counts in linear time. */
+  private final AtomicInteger sessionCount = new AtomicInteger();
 
   public SubscribeHandler(PartitionReads reads) {
     this.reads = reads;
@@ -43,15 +50,20 @@ public final class SubscribeHandler {
   /** Called a few times a second. */
   public void tick() {
     sessions.forEach(SubscribeSession::tick);
-    sessions.removeIf(SubscribeSession::ended);
+    for (Iterator<SubscribeSession> all = sessions.iterator(); all.hasNext(); ) {
+      if (all.next().ended()) {
+        all.remove();
+        sessionCount.decrementAndGet();
+      }
+    }
   }
 
   private long heldBytesEach() {
-    return HELD_BYTES_MAX / Math.max(1, sessions.size());
+    return HELD_BYTES_MAX / Math.max(1, sessionCount());
   }
 
   public int sessionCount() {
-    return sessions.size();
+    return sessionCount.get();
   }
 
   /** Starts a subscription. Must be called in the gRPC handler. */
@@ -75,6 +87,7 @@ public final class SubscribeHandler {
             .thenCompose(topic -> plan(request, topic, call.about(topic.topicId()))),
         plan -> {
           var session = new SubscribeSession(reads, request, plan, this::heldBytesEach, out);
+          sessionCount.incrementAndGet();
           sessions.add(session);
           holder.session = session;
           if (holder.gone) {
