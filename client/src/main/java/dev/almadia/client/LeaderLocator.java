@@ -93,7 +93,7 @@ final class LeaderLocator {
   /**
    * Looks up the leaders of a topic's first partitions, and connects to them.
    *
-   * @return broker ids by partition; it never fails, and a late answer is added to the map later
+   * @return broker ids by partition. The future never fails; a late answer still fills the map
    */
   CompletableFuture<Map<Integer, Integer>> findAll(String topic, int partitionCount) {
     Map<Integer, Integer> leaders = new ConcurrentHashMap<>();
@@ -115,6 +115,8 @@ final class LeaderLocator {
               }
               return CompletableFuture.allOf(lookups.values().toArray(CompletableFuture[]::new));
             })
+        // A stage that has timed out skips its function, so only a copy may time out.
+        .copy()
         .orTimeout(FIND_ALL_MS_MAX, TimeUnit.MILLISECONDS)
         .handle((found, error) -> leaders);
   }

@@ -8,6 +8,7 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -64,11 +65,26 @@ class DirectSubscriptionTest {
   void aLookupWithoutAnAnswerDoesNotStopTheStart() throws Exception {
     try (var cluster = new ReadCluster(2, 12);
         var client = client(cluster, 1)) {
-      cluster.node(1).listing = ReadCluster.Listing.SILENT;
+      cluster.node(1).listing = ReadCluster.Listing.HELD;
       try (var reading = new Reading(client, 12, ReadOptions.defaults())) {
         reading.until(cluster::isReadAtLeaders);
       }
       assertThat(cluster.node(1).subscribed).hasSize(12);
+    }
+  }
+
+  @Test
+  void aLookupThatEndsLateStillNamesTheLeaders() throws Exception {
+    try (var cluster = new ReadCluster(2, 3);
+        var brokers =
+            new BrokerConnections(
+                ClientOptions.to(List.of(cluster.node(1).server.address())).build())) {
+      cluster.node(1).listing = ReadCluster.Listing.HELD;
+      var leaders = new LeaderLocator(brokers, System::nanoTime).findAll("t", 3).join();
+      assertThat(leaders).isEmpty();
+
+      cluster.node(1).heldAnswer.join().run();
+      await().until(() -> leaders.equals(Map.of(0, 1, 1, 2, 2, 1)));
     }
   }
 

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -105,8 +106,11 @@ final class ReadCluster implements AutoCloseable {
     /** Whether it reads several partitions on a stream, each from its own offset. */
     volatile boolean sharesStreams;
 
-    /** Whether ListPartitions is answered, refused, or left without an answer. */
+    /** Whether ListPartitions is answered, refused, or held back. */
     volatile Listing listing = Listing.REFUSED;
+
+    /** Sends the answer that was held back. */
+    final CompletableFuture<Runnable> heldAnswer = new CompletableFuture<>();
 
     /** The partitions that were ever subscribed here. */
     final Set<Integer> subscribed = ConcurrentHashMap.newKeySet();
@@ -163,7 +167,7 @@ final class ReadCluster implements AutoCloseable {
   enum Listing {
     ANSWERED,
     REFUSED,
-    SILENT
+    HELD
   }
 
   /** Says who leads each partition. */
@@ -177,16 +181,20 @@ final class ReadCluster implements AutoCloseable {
     @Override
     public void listPartitions(
         ListPartitionsRequest request, StreamObserver<ListPartitionsResponse> out) {
-      if (node.listing == Listing.REFUSED) {
-        out.onError(Status.PERMISSION_DENIED.asRuntimeException());
-      } else if (node.listing == Listing.ANSWERED) {
-        ListPartitionsResponse.Builder page = ListPartitionsResponse.newBuilder();
-        for (int number = 0; number < leaders.length(); number++) {
-          page.addPartitionsBuilder().setPartition(number).setLeaderBrokerId(leaders.get(number));
-        }
-        out.onNext(page.build());
-        out.onCompleted();
+      switch (node.listing) {
+        case ANSWERED -> answer(out);
+        case REFUSED -> out.onError(Status.PERMISSION_DENIED.asRuntimeException());
+        case HELD -> node.heldAnswer.complete(() -> answer(out));
       }
+    }
+
+    private void answer(StreamObserver<ListPartitionsResponse> out) {
+      ListPartitionsResponse.Builder page = ListPartitionsResponse.newBuilder();
+      for (int number = 0; number < leaders.length(); number++) {
+        page.addPartitionsBuilder().setPartition(number).setLeaderBrokerId(leaders.get(number));
+      }
+      out.onNext(page.build());
+      out.onCompleted();
     }
   }
 
