@@ -149,7 +149,7 @@ public final class Subscription implements AutoCloseable {
     }
   }
 
-  /** The partitions wait in a stream that never begins, until its event reopens them. */
+  /** A placeholder stream holds the partitions. The end of the lookup reopens them. */
   private void findLeaders(List<SubscribedPartition> partitions) {
     SubscribeStream waiting = start(brokers.current(), false, partitions);
     firstLeaders = context.leaders().findAll(context.topic(), nextPartition);
@@ -429,7 +429,7 @@ public final class Subscription implements AutoCloseable {
     openAtLeaders(torn.stream().flatMap(stream -> stream.partitions().stream()).toList());
   }
 
-  /** Reads each partition at its leader if there is a way, and otherwise at the broker in use. */
+  /** Reads each partition at its leader if that is connected, or else at the current broker. */
   private void openAtLeaders(List<SubscribedPartition> partitions) {
     List<SubscribedPartition> back = new ArrayList<>();
     Map<BrokerConnections.Target, List<SubscribedPartition>> led = new LinkedHashMap<>();

@@ -62,8 +62,8 @@ public final class BulkTransfer extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Invites large frames. The public port does not, because an incomplete frame takes memory before
-   * any call is authenticated.
+   * Lets the peer send large frames. The public port does not, because an incomplete frame takes
+   * memory before any call is authenticated.
    */
   public static void allowLargeFrames(Channel channel, GrpcHttp2ConnectionHandler grpc) {
     channel.pipeline().addFirst(new BulkTransfer(grpc));

@@ -59,7 +59,8 @@ class LargeEntryReadTest {
 
   /** A partition's share of the buffer is an eighth of its entry; all entries are 64 MB. */
   @Test
-  void aSubscriptionOfManyPartitionsLoadsEachEntryOnce(@TempDir Path directory) throws Exception {
+  void aSubscriptionOfManyPartitionsDoesNotLoadAnEntryForEachPiece(@TempDir Path directory)
+      throws Exception {
     int partitions = 128;
     try (LiveCluster cluster = new LiveCluster(directory, 1, DataLimits.DEFAULT)) {
       cluster.createTopic("t", partitions);

@@ -139,7 +139,7 @@ public final class PartitionPoller {
         error -> executor.handOff(() -> end(() -> onError(polled, error, listener))));
   }
 
-  /** The partition has records up to here. Before the first response, the local replica tells. */
+  /** The last known high watermark. Before the first response, it is the local replica's. */
   private long knownEnd() {
     if (highWatermark >= 0) {
       return highWatermark;
@@ -198,9 +198,9 @@ public final class PartitionPoller {
     listener.onRetry();
   }
 
-  /** This poller as the stream's turns see it. */
+  /** Represents this poller in {@link ReadTurns}. */
   private final class Turn implements ReadTurns.Reader {
-    /** Of the latest poll; null before the first. */
+    /** The listener of the latest poll; null before the first poll. */
     private @Nullable Listener listener;
 
     private boolean isReading;

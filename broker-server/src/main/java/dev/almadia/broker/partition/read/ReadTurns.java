@@ -41,7 +41,7 @@ public final class ReadTurns {
     /** Whether the stream still holds records of its last read. */
     boolean isBuffering();
 
-    /** Its wait is over. It loses its turn unless it begins during this call. */
+    /** Tells the reader that its wait is over. It must begin during this call, or lose its turn. */
     void retry();
   }
 
