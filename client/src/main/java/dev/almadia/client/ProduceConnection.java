@@ -5,6 +5,7 @@ import dev.almadia.internal.v1.OpaqueProduceStreamBatch;
 import dev.almadia.internal.v1.OpaqueProduceStreamOpen;
 import dev.almadia.internal.v1.OpaqueProduceStreamRequest;
 import dev.almadia.v1.GoingAway;
+import dev.almadia.v1.PartitionLeader;
 import dev.almadia.v1.ProduceStreamAck;
 import dev.almadia.v1.ProduceStreamResponse;
 import dev.almadia.v1.ProduceWindow;
@@ -13,6 +14,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +50,7 @@ final class ProduceConnection {
   private volatile int partitions;
   private volatile long batchBytesMax;
   private volatile long topicId;
+  private volatile List<PartitionLeader> leaders = List.of();
 
   /** Last sequence that was sent here to each partition, of an idempotent producer. */
   private final Map<Integer, Long> lastSent = new HashMap<>();
@@ -113,6 +116,11 @@ final class ProduceConnection {
     return topicId;
   }
 
+  /** The leaders that the server knew when it opened the stream. */
+  List<PartitionLeader> leaders() {
+    return leaders;
+  }
+
   /** Whether a batch continues this stream's sequences. A stream allows no gaps. */
   boolean follows(PendingBatch batch) {
     Long last = lastSent.get(batch.partition);
@@ -166,6 +174,7 @@ final class ProduceConnection {
           partitions = Math.max(partitions, message.getOpened().getPartitions());
           topicId = message.getOpened().getTopicId();
           batchBytesMax = message.getOpened().getMaxBatchBytes();
+          leaders = message.getOpened().getLeadersList();
           window = message.getOpened().getWindow();
           listener.mayProceed(ProduceConnection.this);
         }

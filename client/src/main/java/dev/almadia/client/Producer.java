@@ -389,6 +389,9 @@ public final class Producer implements AutoCloseable {
     public void opened(ProducerLane lane, ProduceConnection stream) {
       limits.opened(stream.batchBytesMax());
       counted(stream);
+      if (options.direct()) {
+        routes.learn(stream.leaders());
+      }
       routes.opened(lane);
     }
 

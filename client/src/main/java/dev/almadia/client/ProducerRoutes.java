@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import dev.almadia.v1.PartitionLeader;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -9,6 +10,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -18,11 +20,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Maps each partition to a lane. Under the producer's lock.
  *
- * <p>Every partition starts on the home lane, whose broker forwards batches. Acknowledgements name
- * the leaders. A direct lane to each leader opens in the background, and the leader's partitions
- * then move to it. To preserve order, a partition moves only when none of its batches are in
- * flight; new batches are held here meanwhile. When a direct lane ends, its partitions return to
- * the home lane.
+ * <p>A partition uses the home lane, whose broker forwards batches, until a direct lane to its
+ * leader is open. Opened streams and acknowledgements name the leaders. The first acknowledgement
+ * that names a leader opens its lane in the background, and all its partitions then move there. To
+ * preserve order, a partition moves only when none of its batches are in flight; new batches are
+ * held here meanwhile. When a direct lane ends, its partitions return to the home lane.
  */
 final class ProducerRoutes {
   /** Backoff before an unreachable leader is tried again. */
@@ -63,6 +65,10 @@ final class ProducerRoutes {
     private Direct(ProducerLane lane) {
       this.lane = lane;
     }
+
+    private boolean takesPartitions() {
+      return lane.isOpen() && !isLeft;
+    }
   }
 
   private final ProducerLane home;
@@ -70,6 +76,9 @@ final class ProducerRoutes {
   private final Map<Integer, Route> routes = new HashMap<>();
   private final Map<String, Direct> direct = new HashMap<>();
   private final Map<String, Long> avoidedNanos = new HashMap<>();
+
+  /** The leaders' addresses for partitions that have no route yet. */
+  private final Map<Integer, String> firstLeaders = new HashMap<>();
 
   /** Pending batches that the server routes. They may write to any partition. */
   private int unrouted;
@@ -91,7 +100,7 @@ final class ProducerRoutes {
       home.add(batch);
       return;
     }
-    Route route = routes.computeIfAbsent(batch.partition, p -> new Route(home));
+    Route route = routeOf(batch.partition);
     if (route.next != null) {
       route.held.addLast(batch);
     } else {
@@ -100,9 +109,23 @@ final class ProducerRoutes {
     }
   }
 
+  private Route routeOf(int partition) {
+    Route route = routes.get(partition);
+    if (route == null) {
+      route = new Route(home);
+      routes.put(partition, route);
+      route.leader = Objects.requireNonNullElse(firstLeaders.remove(partition), "");
+      Direct known = direct.get(route.leader);
+      if (known != null && known.takesPartitions()) {
+        move(route, known.lane);
+      }
+    }
+    return route;
+  }
+
   /**
    * Starts a round on each lane that accepts one ({@link ProducerLane#takesRound}), and returns the
-   * given partitions that use those lanes. A partition without a route uses the home lane.
+   * given partitions that use those lanes. Records that the server routes use the home lane.
    */
   List<Integer> takeRound(Collection<Integer> partitions) {
     Set<ProducerLane> free = new HashSet<>();
@@ -120,7 +143,7 @@ final class ProducerRoutes {
     List<Integer> taken = new ArrayList<>();
     Set<ProducerLane> takers = new HashSet<>();
     for (Integer partition : partitions) {
-      Route route = routes.get(partition);
+      Route route = partition == RecordAccumulator.NONE ? null : routeOf(partition);
       ProducerLane lane = route == null ? home : route.lane;
       if ((route == null || route.next == null) && free.contains(lane)) {
         taken.add(partition);
@@ -166,6 +189,17 @@ final class ProducerRoutes {
     route.held.clear();
   }
 
+  /** An opened stream named the leaders. Partitions with a route follow their acknowledgements. */
+  void learn(List<PartitionLeader> leaders) {
+    for (PartitionLeader leader : leaders) {
+      for (int partition : leader.getPartitionsList()) {
+        if (!routes.containsKey(partition)) {
+          firstLeaders.put(partition, leader.getEndpoint());
+        }
+      }
+    }
+  }
+
   /** An acknowledgement named the leader of a partition. */
   void hint(int partition, String endpoint) {
     Route route = routes.get(partition);
@@ -184,7 +218,7 @@ final class ProducerRoutes {
     Direct known = direct.get(endpoint);
     if (known == null) {
       tryLane(endpoint);
-    } else if (known.lane.isOpen() && !known.isLeft) {
+    } else if (known.takesPartitions()) {
       move(route, known.lane);
     }
   }

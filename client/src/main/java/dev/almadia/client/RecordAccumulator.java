@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordAccumulator {
   /** Slot of the records whose partition the server chooses. It has no route. */
-  private static final int NONE = -1;
+  static final int NONE = -1;
 
   private final ScheduledExecutorService timer;
   private final ProducerOptions options;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.v1.PartitionLeader;
 import dev.almadia.v1.Record;
 import io.grpc.Status;
 import java.net.ServerSocket;
@@ -46,6 +47,28 @@ class DirectProducerTest {
       stored.addAll(leader.logCopy());
       assertThat(stored).isEqualTo(sent);
       assertThat(home.logCopy()).isNotEmpty();
+    }
+  }
+
+  @Test
+  void aPartitionStartsAtTheLeaderThatTheStreamNamed() throws Exception {
+    var leader = service((stream, batch) -> null);
+    home.partitions = 3;
+    leader.partitions = 3;
+    try (var homeServer = new ScriptedServer(home);
+        var leaderServer = new ScriptedServer(leader);
+        var client = client(homeServer);
+        var producer = client.producer("t", DIRECT)) {
+      home.leader = leaderServer.address().toString();
+      home.leaders =
+          List.of(PartitionLeader.newBuilder().setEndpoint(home.leader).addPartitions(1).build());
+      sendUntil(producer, () -> !leader.logCopy().isEmpty());
+      producer.send(record("named"), 1);
+      producer.send(record("not named"), 2);
+      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+
+      assertThat(leader.logCopy()).contains("named");
+      assertThat(home.logCopy()).contains("not named");
     }
   }
 

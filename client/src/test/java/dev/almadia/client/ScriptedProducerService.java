@@ -7,6 +7,7 @@ import dev.almadia.codec.CodecException;
 import dev.almadia.codec.Codecs;
 import dev.almadia.v1.CompressedRecords;
 import dev.almadia.v1.GoingAway;
+import dev.almadia.v1.PartitionLeader;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
@@ -46,6 +47,9 @@ final class ScriptedProducerService extends ProducerServiceGrpc.ProducerServiceI
 
   /** Address that acknowledgements name as the leader's; empty for none. */
   volatile String leader = "";
+
+  /** The leaders that an opened stream is told. */
+  volatile List<PartitionLeader> leaders = List.of();
 
   /** Partitions of the batches that came, -1 where the producer left it to the server. */
   final List<Integer> named = new CopyOnWriteArrayList<>();
@@ -147,6 +151,7 @@ final class ScriptedProducerService extends ProducerServiceGrpc.ProducerServiceI
                 .setOpened(
                     ProduceStreamOpened.newBuilder()
                         .setPartitions(partitions)
+                        .addAllLeaders(leaders)
                         .setWindow(
                             ProduceWindow.newBuilder()
                                 .setMaxUnackedBatches(windowBatches)

@@ -84,7 +84,11 @@ public final class DataServices implements AutoCloseable {
     queries = new ProducerQueries(leaders, topics);
     streaming =
         new ProduceStreamContext(
-            new ProduceStreamOpener(topics, openings), writer, budget, router, topics);
+            new ProduceStreamOpener(topics, openings, leaders.router()),
+            writer,
+            budget,
+            router,
+            topics);
     var resolver = new ResolveOffsetsHandler(leaders, topics, reader);
     reads =
         new PartitionReads(

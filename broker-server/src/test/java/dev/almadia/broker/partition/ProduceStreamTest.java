@@ -9,6 +9,7 @@ import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.Earliest;
 import dev.almadia.v1.Latest;
+import dev.almadia.v1.PartitionLeader;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceStreamBatch;
@@ -91,6 +92,29 @@ class ProduceStreamTest {
                               .mapToObj(i -> broker + "-" + i))
                   .toList());
     }
+  }
+
+  @Test
+  void anOpenedStreamNamesTheLeaderOfEachPartition() {
+    cluster.createTopic("led", 7);
+    await()
+        .untilAsserted(
+            () -> {
+              Stream stream = new Stream(1, "led");
+              stream.out.onCompleted();
+              stream.awaitEnd();
+
+              List<Integer> named = new ArrayList<>();
+              for (PartitionLeader leader : stream.received.get(0).getOpened().getLeadersList()) {
+                int id = leader.getBrokerId();
+                assertThat(leader.getEndpoint())
+                    .isEqualTo(cluster.image().brokers().get(id).endpoint());
+                assertThat(leader.getPartitionsList())
+                    .allMatch(partition -> cluster.leaderOf("led", partition).brokerId() == id);
+                named.addAll(leader.getPartitionsList());
+              }
+              assertThat(named).containsExactlyInAnyOrder(0, 1, 2, 3, 4, 5, 6);
+            });
   }
 
   @Test

@@ -12,6 +12,7 @@ import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.TopicLookup;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueProduceStreamOpen;
 import dev.almadia.v1.OpenProducerRequest;
@@ -37,8 +38,10 @@ public final class ProduceStreamOpener {
 
   private final TopicLookup topics;
   private final OpenProducerHandler openings;
+  private final Router router;
 
-  public ProduceStreamOpener(TopicLookup topics, OpenProducerHandler openings) {
+  public ProduceStreamOpener(TopicLookup topics, OpenProducerHandler openings, Router router) {
+    this.router = router;
     this.topics = topics;
     this.openings = openings;
   }
@@ -81,11 +84,12 @@ public final class ProduceStreamOpener {
         : Decision.ok();
   }
 
-  private static ProduceStreamOpened.Builder answer(TopicImage topic) {
+  private ProduceStreamOpened.Builder answer(TopicImage topic) {
     return ProduceStreamOpened.newBuilder()
         .setPartitions(topic.partitions().size())
         .setTopicId(topic.topicId())
-        .setMaxBatchBytes(topic.config().getMaxBatchBytes());
+        .setMaxBatchBytes(topic.config().getMaxBatchBytes())
+        .addAllLeaders(router.leadersOf(topic));
   }
 
   private static StreamNumbering.Owner owner(
@@ -93,8 +97,7 @@ public final class ProduceStreamOpener {
     return new StreamNumbering.Owner(topic.name(), request.getProducerId(), epoch);
   }
 
-  private static Opened attached(
-      TopicImage topic, OpaqueProduceStreamOpen request, CallContext call) {
+  private Opened attached(TopicImage topic, OpaqueProduceStreamOpen request, CallContext call) {
     long epoch = request.getProducerEpoch();
     if (EpochGenerations.opening(epoch) > topic.generation()) {
       throw new BrokerException(GrowthSeals.stale(topic.name(), topic.generation()));

@@ -13,7 +13,11 @@ import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.PartitionLeader;
 import dev.almadia.v1.RoutingHint;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 public final class Router {
   /** Stands for the metadata where an error names a topic. */
   public static final String METADATA = "(metadata)";
+
+  /** This keeps a list of leaders at about 20 KB. */
+  private static final int LISTED_PARTITIONS_MAX = 10_000;
 
   private final int self;
   private final Supplier<MetadataImage> images;
@@ -94,6 +101,23 @@ public final class Router {
         .setEndpoint(endpointOf(leader.brokerId()))
         .setTerm(leader.term())
         .build();
+  }
+
+  /** The known leaders of a topic's first partitions, sorted by broker id. */
+  public List<PartitionLeader> leadersOf(TopicImage topic) {
+    Map<Integer, PartitionLeader.Builder> byBroker = new TreeMap<>();
+    int count = Math.min(topic.partitions().size(), LISTED_PARTITIONS_MAX);
+    for (int partition = 0; partition < count; partition++) {
+      int brokerId = leaderOf(topic.partitions().get(partition).groupId()).brokerId();
+      if (brokerId != 0) {
+        byBroker
+            .computeIfAbsent(
+                brokerId,
+                id -> PartitionLeader.newBuilder().setBrokerId(id).setEndpoint(endpointOf(id)))
+            .addPartitions(partition);
+      }
+    }
+    return byBroker.values().stream().map(PartitionLeader.Builder::build).toList();
   }
 
   private Route routeGroup(String topic, int partition, long groupId, Hop hop) {
