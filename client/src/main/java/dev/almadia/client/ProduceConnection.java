@@ -41,6 +41,9 @@ final class ProduceConnection {
     void ended(ProduceConnection from, AlmadiaException failure);
   }
 
+  /** Messages are requested in steps, because each request wakes gRPC's event loop. */
+  private static final int REQUEST_STEP = 32;
+
   private final BrokerConnections.Target target;
   private final ClientCall<OpaqueProduceStreamRequest, ProduceStreamResponse> call;
   private final RequestSentTracer sent;
@@ -78,7 +81,7 @@ final class ProduceConnection {
             sent);
     made.call.start(made.new Inbound(listener), new Metadata());
     made.call.sendMessage(OpaqueProduceStreamRequest.newBuilder().setOpen(opening).build());
-    made.call.request(2);
+    made.call.request(2 * REQUEST_STEP);
     return made;
   }
 
@@ -161,6 +164,7 @@ final class ProduceConnection {
 
   private final class Inbound extends ClientCall.Listener<ProduceStreamResponse> {
     private final Listener listener;
+    private long received;
 
     Inbound(Listener listener) {
       this.listener = listener;
@@ -191,7 +195,9 @@ final class ProduceConnection {
           // A message of a newer server.
         }
       }
-      call.request(1);
+      if (++received % REQUEST_STEP == 0) {
+        call.request(REQUEST_STEP);
+      }
     }
 
     @Override

@@ -47,6 +47,9 @@ final class RecordAccumulator {
   /** Sealed batches that still have to be serialized. */
   private final List<PendingBatch> sealed = new ArrayList<>();
 
+  /** Whether the last batch was one record whose linger expired, with no other record waiting. */
+  private boolean wasAlone;
+
   /** Whether a timer is set to offer the lingered slots to their lanes again. */
   private boolean roundAwaited;
 
@@ -166,8 +169,15 @@ final class RecordAccumulator {
     return openBytes > 0 && 2 * openBytes >= bufferedBytes;
   }
 
-  /** Uses the timer even with zero linger: records sent before it fires join the batch. */
+  /**
+   * Uses the timer even with zero linger: records sent before it fires join the batch. While
+   * records come alone, that hop to the timer's thread only costs time.
+   */
   private void lingerFor(PendingBatch batch, int slot) {
+    if (wasAlone && options.linger().isZero() && !timer.isShutdown()) {
+      lingered.add(slot);
+      return;
+    }
     try {
       var unused =
           timer.schedule(
@@ -195,6 +205,7 @@ final class RecordAccumulator {
         batch.transaction = transaction;
         batch.createdNanos = System.nanoTime();
       }
+      wasAlone = false;
       keyless.completed(slot, batch, System.nanoTime());
       sealed.add(batch);
       routes.add(batch);
@@ -205,9 +216,14 @@ final class RecordAccumulator {
   void sealLingered() {
     if (!lingered.isEmpty()) {
       long nowNanos = System.nanoTime();
-      routes
-          .takeRound(lingered.stream().filter(slot -> !keyless.isHeld(slot, nowNanos)).toList())
-          .forEach(this::seal);
+      List<Integer> round =
+          routes.takeRound(
+              lingered.stream().filter(slot -> !keyless.isHeld(slot, nowNanos)).toList());
+      if (!round.isEmpty()) {
+        boolean isAlone = building.size() == 1 && building.values().iterator().next().count() == 1;
+        round.forEach(this::seal);
+        wasAlone = isAlone;
+      }
     }
     if (!lingered.isEmpty() && !roundAwaited) {
       roundAwaited = true;

@@ -166,6 +166,27 @@ class ProducerTest {
   }
 
   @Test
+  void withoutLingerRecordsThatComeAloneDoNotWaitForTheTimer() throws Exception {
+    var service = new ScriptedProducerService(20, 1 << 20, (stream, batch) -> null);
+    var timer = new ScheduledThreadPoolExecutor(1);
+    try (var server = new ScriptedServer(service);
+        var brokers = new BrokerConnections(ClientOptions.to(List.of(server.address())).build());
+        var producer =
+            Producer.open(new ProducerContext(brokers, timer, "t", NO_LINGER), SafeTracer.NONE)) {
+      assertThat(producer.send(record("first"))).succeedsWithin(Duration.ofSeconds(10));
+      CountDownLatch acknowledged = new CountDownLatch(1);
+      var busy = timer.submit(() -> acknowledged.await(20, TimeUnit.SECONDS));
+      for (int i = 0; i < 100; i++) {
+        assertThat(producer.send(record("v" + i))).succeedsWithin(Duration.ofSeconds(10));
+      }
+      acknowledged.countDown();
+      assertThat(busy.get()).isTrue();
+    } finally {
+      timer.shutdownNow();
+    }
+  }
+
+  @Test
   void withoutLingerASecondRoundGoesBeforeTheFirstIsAnsweredButNoThird() throws Exception {
     var service = new ScriptedProducerService(20, 1 << 20, (stream, batch) -> null);
     service.holdAcks = true;
