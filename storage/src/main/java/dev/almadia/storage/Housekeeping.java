@@ -50,6 +50,7 @@ final class Housekeeping implements AutoCloseable {
   void add(long bytes, Map<Long, Long> freedBelow) {
     unmarkedBytes += bytes;
     freed.add(freedBelow);
+    payloads.onRound(!freedBelow.isEmpty());
   }
 
   /** Does the work that is due after a round. No acknowledgement depends on it. */

@@ -37,10 +37,11 @@ final class PayloadCollector implements AutoCloseable {
    */
   private static final int WASTE_FILES = 8;
 
-  /** The pause after a census, as a multiple of its duration. */
-  private static final int PAUSE_FACTOR = 20;
-
-  private static final long PAUSE_NANOS_MIN = 500_000_000;
+  /**
+   * A run may outlast the pause after its census by this much, so that the next census soon frees
+   * trimmed files.
+   */
+  private static final long RUN_NANOS_MAX = 4_000_000_000L;
 
   /** An entry to store in RocksDB, if its row still points to this place. */
   record Move(long groupId, Entry entry, JournalPlace from) {}
@@ -59,7 +60,7 @@ final class PayloadCollector implements AutoCloseable {
 
   private volatile Map<Long, Long> neededByGroup = Map.of();
   private volatile Map<Long, Integer> harmed = Map.of();
-  private volatile long dueNanos = System.nanoTime();
+  private volatile long censusNanos;
   private volatile boolean isMoving;
   private volatile boolean isClosed;
   private boolean hasFailed;
@@ -78,8 +79,9 @@ final class PayloadCollector implements AutoCloseable {
     return work.isDone() && steps.isEmpty();
   }
 
-  boolean isDue() {
-    return System.nanoTime() - dueNanos >= 0;
+  /** How long the last census took. */
+  long censusNanos() {
+    return censusNanos;
   }
 
   /** Whether a step is ready or being read. */
@@ -109,8 +111,7 @@ final class PayloadCollector implements AutoCloseable {
       try {
         census = new PayloadCensus(files, fileSizes, groups, unreadable);
       } finally {
-        dueNanos =
-            startNanos + Math.max(PAUSE_NANOS_MIN, PAUSE_FACTOR * (System.nanoTime() - startNanos));
+        censusNanos = System.nanoTime() - startNanos;
       }
       neededByGroup = census.neededByGroup();
       harmed = census.harmedReplicas();
@@ -147,8 +148,7 @@ final class PayloadCollector implements AutoCloseable {
       submit(new Step(List.of(), unneeded));
     }
     long usualWaste = Math.max(WASTE_FILES * fileBytes, neededBytes() / WASTE_PART);
-    // A run is limited, so that the next census soon frees files that were trimmed meanwhile.
-    long endNanos = dueNanos + 8 * PAUSE_NANOS_MIN;
+    long endNanos = System.nanoTime() + CensusSchedule.pauseAfter(censusNanos) + RUN_NANOS_MAX;
     for (long file : census.filesToEmpty(Math.min(usualWaste, room.freeBytes() / WASTE_PART))) {
       if (isClosed || System.nanoTime() - endNanos > 0) {
         return;

@@ -30,8 +30,8 @@ final class PayloadFiles implements AutoCloseable {
   /** A round that no group waits for may wait this long for payloads to move. */
   private static final long STEP_WAIT_MS = 5;
 
-  /** Free disk space changes without a write, so an idle store also takes a census. */
-  private static final long IDLE_NANOS = 60_000_000_000L;
+  /** A payload file keeps a stale end of at most this part of its size. */
+  private static final int STALE_PART = 64;
 
   private final RocksFiles files;
   private final Journal journal;
@@ -52,8 +52,7 @@ final class PayloadFiles implements AutoCloseable {
   /** Files with a failed move in the collector's current run. */
   private final Set<Long> failed = new HashSet<>();
 
-  private long censusRound = -1;
-  private long censusNanos;
+  private final CensusSchedule schedule = new CensusSchedule(System.nanoTime());
 
   PayloadFiles(
       Recovery.Opened opened, StoreOptions options, GroupTable groups, StoreCounters counters)
@@ -83,7 +82,7 @@ final class PayloadFiles implements AutoCloseable {
     try (FileChannel channel = FileChannel.open(file.payloadPath(), StandardOpenOption.WRITE)) {
       // A recycled file has a stale end. A short one stays, so that the next use need not grow the
       // file.
-      if (usedBytes < channel.size() - channel.size() / 8) {
+      if (usedBytes < channel.size() - channel.size() / STALE_PART) {
         var unused = channel.truncate(usedBytes);
       }
       sizes.put(file.number(), channel.size());
@@ -177,11 +176,13 @@ final class PayloadFiles implements AutoCloseable {
     }
   }
 
-  /** Starts the collector if its pause is over and something may have changed. */
+  void onRound(boolean hasTrimmed) {
+    schedule.onRound(hasTrimmed);
+  }
+
+  /** Starts the collector if a census is due. */
   void maybeCollect() {
-    if (placer.hasFormat()
-        && collector.isDue()
-        && (censusRound != journal.lastRound() || System.nanoTime() - censusNanos > IDLE_NANOS)) {
+    if (placer.hasFormat() && schedule.isDue(System.nanoTime(), collector.censusNanos())) {
       collect();
     }
   }
@@ -190,8 +191,7 @@ final class PayloadFiles implements AutoCloseable {
   void collect() {
     if (isIdle()) {
       failed.clear();
-      censusRound = journal.lastRound();
-      censusNanos = System.nanoTime();
+      schedule.onStart(System.nanoTime());
       collector.start(sizes);
     }
   }

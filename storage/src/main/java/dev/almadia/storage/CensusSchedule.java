@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+/**
+ * Decides when the next {@link PayloadCensus} starts. Times are System.nanoTime. Log writer thread
+ * only.
+ */
+final class CensusSchedule {
+  private static final int PAUSE_FACTOR = 20;
+
+  private static final long AFTER_WRITE_NANOS = 500_000_000L;
+
+  /** Free disk space changes without a write, so an idle store also takes a census. */
+  private static final long IDLE_NANOS = 60_000_000_000L;
+
+  private long startNanos;
+  private long pauseNanos;
+
+  /** The first census is due at once. */
+  CensusSchedule(long nowNanos) {
+    startNanos = nowNanos;
+  }
+
+  /** A trim is followed at once, because a busy log grows by many files in half a second. */
+  void onRound(boolean hasTrimmed) {
+    pauseNanos = Math.min(pauseNanos, hasTrimmed ? 0 : AFTER_WRITE_NANOS);
+  }
+
+  void onStart(long nowNanos) {
+    startNanos = nowNanos;
+    pauseNanos = IDLE_NANOS;
+  }
+
+  boolean isDue(long nowNanos, long lastDurationNanos) {
+    return nowNanos - startNanos >= Math.max(pauseNanos, pauseAfter(lastDurationNanos));
+  }
+
+  /** The shortest time between two starts. */
+  static long pauseAfter(long durationNanos) {
+    return PAUSE_FACTOR * durationNanos;
+  }
+}
