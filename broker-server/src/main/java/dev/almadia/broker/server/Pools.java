@@ -107,14 +107,22 @@ final class Pools implements AutoCloseable {
     return links;
   }
 
-  /** Waits for reads that run, because the store is closed next. */
+  /**
+   * Runs the links' due tasks, which close their channels. Also waits for running reads, because
+   * the store is closed next.
+   */
   @Override
   public void close() {
     timers.shutdownNow();
-    links.shutdownNow();
+    links.shutdown();
+    awaitEnd(links);
     reads.shutdownNow();
+    awaitEnd(reads);
+  }
+
+  private static void awaitEnd(ThreadPoolExecutor pool) {
     try {
-      boolean unused = reads.awaitTermination(CLOSE_MS, TimeUnit.MILLISECONDS);
+      boolean unused = pool.awaitTermination(CLOSE_MS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -2,10 +2,13 @@
 package dev.almadia.broker.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.config.BrokerConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -39,6 +42,22 @@ class PoolsTest {
       assertThat(failures.poll(10, TimeUnit.SECONDS))
           .isEqualTo("almadia-1-timer-1 OutOfMemoryError");
     }
+  }
+
+  @Test
+  void aLinkThatWasToldToCloseStillCloses() {
+    Future<?> closing;
+    try (Pools pools =
+        new Pools(
+            "almadia-1-",
+            new BrokerConfig.Threads(1, 1, 10),
+            new SimpleMeterRegistry(),
+            (thread, thrown) -> {})) {
+      pools.links().execute(() -> await().until(pools.links()::isShutdown));
+      closing = pools.links().schedule(() -> {}, 0, TimeUnit.MILLISECONDS);
+    }
+
+    assertThat(closing).succeedsWithin(Duration.ofSeconds(10));
   }
 
   @Test
