@@ -127,7 +127,7 @@ class CommandTest {
     assertThat(failed.err())
         .contains("topics describe ordesr failed at " + cluster.address())
         .contains("there is no topic 'ordesr'")
-        .contains("did you mean 'orders'?")
+        .contains("did you mean 'orders'? If not, see 'almadia topics list'")
         .contains("reason=TOPIC_NOT_FOUND see: almadia explain TOPIC_NOT_FOUND");
     assertThat(run("topics", "describe", "ordesr", "-v").err()).contains("did_you_mean: orders");
   }

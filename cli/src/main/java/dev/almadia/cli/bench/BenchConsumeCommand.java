@@ -112,7 +112,8 @@ final class BenchConsumeCommand implements Callable<Integer> {
           ExitCode.PRECONDITION,
           "there is nothing to read in '" + Errors.oneLine(topic) + "' from " + from);
     }
-    console.say("reading " + stretches.size() + " partitions of " + topic + " from " + from);
+    console.say(
+        "reading " + Units.count(stretches.size(), "partition") + " of " + topic + " from " + from);
     LoadStats figures = new LoadStats(time);
     long endNanos = time.endNanos(figures.startNanos(), !follows || records > 0);
     LoadRunner watch = new LoadRunner(console, global, figures, processors);

@@ -68,7 +68,7 @@ public final class Errors {
     }
     String now = whatNow(e);
     if (!now.isEmpty()) {
-      line.append("; ").append(now);
+      line.append(line.toString().endsWith("?") ? " If not, " : "; ").append(now);
     }
     if (e.outcome() == Outcome.UNKNOWN) {
       line.append("; outcome unknown: the write may have happened");
