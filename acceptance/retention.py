@@ -46,21 +46,21 @@ def retention(cluster, args):
     cluster.cli("topics", "create", TOPIC, "--partitions", "1", "--replication-factor", "3",
                 "--config", f"retention.bytes={args.limit}")
     cluster.wait_healthy()
+    # The reader starts before the load, which could overtake it within seconds.
+    cluster.cli("bench", "produce", "--topic", TOPIC, "--records", "2000")
+    read = len(cluster.cli("consume", TOPIC, "--offset", "start", "--count", "1000", "-f", "%o\\n").stdout.split())
     seconds = int(60 * args.minutes)
     load = cluster.popen("bench", "produce", "--topic", TOPIC, "--record-bytes", "1024", "--batch-bytes", "256KiB",
                          "--direct", "--producers", "2", "--duration", f"{seconds}s", "-o", "json",
                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
     cluster.helpers.append(load)
     worst = {b: 0 for b in cluster.ids}
-    read = 0
     started = told = time.monotonic()
     while load.poll() is None:
         time.sleep(1)
         used = {b: disk_bytes(cluster, b) for b in cluster.ids}
         for b, kinds in used.items():
             worst[b] = max(worst[b], sum(kinds.values()))
-        if read == 0 and time.monotonic() - started > 5:
-            read = len(cluster.cli("consume", TOPIC, "--offset", "start", "--count", "1000", "-f", "%o\\n").stdout.split())
         if time.monotonic() - told >= 15:
             told = time.monotonic()
             print(f"  {told - started:4.0f} s: " + "; ".join(
