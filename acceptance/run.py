@@ -52,6 +52,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import traceback
 
 from alerts import alerts
 from cluster import TOP, Cluster, Failed, demand, use_quick_compiler
@@ -376,6 +377,8 @@ def main():
         except (Failed, subprocess.SubprocessError, OSError, KeyError, ValueError) as problem:
             failed = True
             args.keep = True
+            if not isinstance(problem, Failed):
+                traceback.print_exc()
             print(f"{name}: FAILED: {problem}\n  logs: {directory}", flush=True)
         finally:
             cluster.stop()

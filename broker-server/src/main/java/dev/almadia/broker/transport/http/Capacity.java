@@ -13,6 +13,9 @@ import java.util.concurrent.Executor;
  * <p>When connections or memory for unread responses run out, the client that has been passive for
  * the longest time loses its connection. Refusing the newest would let stuck clients lock out
  * health checks.
+ *
+ * <p>In a burst, a health check may be the oldest connection before the broker has read its
+ * request. So only stalled connections give way at the limit, and others only at twice the limit.
  */
 final class Capacity {
   final HttpLimits limits;
@@ -45,8 +48,21 @@ final class Capacity {
   synchronized void touch(HttpConnection connection) {
     open.remove(connection);
     open.add(connection);
-    if (open.size() > limits.connectionsMax()) {
+    makeRoom();
+    if (open.size() > 2 * limits.connectionsMax()) {
       evict(open.stream().filter(other -> !other.isInCall()).findFirst().orElse(connection));
+    }
+  }
+
+  /** Closes stalled connections while more than the limit are open. */
+  synchronized void makeRoom() {
+    int excess = open.size() - limits.connectionsMax();
+    if (excess > 0) {
+      open.stream()
+          .filter(other -> other.isStalled() && !other.isInCall())
+          .limit(excess)
+          .toList()
+          .forEach(this::evict);
     }
   }
 

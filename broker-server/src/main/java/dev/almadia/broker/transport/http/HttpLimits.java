@@ -6,7 +6,8 @@ import dev.almadia.broker.transport.grpc.GrpcServers;
 /**
  * The bounds of the HTTP port.
  *
- * @param connectionsMax open connections; above callsMax, so that health checks always find room
+ * @param connectionsMax open connections, and twice as many while none has stalled; above callsMax,
+ *     so that health checks always find room
  * @param callsMax API requests in progress, including streams
  * @param streamsMax open streams
  * @param bytes bounds of memory
@@ -21,7 +22,7 @@ public record HttpLimits(
           700,
           200,
           new Bytes(GrpcServers.PUBLIC_MESSAGE_BYTES_MAX, 32 << 20, 64 << 20),
-          new Times(5_000, 30_000, 120_000, 60_000, 15_000));
+          new Times(5_000, 30_000, 120_000, 60_000, 15_000, 1_000));
 
   /**
    * Bounds of memory.
@@ -41,6 +42,8 @@ public record HttpLimits(
    *     connection
    * @param unreadMs for the client to read a response, or one piece of a stream
    * @param keepaliveMs between keepalive lines of a stream
+   * @param graceMs of waiting for the client, until its connection counts as stalled
    */
-  public record Times(int headersMs, int bodyMs, int idleMs, int unreadMs, int keepaliveMs) {}
+  public record Times(
+      int headersMs, int bodyMs, int idleMs, int unreadMs, int keepaliveMs, int graceMs) {}
 }

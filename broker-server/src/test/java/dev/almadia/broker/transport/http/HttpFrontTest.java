@@ -28,8 +28,9 @@ import org.junit.jupiter.api.Test;
 class HttpFrontTest {
   private static final int LONG_MS = 600_000;
   private static final int SHORT_MS = 100;
+  private static final String HEALTH = "GET /health/live HTTP/1.1\r\n\r\n";
   private static final HttpLimits.Times PATIENT =
-      new HttpLimits.Times(LONG_MS, LONG_MS, LONG_MS, LONG_MS, 20);
+      new HttpLimits.Times(LONG_MS, LONG_MS, LONG_MS, LONG_MS, 20, LONG_MS);
   private static final HttpLimits.Bytes ROOMY = HttpLimits.DEFAULT.bytes();
 
   private TestFront port;
@@ -66,7 +67,7 @@ class HttpFrontTest {
     open(ROOMY, PATIENT);
     port.begin(SUBSCRIBE, "silent").head();
     RawHttp oldest = port.connect();
-    for (int i = 0; i < 50; i++) {
+    for (int i = 0; i < 80; i++) {
       port.connect()
           .send(
               i % 2 == 0
@@ -81,16 +82,49 @@ class HttpFrontTest {
   }
 
   @Test
+  void aBurstDoesNotCloseAConnectionBeforeItsRequest() throws Exception {
+    open(ROOMY, PATIENT);
+    RawHttp probe = port.connect();
+    for (int i = 0; i < 50; i++) {
+      assertThat(port.connect().send(HEALTH).response().status()).isEqualTo(200);
+    }
+
+    assertThat(probe.send(HEALTH).response().status()).isEqualTo(200);
+  }
+
+  @Test
+  void stalledConnectionsGiveWayAtTheLimitAndAScrapeDoesNot() throws Exception {
+    open(ROOMY, new HttpLimits.Times(LONG_MS, LONG_MS, LONG_MS, LONG_MS, LONG_MS, SHORT_MS));
+    RawHttp scrape;
+    port.rendering.lock();
+    try {
+      scrape = port.connect().send("GET /metrics HTTP/1.1\r\n\r\n");
+      eventually(port.rendering::hasQueuedThreads);
+      RawHttp oldest = port.connect().send(HEALTH);
+      oldest.response();
+      // Each of the two event loops must close some, whichever is first.
+      for (int i = 0; i < 58; i++) {
+        port.connect();
+      }
+
+      assertThat(oldest.rest()).isEmpty();
+    } finally {
+      port.rendering.unlock();
+    }
+    assertThat(scrape.response().status()).isEqualTo(200);
+  }
+
+  @Test
   void closesConnectionsThatStall() throws Exception {
     open(ROOMY, PATIENT);
     var stalls =
         Map.of(
             "GET /health/live HT",
-            new HttpLimits.Times(SHORT_MS, LONG_MS, LONG_MS, LONG_MS, LONG_MS),
+            new HttpLimits.Times(SHORT_MS, LONG_MS, LONG_MS, LONG_MS, LONG_MS, LONG_MS),
             PRODUCE + " HTTP/1.1\r\ncontent-length: 9\r\n\r\n{",
-            new HttpLimits.Times(LONG_MS, SHORT_MS, LONG_MS, LONG_MS, LONG_MS),
+            new HttpLimits.Times(LONG_MS, SHORT_MS, LONG_MS, LONG_MS, LONG_MS, 1),
             "",
-            new HttpLimits.Times(LONG_MS, LONG_MS, SHORT_MS, LONG_MS, LONG_MS));
+            new HttpLimits.Times(LONG_MS, LONG_MS, SHORT_MS, LONG_MS, LONG_MS, LONG_MS));
     for (var stall : stalls.entrySet()) {
       try (TestFront strict =
           new TestFront(new HttpLimits(30, 8, 3, ROOMY, stall.getValue()), Map.of())) {
@@ -245,7 +279,7 @@ class HttpFrontTest {
 
   @Test
   void aReaderThatStopsHoldsItsServiceBackAndIsClosed() throws Exception {
-    open(ROOMY, new HttpLimits.Times(LONG_MS, LONG_MS, LONG_MS, 300, LONG_MS));
+    open(ROOMY, new HttpLimits.Times(LONG_MS, LONG_MS, LONG_MS, 300, LONG_MS, LONG_MS));
     port.begin(SUBSCRIBE, "endless");
 
     eventually(
@@ -279,7 +313,7 @@ class HttpFrontTest {
 
   @Test
   void aReaderThatHangsUpEndsItsCall() throws Exception {
-    open(ROOMY, new HttpLimits.Times(LONG_MS, LONG_MS, LONG_MS, LONG_MS, LONG_MS));
+    open(ROOMY, new HttpLimits.Times(LONG_MS, LONG_MS, LONG_MS, LONG_MS, LONG_MS, LONG_MS));
     RawHttp quiet = port.begin(SUBSCRIBE, "silent");
     RawHttp busy = port.begin(SUBSCRIBE, "endless");
     eventually(() -> port.started.get() == 2);

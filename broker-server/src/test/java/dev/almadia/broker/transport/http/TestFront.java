@@ -49,6 +49,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
 
 /** An HTTP port on loopback, with services that a test controls. */
 final class TestFront implements Closeable {
@@ -63,6 +64,10 @@ final class TestFront implements Closeable {
   final AtomicLong streamedBytes = new AtomicLong();
   final AtomicReference<SecurityMode> mode = new AtomicReference<>(SecurityMode.SECURITY_MODE_OFF);
   final List<String> audited = new CopyOnWriteArrayList<>();
+
+  /** A scrape waits while a test holds it. */
+  final ReentrantLock rendering = new ReentrantLock();
+
   final HttpFront front;
   private final List<RawHttp> clients = new ArrayList<>();
 
@@ -74,7 +79,7 @@ final class TestFront implements Closeable {
             "test-",
             access(settings),
             new HttpFront.Content(
-                legacy -> "legacy " + legacy,
+                this::render,
                 Map.of("live", Map.of(), "ready", Map.of("b", () -> false, "a", () -> true)),
                 () -> {
                   builds.incrementAndGet();
@@ -84,6 +89,15 @@ final class TestFront implements Closeable {
                 },
                 security(settings.containsKey("metrics-open"))),
             limits);
+  }
+
+  private String render(boolean legacy) {
+    rendering.lock();
+    try {
+      return "legacy " + legacy;
+    } finally {
+      rendering.unlock();
+    }
   }
 
   private HttpSecurity security(boolean metricsOpen) {
