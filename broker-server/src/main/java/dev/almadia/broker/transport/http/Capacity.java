@@ -30,6 +30,9 @@ final class Capacity {
   /** Least recently used first. */
   private final Set<HttpConnection> open = new LinkedHashSet<>();
 
+  /** A subset of the open ones, oldest stall first. */
+  private final Set<HttpConnection> stalled = new LinkedHashSet<>();
+
   /** Bytes of each connection's unfinished write, oldest first. */
   private final Map<HttpConnection, Integer> writes = new LinkedHashMap<>();
 
@@ -48,21 +51,28 @@ final class Capacity {
   synchronized void touch(HttpConnection connection) {
     open.remove(connection);
     open.add(connection);
+    endStall(connection);
     makeRoom();
     if (open.size() > 2 * limits.connectionsMax()) {
       evict(open.stream().filter(other -> !other.isInCall()).findFirst().orElse(connection));
     }
   }
 
-  /** Closes stalled connections while more than the limit are open. */
-  synchronized void makeRoom() {
-    int excess = open.size() - limits.connectionsMax();
-    if (excess > 0) {
-      open.stream()
-          .filter(other -> other.isStalled() && !other.isInCall())
-          .limit(excess)
-          .toList()
-          .forEach(this::evict);
+  /** Notes that a connection without a call has waited for its client beyond the grace period. */
+  synchronized void beginStall(HttpConnection connection) {
+    if (open.contains(connection)) {
+      stalled.add(connection);
+      makeRoom();
+    }
+  }
+
+  synchronized void endStall(HttpConnection connection) {
+    stalled.remove(connection);
+  }
+
+  private void makeRoom() {
+    while (open.size() > limits.connectionsMax() && !stalled.isEmpty()) {
+      evict(stalled.iterator().next());
     }
   }
 
@@ -82,6 +92,7 @@ final class Capacity {
 
   synchronized void remove(HttpConnection connection) {
     open.remove(connection);
+    endStall(connection);
     endWrite(connection);
   }
 

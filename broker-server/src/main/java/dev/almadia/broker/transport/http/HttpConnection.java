@@ -75,9 +75,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private Runnable handler = () -> {};
   private boolean isInputEnded;
 
-  // Other event loops read these when they look for a connection to evict.
+  // Other event loops read it when they look for a connection to evict.
   private volatile @Nullable Exchange exchange;
-  private volatile boolean isStalled;
 
   // Set before each request; the workers read it.
   private volatile @Nullable SSLSession session;
@@ -125,7 +124,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     if (timer != null) {
       timer.cancel(false);
     }
-    isStalled = false;
+    capacity.endStall(this);
     int graceMs = Math.min(millis, times.graceMs());
     timer =
         millis == 0 || !channel.isOpen() ? null : schedule(() -> stall(millis - graceMs), graceMs);
@@ -133,9 +132,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** The loop polls its sockets before it runs a timer, so its own delay stalls no connection. */
   private void stall(int remainingMs) {
-    isStalled = true;
     timer = schedule(this::close, remainingMs);
-    capacity.makeRoom();
+    if (!isInCall()) {
+      capacity.beginStall(this);
+    }
   }
 
   private Future<?> schedule(Runnable task, int millis) {
@@ -172,7 +172,6 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private void accept(HttpObject part) {
     if (part instanceof HttpRequest head) {
-      isStalled = false;
       capacity.touch(this);
       SslHandler tls = channel.pipeline().get(SslHandler.class);
       session = tls == null ? null : tls.engine().getSession();
@@ -352,11 +351,6 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     } catch (RejectedExecutionException e) {
       LOG.debug("the HTTP port is closed", e);
     }
-  }
-
-  /** Whether the connection has waited for its client beyond the grace period. Any thread. */
-  boolean isStalled() {
-    return isStalled;
   }
 
   /** Any thread. */
