@@ -3,7 +3,7 @@ package dev.almadia.client;
 
 /** A subscription's position and failure state for one partition. Reading thread only. */
 final class SubscribedPartition {
-  private final Stretch stretch;
+  private Stretch stretch;
   private long nextOffset;
   private long highWatermark;
   private int leader;
@@ -41,6 +41,16 @@ final class SubscribedPartition {
   /** Advances the position past delivered or lost records. */
   void taken(long toOffset) {
     taken(toOffset, highWatermark);
+  }
+
+  /** Whether nothing was read yet, and the offset lies further on in the range. */
+  boolean mayStartAt(long offset) {
+    return nextOffset == stretch.startOffset() && nextOffset < offset && offset < endOffset();
+  }
+
+  void startAt(long offset) {
+    stretch = new Stretch(number(), offset, endOffset());
+    nextOffset = offset;
   }
 
   boolean isDone() {

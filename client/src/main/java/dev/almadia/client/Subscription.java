@@ -82,6 +82,7 @@ public final class Subscription implements AutoCloseable {
   private int grownTo;
 
   private boolean followsGrowth;
+  private boolean followsLogStart;
 
   /** Volatile because another thread, such as a shutdown hook, may close the subscription. */
   private volatile boolean closed;
@@ -108,7 +109,7 @@ public final class Subscription implements AutoCloseable {
    * @param highWatermark end of the readable records (exclusive)
    * @param caughtUp whether all readable records have been delivered
    * @param lostRecords number of records before nextOffset that were removed unread; an upper bound
-   *     on a compacted topic. 0 unless the options skip data loss
+   *     on a compacted topic. 0 unless the options skip data loss, or after {@link #followLogStart}
    * @param servedBy id of the broker whose replica was read; 0 without records
    * @param stalenessMs upper bound of the response's staleness, in milliseconds; 0 from a leader
    */
@@ -167,6 +168,18 @@ public final class Subscription implements AutoCloseable {
   public Subscription followGrowth() {
     followsGrowth = true;
     openAdded();
+    return this;
+  }
+
+  /**
+   * Starts a range at the log start if retention passes it before its first record is read. {@link
+   * Chunk#lostRecords} reports the gap. Use it if the ranges were resolved from the earliest
+   * offsets, which a busy topic may remove a moment later.
+   *
+   * @return this subscription
+   */
+  public Subscription followLogStart() {
+    followsLogStart = true;
     return this;
   }
 
@@ -286,6 +299,10 @@ public final class Subscription implements AutoCloseable {
       return null;
     }
     if (event.failure() != null) {
+      Chunk gap = skipToLogStart(from, event.failure());
+      if (gap != null) {
+        return gap;
+      }
       failed(from, event.failure());
     } else if (event.message() != null) {
       return take(from, event.message());
@@ -449,6 +466,25 @@ public final class Subscription implements AutoCloseable {
       end(from);
       open(from.partitions());
     }
+  }
+
+  /** Null unless the failure is one that {@link #followLogStart} covers. */
+  private @Nullable Chunk skipToLogStart(SubscribeStream from, AlmadiaException failure) {
+    List<SubscribedPartition> blamed = blamed(from, failure);
+    String told = failure.metadata().getOrDefault("log_start_offset", "");
+    long logStart = told.matches("[0-9]{1,18}") ? Long.parseLong(told) : 0;
+    if (!followsLogStart
+        || !failure.reason().equals(Reasons.name(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE))
+        || blamed.size() != 1
+        || !blamed.get(0).mayStartAt(logStart)) {
+      return null;
+    }
+    SubscribedPartition of = blamed.get(0);
+    long lostRecords = logStart - of.nextOffset();
+    of.startAt(logStart);
+    end(from);
+    open(from.target(), from.isDirect(), from.partitions());
+    return news(of, false, lostRecords);
   }
 
   /** Tries again after a pause, unless that is in vain. */

@@ -171,6 +171,9 @@ final class BenchConsumeCommand implements Callable<Integer> {
             : ReadOptions.defaults().withMaxStaleness(maxStaleness);
     try (AlmadiaClient client = global.connect(addresses);
         Subscription subscription = client.subscribe(topic, stretches, options)) {
+      if (from.equals(START)) {
+        subscription.followLogStart();
+      }
       while (!subscription.isDone()
           && (records == 0 || figures.allRecords() < records)
           && System.nanoTime() - endNanos < 0) {

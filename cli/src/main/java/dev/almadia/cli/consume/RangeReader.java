@@ -168,6 +168,9 @@ final class RangeReader {
           && stretches.stream().allMatch(one -> one.endOffset() == Stretch.NO_END)) {
         subscription.followGrowth();
       }
+      if (request.range().from().position().hasEarliest()) {
+        subscription.followLogStart();
+      }
       while (!subscription.isDone() && sink.wantsMore()) {
         Subscription.Chunk chunk = subscription.poll(POLL);
         if (chunk != null) {

@@ -46,6 +46,27 @@ class FetchOptionsTest {
   }
 
   @Test
+  void aReadFromTheStartFollowsATrimBeforeItsFirstRecord() throws Exception {
+    FakeCluster cluster = new FakeCluster();
+    try {
+      Cli cli = new Cli(cluster);
+      cli.run("topics create orders --partitions 1").succeeds();
+      cli.input = "a\nb\nc\nd\n";
+      cli.run("produce orders").succeeds();
+      cluster.log.logStart = 3;
+      cluster.log.isTrimLate = true;
+
+      Cli.Run read = cli.run("consume orders -O start:end -f %o%v").succeeds();
+
+      assertThat(read.out()).isEqualTo("3d");
+      assertThat(read.err()).contains("3 records removed", "continuing at offset 3");
+      cli.run("consume orders -O start:3").refuses(ExitCode.PRECONDITION, "OFFSET_OUT_OF_RANGE");
+    } finally {
+      cluster.close();
+    }
+  }
+
+  @Test
   void brokersSendWhatIsAskedForAndSayHowOldItIs(@TempDir Path folder) throws Exception {
     DemoCluster cluster = new DemoCluster(folder);
     for (int id = 1; id <= DemoCluster.BROKERS; id++) {

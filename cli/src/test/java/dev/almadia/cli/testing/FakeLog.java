@@ -57,6 +57,9 @@ public final class FakeLog {
   /** What is below was removed. */
   public volatile long logStart;
 
+  /** Makes ResolveOffsets answer as if the trim came a moment after it. */
+  public volatile boolean isTrimLate;
+
   FakeLog(FakeCluster cluster) {
     this.cluster = cluster;
   }
@@ -223,7 +226,7 @@ public final class FakeLog {
                 ResolvedOffset.newBuilder()
                     .setPartition(p)
                     .setOffset(resolve(request.getPosition(), records(request.getTopic(), p)))
-                    .setLogStartOffset(logStart)
+                    .setLogStartOffset(isTrimLate ? 0 : logStart)
                     .setHighWatermark(end));
           }
         }
@@ -275,7 +278,7 @@ public final class FakeLog {
             FakeCluster.error(
                 ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE,
                 (logStart - start) + " records were removed",
-                Map.of("requested", String.valueOf(start))));
+                Map.of("requested", "" + start, "log_start_offset", "" + logStart)));
         return;
       }
       DataLoss.Builder loss =
