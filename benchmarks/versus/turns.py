@@ -49,8 +49,9 @@ FIRST = LOADS["1KiB-16p-128KiB"]
 WARMING = [FIRST, {**LOADS["cached-16p"], "records": 300_000}, LOADS["5000/s-16p"]]
 # A system is warm when its JIT compilers use less than this, in per cent of a core.
 COMPILER_CPU_MAX = 10
-# The longest warm-up before each load.
-LOAD_WARM_SECONDS = 15
+# The warm-up before each load ends after so many quiet runs in a row, because compilers work in waves; or after so many seconds.
+QUIET_RUNS = 2
+LOAD_WARM_SECONDS = 60
 # A topic with more bytes is deleted after its run. A virtual disk may stall for seconds once it has taken several GB.
 TOPIC_BYTES_MAX = 5e8
 # A p99 varies most from run to run, so loads at a fixed rate get this many more rounds.
@@ -124,9 +125,9 @@ class Turns:
 
     def run(self, name: str, load: Load, names: Sequence[str]) -> dict[str, list[Figures]]:
         for who in names:
-            end = self.busy_seconds(who) + LOAD_WARM_SECONDS
-            while self.once("warm-up", who, load)["compilerCpu"] > COMPILER_CPU_MAX and self.busy_seconds(who) < end:
-                pass
+            end, quiet = self.busy_seconds(who) + LOAD_WARM_SECONDS, 0
+            while quiet < QUIET_RUNS and self.busy_seconds(who) < end:
+                quiet = quiet + 1 if self.once("warm-up", who, load)["compilerCpu"] <= COMPILER_CPU_MAX else 0
         results: dict[str, list[Figures]] = {who: [] for who in names}
         for _ in range(self.rounds + (LATENCY_ROUNDS_MORE if load["kind"] == "latency" else 0)):
             for who in names:
