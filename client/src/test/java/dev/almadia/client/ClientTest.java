@@ -507,6 +507,35 @@ class ClientTest {
   }
 
   @Test
+  void aSubscriptionFollowsTheLogStartOnlyBeforeItsFirstRecord() throws Exception {
+    var service =
+        new ConsumerServiceGrpc.ConsumerServiceImplBase() {
+          @Override
+          public void subscribe(SubscribeRequest request, StreamObserver<SubscribeResponse> out) {
+            long start = request.getStart().getOffset();
+            if (start == 20) {
+              out.onNext(records(start, "a"));
+            }
+            out.onError(
+                ScriptedServer.error(
+                    ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE,
+                    "below the log start",
+                    Map.of("log_start_offset", String.valueOf(start + 10))));
+          }
+        };
+    Duration wait = Duration.ofSeconds(10);
+    try (var server = new ScriptedServer(service);
+        var client = client(server, wait);
+        var subscription =
+            client.subscribe("t", List.of(new Stretch(0, 0, Stretch.NO_END))).followLogStart()) {
+      assertThat(subscription.poll(wait).lostRecords()).isEqualTo(10);
+      assertThat(subscription.poll(wait).lostRecords()).isEqualTo(10);
+      assertThat(subscription.poll(wait).nextOffset()).isEqualTo(21);
+      assertThatThrownBy(() -> subscription.poll(wait)).hasMessageContaining("below the log start");
+    }
+  }
+
+  @Test
   void addressesAreChecked() {
     assertThat(HostAndPort.parseList("a:1, [::1]:9400")).hasSize(2);
     for (String bad : List.of("", "a", "a:", "a:0", "a:70000", ":1", "::1:9400", "a:1,")) {

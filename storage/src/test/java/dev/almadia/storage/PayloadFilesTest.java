@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -144,6 +145,21 @@ class PayloadFilesTest {
                 index,
                 new LogStart(id, index, 1000 * index),
                 new Checkpoint(id, new byte[0]))));
+  }
+
+  @Test
+  void aPayloadFileKeepsOnlyAShortStaleEnd() throws Exception {
+    fill();
+    JournalFile file = JournalFile.payloadFiles(temp.resolve("journal")).get(0);
+    int usedBytes = (int) Files.size(file.payloadPath());
+
+    for (int part : List.of(32, 128)) {
+      Files.move(file.payloadPath(), file.path());
+      Files.write(file.path(), new byte[usedBytes / part], StandardOpenOption.APPEND);
+
+      assertThat(store.payloads().keep(file, usedBytes)).isTrue();
+      assertThat(file.payloadPath()).hasSize(usedBytes + (part == 32 ? 0 : usedBytes / part));
+    }
   }
 
   @Test
