@@ -2,6 +2,7 @@
 package dev.almadia.raft.shard;
 
 import dev.almadia.raft.store.StoreException;
+import java.nio.channels.ClosedByInterruptException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -64,9 +65,10 @@ final class GroupViews {
     }
   }
 
-  /** Absence may be a race with what is being written. */
+  /** Absence may be a race with a write, and a stopping broker interrupts its reads. */
   void report(long groupId, StoreException failure) {
-    if (failure.reason() != StoreException.Reason.NOT_FOUND) {
+    if (failure.reason() != StoreException.Reason.NOT_FOUND
+        && !(failure.getCause() instanceof ClosedByInterruptException)) {
       problem(groupId, String.valueOf(failure.getMessage()));
     }
   }
