@@ -172,7 +172,8 @@ class Cluster:
                 process.wait()
 
     def cli(self, *args, server=None, check=True, timeout=120, **options):
-        patience = () if "--timeout" in args else ("--timeout", "30s")
+        reads_logs = args[:2] == ("partitions", "verify")
+        patience = () if "--timeout" in args else ("--timeout", f"{timeout if reads_logs else 30}s")
         done = subprocess.run(
             [*BEHIND, ALMADIA, *args, "--server", server or self.servers(), *patience],
             stdin=options.pop("stdin", subprocess.DEVNULL), stdout=subprocess.PIPE,
