@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
  * at any moment, and sometimes leaves its old stream running as a zombie.
  */
 final class PipelineClient {
-  static final String GROUP = "pipeline";
   private static final int LIFE_MILLIS_MAX = 6_000;
   private static final int ZOMBIE_MILLIS = 1_000;
   private static final int COMMITS_IN_FLIGHT_MAX = 3;
@@ -66,7 +65,7 @@ final class PipelineClient {
 
     private final ConsumeCall call =
         new ConsumeCall(caller.caller(), caller.caller().broker(), 0, this);
-    private final Recorder.Begun<Transaction> resume = caller.resume(GROUP);
+    private final Recorder.Begun<Transaction> resume = caller.resume(caller.shared().pipeline);
     private final List<Step> starts = new ArrayList<>();
 
     /** The records that were received and not processed, by partition session. */
@@ -84,7 +83,7 @@ final class PipelineClient {
       caller.shared().underWay++;
       call.open(
           ConsumeOpen.newBuilder()
-              .setGroup(GROUP)
+              .setGroup(caller.shared().pipeline)
               .setMemberId("worker-" + caller.caller().client() + "-" + identities)
               .addTopics(input.name())
               .setInitialPosition(Position.newBuilder().setEarliest(Earliest.getDefaultInstance()))
@@ -128,7 +127,7 @@ final class PipelineClient {
       } else if (handle.isEmpty()) {
         caller.begin(
             BeginTransactionRequest.newBuilder()
-                .setGroup(GROUP)
+                .setGroup(caller.shared().pipeline)
                 .setTimeoutMs(random.pick(List.of(300, 3_000))),
             begun -> process(begun.getTransaction()),
             this::pause);
@@ -139,7 +138,7 @@ final class PipelineClient {
     }
 
     private void process(ByteString with) {
-      ClientTransaction transaction = new ClientTransaction(caller, GROUP, with);
+      ClientTransaction transaction = new ClientTransaction(caller, "pipeline", with);
       ConsumeCommit.Builder commit = ConsumeCommit.newBuilder().setTransaction(with);
       unprocessed.replaceAll(
           (session, step) -> {

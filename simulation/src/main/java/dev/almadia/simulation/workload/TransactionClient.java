@@ -21,8 +21,6 @@ import java.util.function.Consumer;
  * group.
  */
 final class TransactionClient {
-  static final String GROUP = "copiers";
-  private static final String PRODUCER = "importer";
   private static final List<Integer> TIMEOUTS_MILLIS = List.of(300, 1_000, 1_000, 3_000, 3_000);
   private static final int LATE_MILLIS_MAX = 4_000;
   private static final int COMMITS_MAX = 3;
@@ -163,12 +161,14 @@ final class TransactionClient {
 
   private void named() {
     BeginTransactionRequest.Builder request =
-        BeginTransactionRequest.newBuilder().setProducerId(PRODUCER).setProducerEpoch(epoch);
+        BeginTransactionRequest.newBuilder()
+            .setProducerId(caller.shared().importer)
+            .setProducerEpoch(epoch);
     if (epoch != 0) {
       begin(request, this::importNext);
       return;
     }
-    Recorder.Begun<Transaction> takeover = caller.resume(PRODUCER);
+    Recorder.Begun<Transaction> takeover = caller.resume(caller.shared().importer);
     caller.begin(
         timed(request),
         begun -> {
@@ -198,7 +198,7 @@ final class TransactionClient {
         new Countdown(
             () ->
                 begin(
-                    BeginTransactionRequest.newBuilder().setGroup(GROUP),
+                    BeginTransactionRequest.newBuilder().setGroup(caller.shared().copiers),
                     transaction -> {
                       committed.forEach((source, from) -> advance(transaction, source, from));
                       fill(transaction);
@@ -209,7 +209,7 @@ final class TransactionClient {
       if (random.chance(0.7)) {
         Runnable done = reads.add();
         caller.committedOffset(
-            GROUP,
+            caller.shared().copiers,
             topic,
             partition,
             offset -> {

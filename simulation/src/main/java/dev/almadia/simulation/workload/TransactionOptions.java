@@ -8,7 +8,7 @@ import java.util.List;
  * The transactional clients of a run. The seed draws their roles.
  *
  * @param coordinators how many are created beforehand; 0 leaves the default to the first call
- * @param pairs pairs of clients; the two of a pair have the same role
+ * @param pairs pairs of clients; the two of a pair have the same role. With five, each role has one
  * @param members members of the exactly-once pipeline
  * @param pauseMillis mean pause of a client between two transactions
  * @param trims whether logs are trimmed
@@ -31,6 +31,12 @@ public record TransactionOptions(
         random.pick(List.of(200L, 400L, 400L)),
         random.chance(0.7),
         random.chance(0.15));
+  }
+
+  /** A pair of clients in each role, and a pipeline, for real brokers. */
+  public static TransactionOptions allRoles(long pauseMillis) {
+    return new TransactionOptions(
+        0, TransactionClient.Role.values().length, 2, pauseMillis, true, false);
   }
 
   /** Draws the light load of plain clients that runs beside the transactions. */

@@ -14,10 +14,14 @@ import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.v1.BeginTransactionRequest;
 import dev.almadia.v1.DeleteGroupRequest;
 import dev.almadia.v1.GroupServiceGrpc;
+import dev.almadia.v1.ListTransactionsRequest;
+import dev.almadia.v1.ListTransactionsResponse;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
+import dev.almadia.v1.TransactionServiceGrpc;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -36,28 +40,30 @@ final class TransactionWorkload {
     void run(Runnable done, Runnable failed);
   }
 
-  private final SimCluster cluster;
+  /** Null if the brokers are real. */
+  private final @Nullable SimCluster cluster;
+
   private final TransactionOptions options;
   private final TransactionWorld shared;
   private final TransactionCaller caller;
   private final TransactionAuditor auditor;
-  private final TransactionLeftovers leftovers;
 
   private TransactionWorkload(
-      SimCluster cluster, TransactionOptions options, Caller own, KnownTopic ledger) {
+      @Nullable SimCluster cluster, TransactionOptions options, Caller own, KnownTopic ledger) {
     this.cluster = cluster;
     this.options = options;
-    this.shared = new TransactionWorld(ledger, own.world().topics());
+    this.shared =
+        new TransactionWorld(ledger, own.world().topics(), own.world().environment().prefix());
     this.caller = new TransactionCaller(own, shared);
     this.auditor = new TransactionAuditor(caller);
-    this.leftovers = new TransactionLeftovers(cluster);
   }
 
   /** Creates the topics and starts the clients. Returns null after a violation. */
   static @Nullable TransactionWorkload start(
-      SimCluster cluster, TransactionOptions options, Supplier<Caller> callers) {
+      @Nullable SimCluster cluster, TransactionOptions options, Supplier<Caller> callers) {
     Caller own = callers.get();
-    TopicSlot slot = new TopicSlot("topic-ledger");
+    ClientEnvironment environment = own.world().environment();
+    TopicSlot slot = new TopicSlot(environment.prefix() + "topic-ledger");
     Topic wanted =
         Topic.newBuilder()
             .setTopic(slot.name())
@@ -67,15 +73,14 @@ final class TransactionWorkload {
             .build();
     new TopicCreation(own, slot, wanted, own.world().newSession(), () -> {}).begin();
     boolean isReady =
-        cluster.runUntil(WAIT_MILLIS_MAX, () -> !slot.isBusy())
+        environment.runUntil(WAIT_MILLIS_MAX, () -> !slot.isBusy())
             && (options.coordinators() == 0
-                || cluster.createCoordinators(options.coordinators(), WAIT_MILLIS_MAX));
+                || Objects.requireNonNull(cluster)
+                    .createCoordinators(options.coordinators(), WAIT_MILLIS_MAX));
     KnownTopic ledger = slot.topic();
     if (!isReady || ledger == null) {
-      cluster
-          .world()
-          .violations()
-          .add("G11", "a new cluster creates topics", "not within " + WAIT_MILLIS_MAX + " ms");
+      environment.broken(
+          "G11", "a new cluster creates topics", "not within " + WAIT_MILLIS_MAX + " ms");
       return null;
     }
     TransactionWorkload workload = new TransactionWorkload(cluster, options, own, ledger);
@@ -86,8 +91,10 @@ final class TransactionWorkload {
   private void startClients(Supplier<Caller> callers) {
     SimRandom random = caller.random();
     caller.world().counts().expect("transaction writer", "applied");
+    List<TransactionClient.Role> roles = List.of(TransactionClient.Role.values());
     for (int pair = 0; pair < options.pairs(); pair++) {
-      TransactionClient.Role role = random.pick(List.of(TransactionClient.Role.values()));
+      TransactionClient.Role role =
+          options.pairs() == roles.size() ? roles.get(pair) : random.pick(roles);
       for (int i = 0; i < 2; i++) {
         new TransactionClient(
                 new TransactionCaller(callers.get(), shared), role, options.pauseMillis())
@@ -105,8 +112,8 @@ final class TransactionWorkload {
     }
   }
 
-  private static List<String> groups() {
-    return List.of(TransactionClient.GROUP, PipelineClient.GROUP);
+  private List<String> groups() {
+    return List.of(shared.copiers, shared.pipeline);
   }
 
   private void delete(String group) {
@@ -130,13 +137,11 @@ final class TransactionWorkload {
                 "every call ends",
                 LATE_MILLIS_MAX,
                 () ->
-                    shared.underWay == 0 && cluster.world().network().lateCalls().isIdle()
+                    shared.underWay == 0
+                            && (cluster == null || cluster.world().network().lateCalls().isIdle())
                         ? null
                         : "calls are in flight")
-            && holds(
-                "nothing stays staged or undelivered",
-                SimBroker.TRANSACTION_MILLIS_MAX + WAIT_MILLIS_MAX,
-                () -> leftovers.unfinished(healthy))
+            && isNothingStaged()
             && succeed(
                 "an abort tells the outcome", shared.inDoubt.stream().map(this::settling).toList())
             && succeed("results can be read", finalReads());
@@ -144,6 +149,30 @@ final class TransactionWorkload {
       auditor.checkBalance();
     }
     return isSettled;
+  }
+
+  /** Looks into simulated brokers, and asks real ones. */
+  private boolean isNothingStaged() {
+    String rule = "nothing stays staged or undelivered";
+    if (cluster == null) {
+      return succeed(rule, shared.topics().stream().map(this::listsNothing).toList());
+    }
+    TransactionLeftovers leftovers = new TransactionLeftovers(cluster);
+    return holds(
+        rule,
+        SimBroker.TRANSACTION_MILLIS_MAX + WAIT_MILLIS_MAX,
+        () -> leftovers.unfinished(shared.healthy));
+  }
+
+  private Attempt listsNothing(KnownTopic topic) {
+    return (done, failed) ->
+        caller.call(
+            TransactionServiceGrpc.getListTransactionsMethod(),
+            ListTransactionsRequest.newBuilder().setTopic(topic.name()).build(),
+            answer ->
+                (answer.equals(ListTransactionsResponse.getDefaultInstance()) ? done : failed)
+                    .run(),
+            problem -> failed.run());
   }
 
   /** Writes and reads a plain record while a transaction is open before it, and then commits. */
@@ -210,7 +239,8 @@ final class TransactionWorkload {
   /**
    * Trims all records of a partition, and checks that no transaction keeps their entries on a disk.
    */
-  void checkLogsAreFreed() {
+  void checkLogsAreFreed(SimCluster simulated) {
+    TransactionLeftovers leftovers = new TransactionLeftovers(simulated);
     PartitionId partition = caller.random().pick(partitions());
     long end = auditor.position(partition);
     if (options.trims()
@@ -240,13 +270,11 @@ final class TransactionWorkload {
   }
 
   private boolean holds(String rule, long millisMax, Supplier<@Nullable String> problem) {
-    if (cluster.runUntil(millisMax, () -> problem.get() == null)) {
+    ClientEnvironment environment = caller.world().environment();
+    if (environment.runUntil(millisMax, () -> problem.get() == null)) {
       return true;
     }
-    cluster
-        .world()
-        .violations()
-        .add("G9", rule, "not within " + millisMax + " ms: " + problem.get());
+    environment.broken("G9", rule, "not within " + millisMax + " ms: " + problem.get());
     return false;
   }
 }

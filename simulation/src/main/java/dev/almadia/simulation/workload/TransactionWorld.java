@@ -12,6 +12,15 @@ final class TransactionWorld {
   /** A topic that is never deleted or changed. It holds the bank and the pipeline's output. */
   final KnownTopic ledger;
 
+  /** The group that clients advance by compared offsets. */
+  final String copiers;
+
+  /** The exactly-once group. */
+  final String pipeline;
+
+  /** The named producer. */
+  final String importer;
+
   /** Transactions with a commit and without a verdict. */
   final Set<ClientTransaction> inDoubt = new LinkedHashSet<>();
 
@@ -29,7 +38,10 @@ final class TransactionWorld {
 
   private final TopicRegistry topics;
 
-  TransactionWorld(KnownTopic ledger, TopicRegistry topics) {
+  TransactionWorld(KnownTopic ledger, TopicRegistry topics, String prefix) {
+    this.copiers = prefix + "copiers";
+    this.pipeline = prefix + "pipeline";
+    this.importer = prefix + "importer";
     this.ledger = ledger;
     this.topics = topics;
   }

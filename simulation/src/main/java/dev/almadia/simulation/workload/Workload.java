@@ -202,10 +202,9 @@ public final class Workload {
     return growth.start();
   }
 
-  /** Adds transactional clients to a simulated cluster without faults, and starts them. */
+  /** Adds transactional clients to a cluster without faults, and starts them. */
   public void startTransactions(TransactionOptions wanted) {
-    transactions =
-        TransactionWorkload.start(Objects.requireNonNull(cluster), wanted, this::newCaller);
+    transactions = TransactionWorkload.start(cluster, wanted, this::newCaller);
   }
 
   /**
@@ -346,8 +345,8 @@ public final class Workload {
       new ReplicaLogs(world, cluster).note(topics, healthy);
     }
     History history = history();
-    if (transactions != null) {
-      transactions.checkLogsAreFreed();
+    if (transactions != null && cluster != null) {
+      transactions.checkLogsAreFreed(cluster);
     }
     return history;
   }
