@@ -5,9 +5,12 @@
   acceptance/planted.py                        those of the list below
   acceptance/planted.py commit-goes-back       one of them
   acceptance/planted.py NAME --faults F --workloads W --seconds N
+  acceptance/planted.py NAME --unchanged       the same plan without the bug, which must pass
 
-The bugs are those of the simulator, simulation/src/test/mutants. The changed classes stand before the others on the class path of
-the brokers. A bug is found if the run ends with exit code 10; else the scenario fails. Each takes about a minute.
+The bugs are diffs: those of the simulator in simulation/src/test/mutants, and those of the store in chaos/src/test/mutants. The
+changed classes stand before the others on the class path of the brokers. Each takes one to five minutes.
+
+Exit code 0: all were found. 11: the only ones not found are those listed as known. 1: another one was not found.
 """
 
 import argparse
@@ -19,7 +22,9 @@ import sys
 import tempfile
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
+FOLDERS = ("simulation/src/test/mutants", "chaos/src/test/mutants")
 BROKEN_PROMISE = 10
+INCONCLUSIVE = 11
 
 # Where each shows: fault, workload.
 BUGS = {
@@ -31,7 +36,19 @@ BUGS = {
     "next-member-begins-anew": ("kill-leader", "groups"),
     "latest-from-the-view": ("isolate", "latest"),
     "entries-not-synced": ("power-loss", "appends"),
+    "payload-file-not-synced": ("power-loss", "large"),
+    "recovered-payloads-cut-off": ("kill-all", "large"),
 }
+
+# Bugs that a run may miss, each with the reason.
+KNOWN_NOT_FOUND: dict[str, str] = {}
+
+
+def diff_of(name: str) -> pathlib.Path:
+    for folder in FOLDERS:
+        if (diff := TOP / folder / f"{name}.diff").exists():
+            return diff
+    sys.exit(f"planted: there is no {name}.diff in {' or '.join(FOLDERS)}")
 
 
 def changes(diff):
@@ -54,7 +71,7 @@ def changes(diff):
 def plant(name, work, class_path):
     """Compiles the changed sources; gives the directory of their classes."""
     sources = {}
-    for file, before, after in changes(TOP / "simulation/src/test/mutants" / f"{name}.diff"):
+    for file, before, after in changes(diff_of(name)):
         text = sources.get(file) or (TOP / file).read_text()
         old, new = ("".join(line + "\n" for line in lines) for lines in (before, after))
         if text.count(old) != 1:
@@ -73,7 +90,7 @@ def plant(name, work, class_path):
 
 
 def find(name, options, class_path):
-    """Runs it; whether the bug was found."""
+    """Runs the bug's plan. Returns whether the run ended as it must."""
     fault, workload = BUGS.get(name, ("kill-leader", ""))
     plan = {
         "faults": [options.faults or fault],
@@ -84,7 +101,7 @@ def find(name, options, class_path):
     }
     with tempfile.TemporaryDirectory(prefix="almadia-planted-") as folder:
         work = pathlib.Path(folder)
-        classes = plant(name, work, class_path)
+        classes = work / "nothing" if options.unchanged else plant(name, work, class_path)
         (work / "plan.json").write_text(json.dumps(plan))
         command = [TOP / "deploy/src/dist/bin/almadia", "chaos", "run", work / "plan.json"]
         run = subprocess.run(
@@ -94,6 +111,9 @@ def find(name, options, class_path):
             text=True,
         )
     said = [line for line in run.stdout.splitlines() if line.startswith("episode ")] or run.stderr.splitlines()[-3:]
+    if options.unchanged:
+        print(f"{name}: without the bug, exit code {run.returncode}: {run.stdout.splitlines()[:2] or said}", flush=True)
+        return run.returncode == 0
     is_found = run.returncode == BROKEN_PROMISE
     print(f"{name}: {'found' if is_found else f'NOT FOUND, exit code {run.returncode}'}: {(said or ['nothing said'])[0][:300]}", flush=True)
     return is_found
@@ -105,14 +125,19 @@ def main():
     parser.add_argument("--faults")
     parser.add_argument("--workloads")
     parser.add_argument("--seconds", type=int, default=25)
+    parser.add_argument("--unchanged", action="store_true")
     options = parser.parse_args()
     # Builds what is old.
     subprocess.run([TOP / "almadia", "--version"], check=True, stdout=subprocess.DEVNULL)
     class_path = f"{TOP / 'lab/target/classes'}:{(TOP / 'lab/target/class-path').read_text().strip()}"
     names = options.bugs or list(BUGS)
-    found = sum(find(name, options, class_path) for name in names)
-    print(f"planted: {'ok' if found == len(names) else 'FAILED'}: {found} of {len(names)} found")
-    sys.exit(0 if found == len(names) else 1)
+    missed = [name for name in names if not find(name, options, class_path)]
+    known = [name for name in missed if name in KNOWN_NOT_FOUND and not options.unchanged]
+    for name in known:
+        print(f"{name}: known not to be found: {KNOWN_NOT_FOUND[name]}")
+    verdict, code = ("ok", 0) if not missed else ("inconclusive", INCONCLUSIVE) if missed == known else ("FAILED", 1)
+    print(f"planted: {verdict}: {len(names) - len(missed)} of {len(names)} {'passed' if options.unchanged else 'found'}")
+    sys.exit(code)
 
 
 if __name__ == "__main__":
