@@ -27,6 +27,12 @@
       <groupId>dev.almadia</groupId>
       <artifactId>almadia-simulation</artifactId>
     </dependency>
+    <!-- For the workload kafka. -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <version>${kafka.version}</version>
+    </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>

@@ -17,6 +17,9 @@ import java.util.List;
  * @param calmShare share of random episodes without faults
  * @param rate records per second of the steady load
  * @param clientRate operations per second of each other workload
+ * @param faultsInTurn if above 0 and {@code minutes} is 0, the run is one episode with so many
+ *     different faults, one after the other: the first two of {@code faults}, and others that the
+ *     seed draws
  */
 public record ChaosPlan(
     String name,
@@ -29,7 +32,8 @@ public record ChaosPlan(
     int faultsAtOnce,
     double calmShare,
     int rate,
-    int clientRate) {
+    int clientRate,
+    int faultsInTurn) {
   static final int EPISODE_SECONDS_MAX = 600;
   static final int RATE_MIN = 20;
   static final int RATE_MAX = 5_000;
@@ -50,6 +54,7 @@ public record ChaosPlan(
     demand(
         faultsAtOnce >= 1 && faultsAtOnce <= FAULTS_MAX,
         "faultsAtOnce must be from 1 to " + FAULTS_MAX);
+    demand(faultsInTurn >= 0, "faultsInTurn must not be negative");
     demand(calmShare >= 0 && calmShare <= 1, "calmShare must be from 0 to 1");
     // With fewer nobody could tell when service is as usual again.
     demand(
@@ -76,7 +81,8 @@ public record ChaosPlan(
         faultsAtOnce,
         calmShare,
         rate,
-        clientRate);
+        clientRate,
+        faultsInTurn);
   }
 
   /** The same for so long, with faults drawn at random. */
@@ -92,7 +98,8 @@ public record ChaosPlan(
         faultsAtOnce,
         calmShare,
         rate,
-        clientRate);
+        clientRate,
+        faultsInTurn);
   }
 
   /** The same with these faults. */
@@ -108,7 +115,8 @@ public record ChaosPlan(
         faultsAtOnce,
         calmShare,
         rate,
-        clientRate);
+        clientRate,
+        faultsInTurn);
   }
 
   /** The same with these workloads. */
@@ -124,6 +132,7 @@ public record ChaosPlan(
         faultsAtOnce,
         calmShare,
         rate,
-        clientRate);
+        clientRate,
+        faultsInTurn);
   }
 }

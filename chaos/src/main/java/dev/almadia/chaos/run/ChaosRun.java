@@ -41,7 +41,16 @@ public final class ChaosRun {
       Path directory,
       String command,
       String version,
-      boolean keepsGoing) {}
+      boolean keepsGoing) {
+    /** The settings that the plan's workloads need on all brokers, each as {@code name=value}. */
+    public List<String> brokerSettings() {
+      return chosen().stream().flatMap(kind -> kind.brokerSettings().stream()).toList();
+    }
+
+    private List<WorkloadKind> chosen() {
+      return Named.chosen(plan.workloads(), workloads, WorkloadKind::name);
+    }
+  }
 
   private final Order order;
   private final Site site;
@@ -100,7 +109,13 @@ public final class ChaosRun {
       sampler.start();
       EpisodeRun.Stage stage =
           new EpisodeRun.Stage(
-              site, client, order.plan(), chosen(), order.directory(), this::seconds, this::say);
+              site,
+              client,
+              order.plan(),
+              order.chosen(),
+              order.directory(),
+              this::seconds,
+              this::say);
       double begun = seconds();
       boolean isBroken = false;
       Optional<Schedule.Next> next = schedule.next(0);
@@ -145,10 +160,6 @@ public final class ChaosRun {
           () -> possible.add(kind));
     }
     return possible;
-  }
-
-  private List<WorkloadKind> chosen() {
-    return Named.chosen(order.plan().workloads(), order.workloads(), WorkloadKind::name);
   }
 
   private void awaitWhole(AlmadiaClient client) throws InterruptedException {

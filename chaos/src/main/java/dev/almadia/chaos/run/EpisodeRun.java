@@ -56,8 +56,8 @@ final class EpisodeRun {
   private static final Duration FINISH = Duration.ofSeconds(60);
   private static final int PARTITIONS = 12;
 
-  /** A workload with fewer successful operations counts as untested. */
-  private static final long SUCCEEDED_MIN = 50;
+  /** After the faults, the workloads get so long to do what a slow machine has kept them from. */
+  private static final Duration CATCH_UP = Duration.ofSeconds(60);
 
   /**
    * The context of an episode.
@@ -106,6 +106,8 @@ final class EpisodeRun {
           new WorkloadContext(
               addresses,
               options,
+              stage.site().brokers().stream().map(stage.site()::kafkaAddress).toList(),
+              stage.site().brokers().stream().map(stage.site()::disk).toList(),
               prefix() + kind.name() + "-",
               random.nextLong() >>> 1,
               stage.plan().clientRate());
@@ -124,6 +126,7 @@ final class EpisodeRun {
     try {
       if (isStarted() && isServed()) {
         breakThings();
+        awaitEnoughWork();
         Map<String, Account> accounts = finish();
         accounts.forEach((name, account) -> verdicts.add(judge(name, account)));
         broken.addAll(new ReplicaComparison(stage.client().admin()).of(prefix()));
@@ -185,20 +188,40 @@ final class EpisodeRun {
       return;
     }
     boolean isWhole = true;
-    while (isWhole && System.nanoTime() < endNanos) {
-      isWhole = breakOnce();
+    for (int turn = 0;
+        isWhole && (next.isInTurn() ? turn < next.faults().size() : System.nanoTime() < endNanos);
+        turn++) {
+      isWhole = breakOnce(next.isInTurn() ? List.of(next.faults().get(turn)) : next.faults());
       Thread.sleep(1 + random.nextLong(REST_MILLIS_MAX));
     }
     if (cases.isEmpty()) {
       problems.add("no fault could begin");
+    } else if (isWhole && next.isInTurn() && cases.size() < next.faults().size()) {
+      problems.add("only " + cases.size() + " of " + next.faults().size() + " faults could begin");
     }
   }
 
-  /** Injects and heals the episode's faults once. Returns whether the cluster recovered. */
-  private boolean breakOnce() throws InterruptedException {
+  private void awaitEnoughWork() throws InterruptedException {
+    long endNanos = System.nanoTime() + CATCH_UP.toNanos();
+    while (broken.isEmpty() && !tooLittle().isEmpty() && System.nanoTime() < endNanos) {
+      Thread.sleep(10 * LOOK_MILLIS);
+    }
+    problems.addAll(tooLittle());
+  }
+
+  private List<String> tooLittle() {
+    List<String> reasons = new ArrayList<>();
+    workloads.forEach(
+        (name, workload) ->
+            workload.tooLittle().forEach(reason -> reasons.add(name + ": " + reason)));
+    return reasons;
+  }
+
+  /** Injects and heals faults once. Returns whether the cluster recovered. */
+  private boolean breakOnce(List<FaultKind> faults) throws InterruptedException {
     long fromNanos = System.nanoTime();
     double from = stage.seconds().getAsDouble();
-    List<Attempt> attempts = begin();
+    List<Attempt> attempts = begin(faults);
     Thread.sleep(random.nextLong(HOLD_MILLIS_MIN, HOLD_MILLIS_MAX));
     List<Attempt> backwards = new ArrayList<>(attempts);
     Collections.reverse(backwards);
@@ -248,11 +271,11 @@ final class EpisodeRun {
   /** An attempt to inject a fault. A failed attempt may still have had effects. */
   private record Attempt(Fault fault, boolean hasBegun) {}
 
-  private List<Attempt> begin() {
+  private List<Attempt> begin(List<FaultKind> faults) {
     FaultContext context =
         new FaultContext(stage.site(), stage.client().admin(), stage.client().access());
     List<Attempt> attempts = new ArrayList<>();
-    for (FaultKind kind : next.faults()) {
+    for (FaultKind kind : faults) {
       Fault fault = kind.draw(random.split(), context);
       try {
         fault.begin();
@@ -326,8 +349,9 @@ final class EpisodeRun {
     account.broken().forEach(anomaly -> wrong.add(anomaly.toString()));
     List<Anomaly> anomalies = Checks.all().check(account.history());
     anomalies.forEach(anomaly -> wrong.add(anomaly.toString()));
+    // The counts were checked before the end; this demands the final reads.
     Vacuity.of(account.history())
-        .tooLittle(SUCCEEDED_MIN, 0)
+        .tooLittle(0, 0)
         .forEach(reason -> problems.add(name + ": " + reason));
     if (!wrong.isEmpty()) {
       say(name + " BROKEN: " + wrong.get(0));

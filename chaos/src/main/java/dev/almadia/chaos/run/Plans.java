@@ -30,7 +30,30 @@ public final class Plans {
               1,
               0,
               RATE,
-              CLIENT_RATE),
+              CLIENT_RATE,
+              0),
+          new ChaosPlan(
+              "gate",
+              "under three minutes: a kill, a power loss and three faults that the seed draws",
+              3,
+              List.of(
+                  "kill-leader",
+                  "power-loss",
+                  "kill-all",
+                  "isolate",
+                  "one-way",
+                  "flapping",
+                  "freeze",
+                  "disk-full",
+                  "sync-failure"),
+              List.of(),
+              0,
+              60,
+              1,
+              0,
+              RATE / 3,
+              CLIENT_RATE / 2,
+              5),
           new ChaosPlan(
               "ci",
               "ten minutes: a selection of faults, all workloads",
@@ -42,14 +65,16 @@ public final class Plans {
                   "one-way",
                   "freeze",
                   "power-loss",
+                  "disk-full",
                   "sync-failure"),
               List.of(),
               0,
-              60,
+              45,
               1,
               0,
               RATE,
-              CLIENT_RATE),
+              CLIENT_RATE,
+              0),
           new ChaosPlan(
               "each",
               "every fault that this machine supports, for a minute each",
@@ -61,7 +86,8 @@ public final class Plans {
               1,
               0,
               RATE,
-              CLIENT_RATE),
+              CLIENT_RATE,
+              0),
           new ChaosPlan(
               "mixed",
               "an hour of faults at random, up to two at a time",
@@ -73,7 +99,8 @@ public final class Plans {
               2,
               0.1,
               RATE,
-              CLIENT_RATE),
+              CLIENT_RATE,
+              0),
           new ChaosPlan(
               "soak",
               "eight hours, mostly calm; memory, files, threads, disk and latency must not grow",
@@ -85,7 +112,8 @@ public final class Plans {
               1,
               0.8,
               RATE,
-              CLIENT_RATE));
+              CLIENT_RATE,
+              0));
 
   private Plans() {}
 

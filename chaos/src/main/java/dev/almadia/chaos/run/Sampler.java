@@ -90,7 +90,7 @@ final class Sampler implements AutoCloseable {
               number(status, "VmRSS:") * BYTES_OF_A_KIB,
               (int) files.count(),
               (int) number(status, "Threads:"),
-              bytesOf(data)));
+              site.disk(broker).files().values().stream().mapToLong(Long::longValue).sum()));
     } catch (IOException | UncheckedIOException e) {
       // It has just ended.
       return Optional.empty();
@@ -122,23 +122,6 @@ final class Sampler implements AutoCloseable {
         .mapToLong(Long::parseLong)
         .findFirst()
         .orElse(0);
-  }
-
-  private static long bytesOf(Path directory) {
-    try (Stream<Path> files = Files.walk(directory)) {
-      return files.mapToLong(Sampler::sizeOf).sum();
-    } catch (IOException | UncheckedIOException e) {
-      // Files come and go while they are counted.
-      return 0;
-    }
-  }
-
-  private static long sizeOf(Path file) {
-    try {
-      return Files.isRegularFile(file) ? Files.size(file) : 0;
-    } catch (IOException e) {
-      return 0;
-    }
   }
 
   @Override

@@ -2,6 +2,7 @@
 package dev.almadia.chaos.site;
 
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
@@ -9,6 +10,12 @@ import java.util.SplittableRandom;
 public interface Disk {
   /** The broker's data directory. */
   Path directory();
+
+  /**
+   * The sizes of the files in the data directory. Look at the disk only through this method: an
+   * open directory makes {@link #cutPower} fail.
+   */
+  Map<Path, Long> files();
 
   /** The reason and remedy if this failure is unsupported; otherwise empty. */
   Optional<String> missing(DiskFailureMode trouble);

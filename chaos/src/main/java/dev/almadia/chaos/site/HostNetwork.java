@@ -15,6 +15,9 @@ interface HostNetwork extends Network, AutoCloseable {
   /** Where clients reach it. */
   String address(int broker);
 
+  /** Where Kafka's clients reach it. */
+  String kafkaAddress(int broker);
+
   /** Where other brokers reach it. */
   String internalAddress(int broker);
 

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +45,24 @@ final class LocalDisk implements Disk {
   @Override
   public Path directory() {
     return directory;
+  }
+
+  @Override
+  public synchronized Map<Path, Long> files() {
+    Map<Path, Long> sizes = new TreeMap<>();
+    addFiles(directory.toFile(), sizes);
+    return sizes;
+  }
+
+  /** Files come and go meanwhile. Unlike {@link Files#walk}, these calls do not fail then. */
+  private static void addFiles(File place, Map<Path, Long> sizes) {
+    if (place.isFile()) {
+      sizes.put(place.toPath(), place.length());
+      return;
+    }
+    for (File child : Objects.requireNonNullElse(place.listFiles(), new File[0])) {
+      addFiles(child, sizes);
+    }
   }
 
   @Override

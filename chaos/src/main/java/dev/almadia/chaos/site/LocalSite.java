@@ -96,6 +96,11 @@ final class LocalSite implements Site {
     return network.address(broker);
   }
 
+  @Override
+  public String kafkaAddress(int broker) {
+    return network.kafkaAddress(broker);
+  }
+
   /** Where other brokers reach it. */
   String internalAddress(int broker) {
     return network.internalAddress(broker);

@@ -22,7 +22,14 @@ final class LoopbackNetwork implements HostNetwork {
   private static final int ATTEMPTS = 1_000;
 
   /** What a broker listens on, and what stands before it. */
-  private record Ports(int open, int internal, int openBefore, int internalBefore, int http) {}
+  private record Ports(
+      int open,
+      int internal,
+      int openBefore,
+      int internalBefore,
+      int http,
+      int kafka,
+      int kafkaBefore) {}
 
   private final Proxy proxy = new Proxy();
   private final SocketOwners owners = new SocketOwners();
@@ -38,7 +45,9 @@ final class LoopbackNetwork implements HostNetwork {
     // All are held until all are known, so that they differ.
     try (ServerSocketChannel open = bind();
         ServerSocketChannel internal = bind();
-        ServerSocketChannel http = bind()) {
+        ServerSocketChannel http = bind();
+        ServerSocketChannel kafka = bind()) {
+      ServerSocketChannel kafkaBefore = bind();
       ServerSocketChannel openBefore = bind();
       ServerSocketChannel internalBefore = bind();
       ports.put(
@@ -48,7 +57,10 @@ final class LoopbackNetwork implements HostNetwork {
               portOf(internal),
               portOf(openBefore),
               portOf(internalBefore),
-              portOf(http)));
+              portOf(http),
+              portOf(kafka),
+              portOf(kafkaBefore)));
+      proxy.open(kafkaBefore, broker, portOf(kafka), port -> CLIENTS);
       proxy.open(openBefore, broker, portOf(open), port -> CLIENTS);
       proxy.open(internalBefore, broker, portOf(internal), owners::ownerOf);
     } catch (IOException e) {
@@ -89,6 +101,11 @@ final class LoopbackNetwork implements HostNetwork {
   }
 
   @Override
+  public String kafkaAddress(int broker) {
+    return at(ports(broker).kafkaBefore());
+  }
+
+  @Override
   public String internalAddress(int broker) {
     return at(ports(broker).internalBefore());
   }
@@ -113,6 +130,10 @@ final class LoopbackNetwork implements HostNetwork {
         at(ports(broker).internal()),
         "--internal-advertise",
         internalAddress(broker),
+        "--kafka-listen",
+        at(ports(broker).kafka()),
+        "--set",
+        "kafka-advertise=" + kafkaAddress(broker),
         "--http-listen",
         httpAddress(broker));
   }

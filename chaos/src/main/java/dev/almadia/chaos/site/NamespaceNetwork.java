@@ -26,6 +26,7 @@ final class NamespaceNetwork implements HostNetwork {
   private static final String PORT = "9400";
   private static final String INTERNAL_PORT = "9401";
   private static final String HTTP_PORT = "9402";
+  private static final String KAFKA_PORT = "9092";
 
   /** Of this machine, in the brokers' subnet; above those of all brokers. */
   private static final int CLIENTS_ADDRESS = 254;
@@ -168,6 +169,11 @@ final class NamespaceNetwork implements HostNetwork {
   }
 
   @Override
+  public String kafkaAddress(int broker) {
+    return host(broker) + ":" + KAFKA_PORT;
+  }
+
+  @Override
   public String internalAddress(int broker) {
     return host(broker) + ":" + INTERNAL_PORT;
   }
@@ -184,6 +190,8 @@ final class NamespaceNetwork implements HostNetwork {
         address(broker),
         "--internal-listen",
         internalAddress(broker),
+        "--kafka-listen",
+        kafkaAddress(broker),
         "--http-listen",
         httpAddress(broker));
   }

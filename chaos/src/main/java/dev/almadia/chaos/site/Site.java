@@ -26,6 +26,9 @@ public interface Site extends AutoCloseable {
   /** Where clients in this process reach a broker: {@code host:port}. It never changes. */
   String address(int broker);
 
+  /** Where Kafka's clients in this process reach a broker. */
+  String kafkaAddress(int broker);
+
   /** Starts a stopped broker on its existing directory. Does not wait for readiness. */
   void start(int broker);
 

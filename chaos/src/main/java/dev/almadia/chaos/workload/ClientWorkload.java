@@ -1,22 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.workload;
 
-import dev.almadia.client.Admin;
-import dev.almadia.client.AlmadiaClient;
-import dev.almadia.client.AlmadiaException;
 import dev.almadia.history.History;
 import dev.almadia.history.check.Anomaly;
 import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.simulation.workload.TransactionOptions;
 import dev.almadia.simulation.workload.WorkloadOptions;
-import dev.almadia.v1.DeleteTopicRequest;
-import dev.almadia.v1.GroupSummary;
-import dev.almadia.v1.Topic;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,12 +25,13 @@ final class ClientWorkload implements Workload {
   /** What clients have under way ends at its deadline; after that reads take their turn. */
   private static final Duration MORE = Duration.ofSeconds(90);
 
-  private static final Duration CALL = Duration.ofSeconds(5);
+  private static final Duration CLOSE = Duration.ofSeconds(5);
   private static final long FOR_EVER_MILLIS = TimeUnit.DAYS.toMillis(365);
 
   private final String name;
   private final WorkloadContext context;
   private final WorkloadOptions options;
+  private final @Nullable TransactionOptions transactions;
   private final Thread thread;
   private final CompletableFuture<Boolean> started = new CompletableFuture<>();
   private final CompletableFuture<Account> ended = new CompletableFuture<>();
@@ -42,7 +39,15 @@ final class ClientWorkload implements Workload {
   private volatile @Nullable Duration finishing;
   private volatile boolean closing;
 
-  ClientWorkload(String name, WorkloadContext context, WorkloadOptions options) {
+  // Set by the clients' thread before start returns.
+  private volatile Supplier<History> soFar = () -> new History(List.of());
+
+  ClientWorkload(
+      String name,
+      WorkloadContext context,
+      WorkloadOptions options,
+      @Nullable TransactionOptions transactions) {
+    this.transactions = transactions;
     this.name = name;
     this.context = context;
     this.options = options;
@@ -53,10 +58,16 @@ final class ClientWorkload implements Workload {
   @Override
   public void start() {
     thread.start();
-    boolean areTopicsThere = get(started, Duration.ofMillis(2 * TOPICS_MILLIS_MAX));
+    boolean areTopicsThere = get(started, Duration.ofMillis(3 * TOPICS_MILLIS_MAX));
     if (!areTopicsThere) {
       throw new IllegalStateException("the topics of workload " + name + " cannot be made");
     }
+  }
+
+  @Override
+  public List<String> tooLittle() {
+    Minimums minimums = new Minimums(soFar.get()).writesAndReads();
+    return (transactions == null ? minimums : minimums.transactions()).unmet();
   }
 
   @Override
@@ -85,6 +96,10 @@ final class ClientWorkload implements Workload {
     var clients = new dev.almadia.simulation.workload.Workload(environment, random, options);
     try {
       boolean areTopicsThere = clients.startWithTopics(TOPICS_MILLIS_MAX);
+      if (areTopicsThere && transactions != null) {
+        clients.startTransactions(transactions);
+      }
+      soFar = clients::history;
       started.complete(areTopicsThere);
       boolean unused = time.runUntil(FOR_EVER_MILLIS, () -> finishing != null || closing);
       Duration atMost = finishing;
@@ -106,37 +121,10 @@ final class ClientWorkload implements Workload {
   public void close() {
     closing = true;
     try {
-      thread.join(CALL.toMillis());
+      thread.join(CLOSE.toMillis());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    deleteAll();
-  }
-
-  private void deleteAll() {
-    try (AlmadiaClient client = Clients.connect(context.options(), CALL)) {
-      Admin admin = client.admin();
-      for (GroupSummary group : admin.groups().list(context.prefix())) {
-        tryTo(() -> admin.groups().delete(group.getGroup()));
-      }
-      for (Topic topic : admin.listTopics(context.prefix())) {
-        tryTo(
-            () ->
-                admin.deleteTopic(
-                    DeleteTopicRequest.newBuilder().setTopic(topic.getTopic()).build()));
-      }
-    } catch (AlmadiaException e) {
-      // Nobody answers; the names are used by nobody else.
-      return;
-    }
-  }
-
-  private static void tryTo(Runnable deletion) {
-    try {
-      deletion.run();
-    } catch (AlmadiaException e) {
-      // What stays has a name of its own, and disturbs nobody.
-      return;
-    }
+    Clients.deleteAll(context);
   }
 }

@@ -4,7 +4,6 @@ package dev.almadia.chaos.workload;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ClientOptions;
-import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Stretch;
 import dev.almadia.client.Subscription;
 import dev.almadia.history.FinalRead;
@@ -12,7 +11,6 @@ import dev.almadia.history.PartitionId;
 import dev.almadia.history.Read;
 import dev.almadia.history.Recorder;
 import dev.almadia.history.Seen;
-import dev.almadia.history.Value;
 import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ResolvedOffset;
@@ -89,7 +87,7 @@ public final class SteadyReaders {
           int partition = chunk.partition();
           // The client goes on at another broker by itself, so watermarks are not of one session.
           Read.Answer answer =
-              new Read.Answer(seen(chunk.records()), chunk.nextOffset(), -1, -1, 0);
+              new Read.Answer(RecordedCalls.seen(chunk.records()), chunk.nextOffset(), -1, -1, 0);
           long from = next[partition] == 0 ? 0 : Read.ON;
           recorder
               .<Read>begin(
@@ -108,14 +106,6 @@ public final class SteadyReaders {
 
   private PartitionId at(int partition) {
     return new PartitionId(topic.topic(), topic.topicId(), partition);
-  }
-
-  private static List<Seen> seen(List<ReadRecord> records) {
-    return records.stream()
-        .map(
-            record ->
-                new Seen(record.offset(), Value.decode(record.record().getValue().toByteArray())))
-        .toList();
   }
 
   /**
@@ -172,7 +162,7 @@ public final class SteadyReaders {
         if (chunk != null) {
           @Nullable List<Seen> list = all.get(chunk.partition());
           if (list != null) {
-            list.addAll(seen(chunk.records()));
+            list.addAll(RecordedCalls.seen(chunk.records()));
           }
         }
       }

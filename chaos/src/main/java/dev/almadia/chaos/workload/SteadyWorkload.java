@@ -134,6 +134,11 @@ public final class SteadyWorkload implements Workload {
   }
 
   @Override
+  public List<String> tooLittle() {
+    return new Minimums(recorder.history()).writesAndReads().unmet();
+  }
+
+  @Override
   public Account finish(Duration atMost) {
     SteadyWriters writing = writers;
     SteadyReaders reading = readers;

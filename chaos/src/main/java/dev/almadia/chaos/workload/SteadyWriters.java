@@ -70,7 +70,7 @@ public final class SteadyWriters implements AutoCloseable {
       Outcome outcome,
       String text) {}
 
-  private static final Produce.Sending NUMBERED =
+  static final Produce.Sending NUMBERED =
       new Produce.Sending(Produce.Durability.SYNCED, 1, true, Produce.Copies.ONE);
 
   private final Recorder recorder;
@@ -213,7 +213,7 @@ public final class SteadyWriters implements AutoCloseable {
     return Record.newBuilder().setValue(ByteString.copyFrom(value.encode())).build();
   }
 
-  private static AlmadiaException of(@Nullable Throwable error) {
+  static AlmadiaException of(@Nullable Throwable error) {
     Throwable cause = error instanceof CompletionException ? error.getCause() : error;
     if (cause instanceof AlmadiaException failure) {
       return failure;
@@ -221,7 +221,7 @@ public final class SteadyWriters implements AutoCloseable {
     throw new IllegalStateException("a write failed in an unknown way", cause);
   }
 
-  private static Produce failed(Produce produce, AlmadiaException failure) {
+  static Produce failed(Produce produce, AlmadiaException failure) {
     return failure.outcome() == Outcome.NOT_APPLIED
         ? produce.notApplied(failure.reason())
         : produce.unknown(failure.reason());

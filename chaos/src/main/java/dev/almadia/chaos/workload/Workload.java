@@ -2,6 +2,7 @@
 package dev.almadia.chaos.workload;
 
 import java.time.Duration;
+import java.util.List;
 
 /** A set of clients. One thread starts and finishes it, once. */
 public interface Workload extends AutoCloseable {
@@ -11,6 +12,9 @@ public interface Workload extends AutoCloseable {
    * @throws IllegalStateException if the topics cannot be created
    */
   void start();
+
+  /** What the running clients still have to do to prove anything, one line each. */
+  List<String> tooLittle();
 
   /**
    * Stops the clients on a healed cluster and makes the final reads, which expose losses. A read

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.workload;
 
+import dev.almadia.chaos.site.Disk;
 import dev.almadia.client.ClientOptions;
 import java.util.Collections;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -11,6 +13,8 @@ import java.util.TreeMap;
  *
  * @param addresses all brokers by id, {@code host:port}
  * @param options the same brokers, and the credentials
+ * @param kafkaAddresses the Kafka ports of the same brokers
+ * @param disks the disks of the same brokers
  * @param prefix starts the names of its topics and groups, to keep workloads apart
  * @param seed the source of all random choices
  * @param ratePerSecond operations that its clients begin in a second, while the cluster serves
@@ -18,11 +22,15 @@ import java.util.TreeMap;
 public record WorkloadContext(
     SortedMap<Integer, String> addresses,
     ClientOptions options,
+    List<String> kafkaAddresses,
+    List<Disk> disks,
     String prefix,
     long seed,
     int ratePerSecond) {
   /** Copies the addresses. */
   public WorkloadContext {
     addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
+    kafkaAddresses = List.copyOf(kafkaAddresses);
+    disks = List.copyOf(disks);
   }
 }

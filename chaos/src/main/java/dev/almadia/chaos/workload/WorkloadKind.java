@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.workload;
 
+import java.util.List;
+
 /** A kind of workload. It records every request and response. */
 public interface WorkloadKind {
   /** Its name in plans: lower case, with hyphens. */
@@ -8,6 +10,9 @@ public interface WorkloadKind {
 
   /** One line for people. */
   String text();
+
+  /** The settings that it needs on all brokers, each as {@code name=value}. */
+  List<String> brokerSettings();
 
   /** A load that has not begun. */
   Workload create(WorkloadContext context);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.workload;
 
+import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
+import dev.almadia.simulation.workload.TransactionOptions;
 import dev.almadia.simulation.workload.WorkloadOptions;
 import dev.almadia.simulation.workload.WorkloadOptions.Clients;
 import java.util.List;
@@ -15,35 +17,55 @@ import java.util.function.Function;
 public final class Workloads {
   private static final long MINUTE_MILLIS = 60_000;
 
+  /** The pause of a transactional client at a rate of 1. There are twelve such clients. */
+  private static final long TRANSACTION_PAUSE_MILLIS = 24_000;
+
   private static final List<WorkloadKind> ALL =
       List.of(
-          new Kind(
+          simulated(
               "appends",
               "unique records, produced through every API and read from several offsets",
               rate -> options(3, false, new Clients(3, 2, 3, 3, 1), rate)),
-          new Kind(
+          simulated(
               "latest",
               "lookups of the latest offset, which must cover all earlier acknowledgements",
               rate -> options(2, false, new Clients(2, 1, 1, 0, 4), rate)),
-          new Kind(
+          simulated(
               "idempotent",
               "idempotent producers that resend and are fenced",
               rate ->
                   with(new Resenders(4, 0), options(2, false, new Clients(1, 0, 1, 1, 1), rate))),
-          new Kind(
+          simulated(
               "record-ids",
               "resent records that are deduplicated by record id",
               rate ->
                   with(new Resenders(0, 4), options(2, false, new Clients(1, 0, 1, 1, 1), rate))),
-          new Kind(
+          simulated(
               "groups",
               "consumer groups whose members join, leave, crash and become zombies",
               rate ->
                   with(new Consumers(2, 3), options(2, false, new Clients(2, 1, 1, 0, 1), rate))),
-          new Kind(
+          simulated(
               "topics",
               "topics are updated, deleted and recreated while in use",
-              rate -> options(6, true, new Clients(2, 1, 2, 1, 1), rate)));
+              rate -> options(6, true, new Clients(2, 1, 2, 1, 1), rate)),
+          new Kind(
+              "large",
+              "records up to 1 MiB in batches up to 3 MiB, whose payload files are written and freed",
+              // Journal files of 2 MiB, which become payload files after every 24 MiB.
+              List.of("memtable-bytes=4MiB"),
+              LargeWorkload::new),
+          new Kind(
+              "transactions",
+              "a bank, an exactly-once pipeline and other transactions, some abandoned or fenced",
+              // As in the simulator: abandoned transactions must expire within an episode.
+              List.of("transaction-timeout-max-ms=" + SimBroker.TRANSACTION_MILLIS_MAX),
+              Workloads::transactions),
+          new Kind(
+              "kafka",
+              "Kafka's Java client: idempotent producers, and a group whose members come and go",
+              List.of(),
+              KafkaWorkload::new));
 
   private Workloads() {}
 
@@ -53,12 +75,35 @@ public final class Workloads {
   }
 
   /** An entry. */
-  private record Kind(String name, String text, Function<Integer, WorkloadOptions> options)
+  private record Kind(
+      String name,
+      String text,
+      List<String> brokerSettings,
+      Function<WorkloadContext, Workload> maker)
       implements WorkloadKind {
     @Override
     public Workload create(WorkloadContext context) {
-      return new ClientWorkload(name, context, options.apply(context.ratePerSecond()));
+      return maker.apply(context);
     }
+  }
+
+  private static Kind simulated(
+      String name, String text, Function<Integer, WorkloadOptions> options) {
+    return new Kind(
+        name,
+        text,
+        List.of(),
+        context -> new ClientWorkload(name, context, options.apply(context.ratePerSecond()), null));
+  }
+
+  /** Half of the rate goes to plain clients, which write the pipeline's input. */
+  private static Workload transactions(WorkloadContext context) {
+    int rate = context.ratePerSecond();
+    return new ClientWorkload(
+        "transactions",
+        context,
+        options(1, false, new Clients(1, 1, 1, 1, 1), Math.max(1, rate / 2)),
+        TransactionOptions.allRoles(TRANSACTION_PAUSE_MILLIS / rate));
   }
 
   private static WorkloadOptions options(int topics, boolean recreates, Clients clients, int rate) {

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.chaos.fault.FaultKind;
 import dev.almadia.chaos.fault.FaultKinds;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class ScheduleTest {
@@ -41,6 +43,29 @@ class ScheduleTest {
     assertThat(mixed).anyMatch(next -> next.faults().size() > 1);
     assertThat(mixed)
         .allMatch(next -> next.faults().stream().filter(FaultKind::mayCostDisk).count() <= 1);
+  }
+
+  @Test
+  void theGateHasAKillAPowerLossAndThreeOtherFaultsForEverySeed() {
+    ChaosPlan gate = Plans.named("gate").orElseThrow();
+    List<FaultKind> kinds = Named.chosen(gate.faults(), FaultKinds.all(), FaultKind::name);
+    Set<FaultKind> seen = new HashSet<>();
+
+    for (int seed = 0; seed < 50; seed++) {
+      Schedule schedule = new Schedule(gate, seed, kinds);
+      Schedule.Next only = schedule.next(0).orElseThrow();
+
+      assertThat(only.isInTurn()).isTrue();
+      assertThat(only.faults())
+          .extracting(FaultKind::name)
+          .hasSize(5)
+          .doesNotHaveDuplicates()
+          .contains("kill-leader", "power-loss");
+      assertThat(schedule.next(0)).isEmpty();
+      seen.addAll(only.faults());
+    }
+
+    assertThat(seen).containsAll(kinds);
   }
 
   @Test

@@ -16,7 +16,7 @@ class CleanupLogTest {
   void nextProcessRemovesWhatAKilledOneLeft() throws Exception {
     Path home = temp.resolve("home");
     Path data = Files.createDirectories(temp.resolve("data/deep")).getParent();
-    Process left = new ProcessBuilder("sleep", "60").start();
+    Process left = new ProcessBuilder("sleep", "600").start();
     leave(home, new HostResource(HostResource.Kind.FILES, data.toString()), HostResource.of(left));
 
     CleanupLog.open(home).close();
@@ -29,7 +29,7 @@ class CleanupLogTest {
   @Test
   void sparesAProcessThatOnlyHasTheSameNumber() throws Exception {
     Path home = temp.resolve("home");
-    Process other = new ProcessBuilder("sleep", "60").start();
+    Process other = new ProcessBuilder("sleep", "600").start();
     try {
       leave(home, new HostResource(HostResource.Kind.PROCESS, other.pid() + " 1"));
 

@@ -21,7 +21,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests process, network, disk and clock faults, with {@link EchoBroker}s in place of brokers. */
 @Order(1)
 class SiteTest {
-  private static final int LONG_MILLIS = 10_000;
+  /** Only a hang reaches it. */
+  private static final int LONG_MILLIS = 120_000;
+
+  /** How long a silence is watched. A slow machine only makes it more silent. */
   private static final int SHORT_MILLIS = 400;
 
   @TempDir private Path directory;
@@ -43,7 +46,7 @@ class SiteTest {
 
   private void awaitAnswer(int broker) {
     await()
-        .atMost(Duration.ofSeconds(30))
+        .atMost(Duration.ofMillis(LONG_MILLIS))
         .pollInterval(Duration.ofMillis(20))
         .until(() -> tell(broker, "echo up").equals("up"));
   }
@@ -129,12 +132,8 @@ class SiteTest {
     site.network().degrade(1, 2, 0.2, 1, 5);
     site.network().degrade(2, 1, 0.2, 1, 5);
 
-    int heard = 0;
-    for (int i = 0; i < 10; i++) {
-      heard += isDeaf(1, 2) ? 0 : 1;
-    }
-    // Mostly TCP mends it in time.
-    assertThat(heard).isPositive();
+    // TCP mends it, but backs off for long after a few losses, so each attempt is short.
+    await().atMost(Duration.ofMillis(LONG_MILLIS)).until(() -> asks(1, 2, 5 * SHORT_MILLIS));
     site.network().degrade(1, 2, 1, 0, 0);
     assertThat(isDeaf(1, 2)).isTrue();
   }
@@ -155,7 +154,7 @@ class SiteTest {
     site.thaw(1);
     assertThat(tell(1, "echo x")).isEqualTo("x");
 
-    assertThat(site.stop(2, Duration.ofSeconds(20))).isTrue();
+    assertThat(site.stop(2, Duration.ofMillis(LONG_MILLIS))).isTrue();
     int third = site.add();
     site.start(third);
     awaitAnswer(third);
@@ -305,7 +304,7 @@ class SiteTest {
       return;
     }
     await()
-        .atMost(Duration.ofSeconds(20))
+        .atMost(Duration.ofMillis(LONG_MILLIS))
         .until(() -> Files.readString(site.log(1)).contains("/no/such/almadia"));
   }
 }

@@ -171,11 +171,13 @@ final class ChaosRunCommand implements Callable<Integer> {
             again(plan, drawn),
             VersionCommand.version(),
             keepGoing);
+    List<String> command = new ArrayList<>(BrokerCommandLine.get());
+    order.brokerSettings().forEach(setting -> command.addAll(List.of("--set", setting)));
     SiteSpec spec =
         new SiteSpec(
             plan.brokers(),
             place.resolve("site"),
-            BrokerCommandLine.get(),
+            command,
             Map.of(),
             keep,
             secure ? new SiteCertificates(place.resolve("certs")) : null);

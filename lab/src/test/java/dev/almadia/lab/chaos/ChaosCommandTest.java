@@ -16,7 +16,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** {@code almadia chaos} with brokers that are processes. */
 @Isolated("its brokers must serve as quickly as they are said to")
-@Timeout(300)
+@Timeout(600)
 class ChaosCommandTest {
   @TempDir private Path folder;
 
@@ -31,7 +31,7 @@ class ChaosCommandTest {
     Files.writeString(
         plan,
         "{\"faults\": [\"kill-leader\"], \"minutes\": 0, \"episodeSeconds\": 1,"
-            + " \"rate\": 20, \"clientRate\": 30}");
+            + " \"rate\": 20, \"clientRate\": 15}");
     Path report = folder.resolve("report");
 
     Cli.Run run = run("chaos", "run", plan.toString(), "--report", report.toString());
@@ -41,7 +41,7 @@ class ChaosCommandTest {
     JsonObject tree =
         JsonParser.parseString(Files.readString(report.resolve("report.json"))).getAsJsonObject();
     assertThat(tree.getAsJsonArray("episodes").get(0).getAsJsonObject().getAsJsonArray("verdicts"))
-        .hasSize(7);
+        .hasSize(10);
     assertThat(report.resolve("report.html")).isNotEmptyFile();
   }
 

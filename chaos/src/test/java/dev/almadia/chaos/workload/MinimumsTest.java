@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.chaos.workload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.almadia.client.ClientOptions;
+import dev.almadia.history.PartitionId;
+import dev.almadia.history.Produce;
+import dev.almadia.history.Recorder;
+import dev.almadia.history.Value;
+import java.util.List;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class MinimumsTest {
+  private final Recorder recorder = new Recorder(() -> 0);
+
+  private Recorder.Begun<Produce> write() {
+    return recorder.begin(
+        1,
+        1,
+        call ->
+            Produce.begun(
+                call,
+                new PartitionId("a", 1, 0),
+                List.of(new Value(1, 1, 1)),
+                Produce.Sending.ONCE));
+  }
+
+  @Test
+  void onlySuccessfulCallsCount() {
+    write().complete(produce -> produce.applied(0));
+    write().complete(produce -> produce.unknown("timeout"));
+
+    assertThat(new Minimums(recorder.history()).succeeded(Produce.class, 1).unmet()).isEmpty();
+    assertThat(new Minimums(recorder.history()).succeeded(Produce.class, 2).unmet())
+        .containsExactly("successful Produce calls: 1, but at least 2 must be");
+  }
+
+  @Test
+  void largeValuesProveNothingWithoutPayloadFiles() {
+    WorkloadContext context =
+        new WorkloadContext(
+            new TreeMap<>(), ClientOptions.of("127.0.0.1:1"), List.of(), List.of(), "", 1, 1);
+
+    assertThat(new LargeWorkload(context).tooLittle())
+        .contains("payload files written: 0, but at least 1 must be");
+  }
+}
