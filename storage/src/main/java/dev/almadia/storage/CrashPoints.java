@@ -6,7 +6,7 @@ package dev.almadia.storage;
  * remains. Production has no way to install one.
  *
  * <p>The thread that performs the step calls it; for {@link DurableStep#FLUSH} that is a RocksDB
- * thread.
+ * thread, and for {@link DurableStep#PAYLOAD_DELETE} a background thread.
  */
 @FunctionalInterface
 interface CrashPoints {

@@ -25,6 +25,12 @@ enum DurableStep {
   DATABASE_OPEN,
   /** The journal's next file is made, or gets its name. */
   JOURNAL_FILE,
+  /** A flushed journal file with large payloads is renamed to a payload file. */
+  PAYLOAD_RENAME,
+  /** The stale end of that file is truncated. */
+  PAYLOAD_CUT,
+  /** A payload file that no log needs is deleted, in the background. */
+  PAYLOAD_DELETE,
   /** A round is appended to the journal. */
   ROUND_WRITE,
   /** A round that removes rows is appended: it truncates a log or destroys a group. */

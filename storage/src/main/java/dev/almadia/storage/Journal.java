@@ -43,7 +43,7 @@ final class Journal implements AutoCloseable {
   }
 
   /** Free files beyond which emptied payload files are deleted. */
-  private static final int FREE_FILES_MAX = 8;
+  static final int FREE_FILES_MAX = 8;
 
   /** The page size of the page cache. On machines with larger pages, some pages are read first. */
   static final int PAGE_BYTES = 4096;

@@ -40,6 +40,7 @@ final class PayloadFiles implements AutoCloseable {
   private final PayloadPlacer placer;
   private final EntryReader reader;
   private final StoreCounters counters;
+  private final CrashPoints points;
   private final PayloadCollector collector;
   private final TableFileTasks deletions = new TableFileTasks();
 
@@ -55,9 +56,14 @@ final class PayloadFiles implements AutoCloseable {
   private final CensusSchedule schedule = new CensusSchedule(System.nanoTime());
 
   PayloadFiles(
-      Recovery.Opened opened, StoreOptions options, GroupTable groups, StoreCounters counters)
+      Recovery.Opened opened,
+      StoreOptions options,
+      GroupTable groups,
+      StoreCounters counters,
+      CrashPoints points)
       throws IOException {
     this.counters = counters;
+    this.points = points;
     this.files = opened.files();
     this.journal = opened.journal();
     this.room = opened.room();
@@ -78,12 +84,16 @@ final class PayloadFiles implements AutoCloseable {
     if (!placer.hasFormat() || !mayHaveShares(file)) {
       return false;
     }
+    points.before(DurableStep.PAYLOAD_RENAME);
     Files.move(file.path(), file.payloadPath(), StandardCopyOption.ATOMIC_MOVE);
+    points.after(DurableStep.PAYLOAD_RENAME);
     try (FileChannel channel = FileChannel.open(file.payloadPath(), StandardOpenOption.WRITE)) {
       // A recycled file has a stale end. A short one stays, so that the next use need not grow the
       // file.
       if (usedBytes < channel.size() - channel.size() / STALE_PART) {
+        points.before(DurableStep.PAYLOAD_CUT);
         var unused = channel.truncate(usedBytes);
+        points.after(DurableStep.PAYLOAD_CUT);
       }
       sizes.put(file.number(), channel.size());
     }
@@ -164,13 +174,16 @@ final class PayloadFiles implements AutoCloseable {
     }
     emptied.clear();
     if (!surplus.isEmpty()) {
-      deletions.add(() -> surplus.forEach(PayloadFiles::delete));
+      deletions.add(() -> surplus.forEach(this::delete));
     }
   }
 
-  private static void delete(Path file) {
+  /** If a power loss brings the file back, the next census frees it again, so nothing is synced. */
+  private void delete(Path file) {
     try {
+      points.before(DurableStep.PAYLOAD_DELETE);
       Files.deleteIfExists(file);
+      points.after(DurableStep.PAYLOAD_DELETE);
     } catch (IOException e) {
       LOG.warn("{} is not needed, but stays until the next start: {}", file, e.toString());
     }

@@ -58,7 +58,7 @@ final class RoundWriter implements AutoCloseable {
     this.groups = groups;
     this.counters = counters;
     this.placer = opened.placer();
-    this.payloads = new PayloadFiles(opened, options, groups, counters);
+    this.payloads = new PayloadFiles(opened, options, groups, counters, directory.points());
     this.housekeeping = new Housekeeping(opened, options, groups.states(), counters, payloads);
     this.batch = new RoundBatch(files, groups.states(), groups.faults());
     this.lastRound = journal.lastRound();

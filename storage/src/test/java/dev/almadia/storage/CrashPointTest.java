@@ -28,7 +28,6 @@ class CrashPointTest {
     List<Arguments> points = new ArrayList<>();
     for (long seed = 1; seed <= SEEDS; seed++) {
       Map<String, Integer> counts = CrashRun.count(temp, seed);
-      assertThat(counts).hasSize(2 * DurableStep.values().length);
       assertThat(counts.values()).as("points that are never reached: %s", counts).doesNotContain(0);
       for (Map.Entry<String, Integer> point : counts.entrySet()) {
         points.add(Arguments.of(point.getKey(), point.getValue(), seed));

@@ -28,9 +28,6 @@ import java.util.TreeMap;
 public record CrashRun(long seed, int startedRound, int doneRound, String fingerprint) {
   static final String REACHED = "reached";
 
-  /** Flushes run beside the rounds, so their number differs from run to run. */
-  private static final int FLUSHES_SURE = 2;
-
   /** How often each point is reached: before and after each step, by the step's name. */
   public static Map<String, Integer> count(Path temp, long seed) throws IOException {
     Map<DurableStep, int[]> counts = new EnumMap<>(DurableStep.class);
@@ -61,9 +58,21 @@ public record CrashRun(long seed, int startedRound, int doneRound, String finger
    * @param count how often it is reached
    */
   public static CrashRun at(String point, int count, long seed, Path temp) throws Exception {
-    boolean flush = point.startsWith(DurableStep.FLUSH.name());
-    int time = 1 + new Random(seed + point.hashCode()).nextInt(flush ? FLUSHES_SURE : count);
-    Path directory = temp.resolve(point.replace(' ', '-') + seed);
+    int first = 1 + new Random(seed + point.hashCode()).nextInt(count);
+    // Flushes and the collector run beside the rounds, so a run may reach a point less often than
+    // the run that counted. Every run must reach it once.
+    for (int time = first; time > 0; time /= 2) {
+      Path directory = temp.resolve(point.replace(' ', '-') + "-" + seed + "-" + time);
+      Told told = runUntil(point, time, seed, directory, temp);
+      if (told.reached) {
+        return told.check(point + ", time " + time, directory, seed);
+      }
+    }
+    throw new AssertionError(point + " is never reached");
+  }
+
+  private static Told runUntil(String point, int time, long seed, Path directory, Path temp)
+      throws IOException {
     Told told = new Told();
     Process process =
         new ProcessBuilder(command(point, time, seed, directory, temp))
@@ -81,12 +90,14 @@ public record CrashRun(long seed, int startedRound, int doneRound, String finger
           told.hear(line);
         }
       }
+      if (!told.reached) {
+        assertThat(process.onExit().join().exitValue()).as("exit code of the script").isZero();
+      }
     } finally {
       process.toHandle().destroyForcibly();
       process.onExit().join();
     }
-    assertThat(told.reached).as(point + ", time " + time).isTrue();
-    return told.check(point + ", time " + time, directory, seed);
+    return told;
   }
 
   private static List<String> command(String point, int time, long seed, Path directory, Path temp)
@@ -124,7 +135,7 @@ public record CrashRun(long seed, int startedRound, int doneRound, String finger
     CrashRun check(String where, Path path, long seed) {
       Workload workload = new Workload(seed);
       for (int round = 1; round <= doneRound; round++) {
-        workload.next();
+        CrashScript.round(workload, round);
       }
       PlainLogs logs = workload.logs().copy();
       String fingerprint;
@@ -136,7 +147,7 @@ public record CrashRun(long seed, int startedRound, int doneRound, String finger
         try (RocksLogStore store = RocksLogStore.open(directory, CrashScript.OPTIONS)) {
           fingerprint = PlainLogs.fingerprintOf(store);
           if (startedRound > doneRound && !fingerprint.equals(logs.fingerprint())) {
-            workload.next();
+            CrashScript.round(workload, startedRound);
           }
           assertThat(fingerprint).as(where).isEqualTo(workload.logs().fingerprint());
           goOn(store, workload, seed);
@@ -153,6 +164,8 @@ public record CrashRun(long seed, int startedRound, int doneRound, String finger
       for (int i = 0; i < 5; i++) {
         store.write(workload.next());
       }
+      PayloadWork.collect(store);
+      assertThat(store.harmedReplicas()).isEmpty();
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
+import dev.almadia.raft.store.WriteRound;
 import dev.almadia.storage.testing.Workload;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,14 +12,24 @@ import java.util.function.Consumer;
 
 /**
  * A life of a directory in which every {@link DurableStep} happens: it is made over a start that
- * broke off, written, closed, torn, opened again and written on. Tells what it is about to do and
- * what it has done.
+ * broke off, written, closed, torn, opened again and written on. Then payload files are made and
+ * freed. Tells what it is about to do and what it has done.
  */
-final class CrashScript {
+public final class CrashScript {
   static final StoreOptions OPTIONS =
       StoreOptions.small().withMemtableBytes(256 << 10).withMarkRounds(7);
 
   private static final int ROUNDS = 40;
+  private static final int RANDOM_ROUNDS = 3 * ROUNDS;
+
+  /** Six of them leave a stale end in a journal file. */
+  private static final int PAYLOAD_BYTES = 20_000;
+
+  /** Its file is too large to recycle. As waste, it makes the store move the payload beside it. */
+  private static final int HUGE_PAYLOAD_BYTES = 2 << 20;
+
+  private static final int HUGE_ROUND = RANDOM_ROUNDS + 30;
+  private static final int DESTROYING_ROUND = HUGE_ROUND + 10;
   private static final String CLUSTER_ID = "c1";
 
   private final Path path;
@@ -74,11 +85,11 @@ final class CrashScript {
     try (DataDirectory directory = DataDirectory.openAny(path, points);
         RocksLogStore store = RocksLogStore.open(directory, OPTIONS)) {
       earlyMark = Files.readAllBytes(mark);
-      write(store);
+      write(store, ROUNDS);
       directory.setClusterId(CLUSTER_ID);
       told.accept("cluster " + CLUSTER_ID);
       store.allowNewestFormat();
-      write(store);
+      write(store, ROUNDS);
     }
     // As after a crash: nobody says that the last round was synced.
     Files.write(mark, earlyMark);
@@ -86,14 +97,36 @@ final class CrashScript {
     workload.restarted();
     try (DataDirectory directory = DataDirectory.openAny(path, points);
         RocksLogStore store = RocksLogStore.open(directory, OPTIONS)) {
-      write(store);
+      write(store, ROUNDS);
+      makeAndFreePayloadFiles(store);
     }
   }
 
-  private void write(RocksLogStore store) {
-    for (int i = 0; i < ROUNDS; i++) {
+  private void makeAndFreePayloadFiles(RocksLogStore store) {
+    store.allowNewestFormat();
+    write(store, HUGE_ROUND + 1 - round);
+    // With the next journal file, the flushed ones become payload files.
+    PayloadWork.flush(store);
+    write(store, DESTROYING_ROUND - round);
+    PayloadWork.collect(store);
+  }
+
+  /** The round with this number. The workload must have given all earlier ones. */
+  public static WriteRound round(Workload workload, int number) {
+    if (number <= RANDOM_ROUNDS) {
+      return workload.next();
+    }
+    return switch (number) {
+      case HUGE_ROUND -> workload.nextAppend(PAYLOAD_BYTES, HUGE_PAYLOAD_BYTES);
+      case DESTROYING_ROUND -> workload.nextDestroy(1);
+      default -> workload.nextAppend(PAYLOAD_BYTES);
+    };
+  }
+
+  private void write(RocksLogStore store, int rounds) {
+    for (int i = 0; i < rounds; i++) {
       told.accept("start " + ++round);
-      store.write(workload.next());
+      store.write(round(workload, round));
       told.accept("done " + round);
     }
   }

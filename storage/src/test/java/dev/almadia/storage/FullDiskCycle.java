@@ -2,11 +2,9 @@
 package dev.almadia.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.raft.store.WriteRound;
 import java.nio.file.Path;
-import java.time.Duration;
 
 /** A store on a disk that somebody else has filled to its last byte. */
 public final class FullDiskCycle {
@@ -44,16 +42,14 @@ public final class FullDiskCycle {
 
       store.write(TestLog.synced(TestLog.destroy(LARGE_GROUP)));
 
-      await()
-          .atMost(Duration.ofSeconds(20))
-          .until(
-              () -> {
-                store.makeRoom();
-                if (store.wantsSync()) {
-                  store.write(TestLog.synced());
-                }
-                return store.freeBytes() > ENTRIES * ENTRY_BYTES;
-              });
+      Waiting.until(
+          () -> {
+            store.makeRoom();
+            if (store.wantsSync()) {
+              store.write(TestLog.synced());
+            }
+            return store.freeBytes() > ENTRIES * ENTRY_BYTES;
+          });
       for (int index = ENTRIES + 2; index < 2 * ENTRIES; index++) {
         store.write(append(SMALL_GROUP, index, ENTRY_BYTES / 2));
       }

@@ -57,7 +57,7 @@ class LogFilesTest {
     }
 
     assertThat(writtenByMerges(1)).isZero();
-    assertThat(store.logBytes(1)).isLessThan(ROUNDS * PAYLOAD_BYTES / 4);
+    Waiting.until(() -> store.logBytes(1) < ROUNDS * PAYLOAD_BYTES / 4);
   }
 
   @Test
@@ -70,7 +70,7 @@ class LogFilesTest {
     }
 
     assertThat(filesOf(1)).isGreaterThan(FEW_FILES);
-    assertThat(filesOf(2)).isLessThan(FEW_FILES);
+    Waiting.until(() -> filesOf(2) < FEW_FILES);
     assertThat(store.read(2, 1, ROUNDS, Long.MAX_VALUE)).hasSize(ROUNDS);
   }
 

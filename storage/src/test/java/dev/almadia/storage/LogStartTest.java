@@ -8,7 +8,6 @@ import static dev.almadia.storage.TestLog.synced;
 import static dev.almadia.storage.TestLog.unsynced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryId;
@@ -222,7 +221,7 @@ class LogStartTest {
 
     assertThat(store.wantsSync()).isFalse();
     assertThat(full).isGreaterThan(11_000_000);
-    await().until(() -> tableBytes() < full / 2);
+    Waiting.until(() -> tableBytes() < full / 2);
     assertThat(store.read(1, 901, 2_000, Long.MAX_VALUE)).hasSize(100);
     assertThat(store.read(2, 1, 2_000, Long.MAX_VALUE)).hasSize(993);
     RestoredLog log = reopened();
@@ -240,7 +239,7 @@ class LogStartTest {
 
     assertThat(reopened().tail()).hasSize(2);
 
-    await().until(() -> !Files.exists(left));
+    Waiting.until(() -> !Files.exists(left));
   }
 
   @Test

@@ -10,7 +10,6 @@ import static dev.almadia.storage.TestLog.synced;
 import static dev.almadia.storage.TestLog.unsynced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryId;
@@ -24,17 +23,17 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rocksdb.FlushOptions;
 
 /**
  * Large payloads stay in the journal's files, which are freed when the logs no longer need them.
@@ -77,41 +76,20 @@ class PayloadFilesTest {
     collect();
   }
 
-  private void flush() throws Exception {
-    try (FlushOptions wait = new FlushOptions().setWaitForFlush(true)) {
-      store.files().db().flush(wait, store.files().all());
-    }
+  private void flush() {
+    PayloadWork.flush(store);
   }
 
-  /** Ends the collector's current run, and one that sees all writes so far. */
   private void collect() {
-    finishRun();
-    store.payloads().collect();
-    finishRun();
+    PayloadWork.collect(store);
   }
 
   private void awaitStep() {
-    await()
-        .pollInSameThread()
-        .until(
-            () -> {
-              store.payloads().collect();
-              return store.payloads().wantsSync();
-            });
-  }
-
-  private void finishRun() {
-    await()
-        .pollInSameThread()
-        .pollInterval(Duration.ofMillis(1))
-        .atMost(Duration.ofMinutes(1))
-        .until(
-            () -> {
-              if (store.payloads().wantsSync()) {
-                store.write(synced());
-              }
-              return store.payloads().isIdle();
-            });
+    Waiting.until(
+        () -> {
+          store.payloads().collect();
+          return store.payloads().wantsSync();
+        });
   }
 
   private List<Path> payloadFiles() throws IOException {
@@ -160,6 +138,58 @@ class PayloadFilesTest {
       assertThat(store.payloads().keep(file, usedBytes)).isTrue();
       assertThat(file.payloadPath()).hasSize(usedBytes + (part == 32 ? 0 : usedBytes / part));
     }
+  }
+
+  /** The directory is not synced after the rename, so the truncation may be on the disk alone. */
+  @Test
+  void aPowerLossMayUndoTheRenamesOfPayloadFiles() throws Exception {
+    fill();
+    store.close();
+    List<Path> before = payloadFiles();
+    List<JournalFile> files = JournalFile.payloadFiles(temp.resolve("journal"));
+    assertThat(files).hasSizeGreaterThan(10);
+    for (JournalFile file : files) {
+      if (file.number() % 3 != 0) {
+        Files.move(file.payloadPath(), file.path());
+      }
+    }
+
+    store = RocksLogStore.open(temp, OPTIONS);
+    collect();
+    assertHolds(1, 1, 1, ENTRIES);
+    flush();
+    restart();
+
+    assertThat(payloadFiles()).isEqualTo(before);
+    assertHolds(1, 1, 1, ENTRIES);
+    assertHolds(2, 1, 1, ENTRIES);
+  }
+
+  @Test
+  void aPowerLossMayUndoTheDeletionsOfPayloadFiles() throws Exception {
+    fill();
+    Map<Path, byte[]> deleted = new HashMap<>();
+    for (Path file : payloadFiles()) {
+      deleted.put(file, Files.readAllBytes(file));
+    }
+    store.write(synced(destroy(1)));
+    collect();
+    store.close();
+    deleted.keySet().removeAll(payloadFiles());
+    assertThat(deleted).hasSizeGreaterThan(Journal.FREE_FILES_MAX);
+    for (Map.Entry<Path, byte[]> file : deleted.entrySet()) {
+      Files.write(file.getKey(), file.getValue());
+    }
+
+    store = RocksLogStore.open(temp, OPTIONS);
+    collect();
+    restart();
+
+    assertThat(deleted.keySet())
+        .filteredOn(Files::exists)
+        .as("those that wait to be recycled")
+        .hasSizeLessThanOrEqualTo(Journal.FREE_FILES_MAX);
+    assertHolds(2, 1, 1, ENTRIES);
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,9 +35,6 @@ class RepairingLogStoreTest {
   private static final int PAYLOAD_BYTES = 9_000;
   private static final int ENTRIES = 5;
   private static final int SELF = TestLog.SELF.selfId();
-
-  /** Merges run beside the writer, and are through long before so many more writes. */
-  private static final int WRITES_MAX = 20_000;
 
   @TempDir Path temp;
   private final Map<Long, Long> lastIndexes = new HashMap<>();
@@ -98,9 +96,16 @@ class RepairingLogStoreTest {
     for (int files = 1; files < MERGED_FILES; files++) {
       writeFiles();
     }
-    for (int i = 0; i < WRITES_MAX && store.harmedReplicas().isEmpty(); i++) {
-      appendTo(3, 10);
-    }
+    writeUntil(() -> !store.harmedReplicas().isEmpty());
+  }
+
+  /** Merges run beside the writer, which hears of their failure only in a write. */
+  private void writeUntil(Callable<Boolean> condition) {
+    Waiting.until(
+        () -> {
+          appendTo(3, 10);
+          return condition.call();
+        });
   }
 
   private void reopen() {
@@ -164,9 +169,7 @@ class RepairingLogStoreTest {
 
     store = RepairingLogStore.open(directory, OPTIONS);
 
-    for (int i = 0; i < WRITES_MAX && store.harmedReplicas().isEmpty(); i++) {
-      appendTo(3, 10);
-    }
+    writeUntil(() -> !store.harmedReplicas().isEmpty());
     assertThat(store.harmedReplicas()).isEqualTo(Map.of(2L, SELF, 6L, SELF));
     assertThat(countOf(3)).isEqualTo(lastIndexes.get(3L).intValue());
   }
@@ -184,10 +187,7 @@ class RepairingLogStoreTest {
     for (int i = 0; i < 2 * MERGED_FILES; i++) {
       writeFiles();
     }
-    for (int i = 0; i < WRITES_MAX && level0Files(2) >= MERGED_FILES; i++) {
-      appendTo(3, 10);
-    }
-    assertThat(level0Files(2)).isLessThan(MERGED_FILES);
+    writeUntil(() -> level0Files(2) < MERGED_FILES);
     for (long groupId : new long[] {2, 3, 6}) {
       assertThat(countOf(groupId)).isEqualTo(lastIndexes.get(groupId).intValue());
     }

@@ -3,8 +3,8 @@ package dev.almadia.simulation.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.raft.store.WriteRound;
 import dev.almadia.storage.CrashRun;
+import dev.almadia.storage.CrashScript;
 import dev.almadia.storage.testing.PlainLogs;
 import dev.almadia.storage.testing.Workload;
 import java.nio.file.Path;
@@ -51,11 +51,10 @@ class SameCrashTest {
       SimLogStore store = disk.open();
       Workload workload = new Workload(run.seed());
       for (int number = 1; number <= run.doneRound(); number++) {
-        WriteRound round = workload.next();
-        store.write(round);
+        store.write(CrashScript.round(workload, number));
       }
       if (run.startedRound() > run.doneRound()) {
-        store.writeCutShort(workload.next());
+        store.writeCutShort(CrashScript.round(workload, run.startedRound()));
       }
       disk.processEnds();
       found.add(PlainLogs.fingerprintOf(disk.open()));

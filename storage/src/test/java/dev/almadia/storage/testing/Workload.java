@@ -17,6 +17,7 @@ import dev.almadia.raft.store.NewReplica;
 import dev.almadia.raft.store.WriteRound;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +77,35 @@ public final class Workload {
         });
     boolean resets = writes.stream().anyMatch(write -> write.reset() != null);
     WriteRound round = new WriteRound(++lastNumber, writes, resets || random.nextBoolean());
+    logs.apply(round);
+    return round;
+  }
+
+  /** A synced round with one entry for each of the oldest groups; the model has it. */
+  public WriteRound nextAppend(int... payloadBytes) {
+    List<GroupWrite> writes = new ArrayList<>();
+    for (int place = 0; place < payloadBytes.length; place++) {
+      Map.Entry<Long, PlainGroup> group = groupAt(place);
+      byte[] payload = new byte[payloadBytes[place]];
+      random.nextBytes(payload);
+      Entry entry = seal(group.getKey(), group.getValue(), EntryKind.DATA, payload);
+      writes.add(new GroupWrite(group.getKey(), null, false, null, 0, List.of(entry), 0));
+    }
+    return synced(writes);
+  }
+
+  /** A synced round that destroys a group, counted from the oldest; the model has it. */
+  public WriteRound nextDestroy(int place) {
+    return synced(
+        List.of(new GroupWrite(groupAt(place).getKey(), null, true, null, 0, List.of(), 0)));
+  }
+
+  private Map.Entry<Long, PlainGroup> groupAt(int place) {
+    return List.copyOf(logs.groups.entrySet()).get(place);
+  }
+
+  private WriteRound synced(List<GroupWrite> writes) {
+    WriteRound round = new WriteRound(++lastNumber, writes, true);
     logs.apply(round);
     return round;
   }
@@ -175,14 +205,18 @@ public final class Workload {
   }
 
   private Entry nextEntry(long groupId, PlainGroup group) {
-    LogStart last = group.placeAt(group.lastIndex());
-    long term = Math.max(1, Math.max(group.hardState.term(), last.id().term()));
     EntryKind kind = EntryKind.of(1 + random.nextInt(4));
     byte[] payload = new byte[random.nextInt(8) == 0 ? random.nextInt(70_000) : random.nextInt(90)];
     random.nextBytes(payload);
     if (kind == EntryKind.CONFIG) {
       payload = GroupConfigCodec.encode(nextConfig());
     }
+    return seal(groupId, group, kind, payload);
+  }
+
+  private Entry seal(long groupId, PlainGroup group, EntryKind kind, byte[] payload) {
+    LogStart last = group.placeAt(group.lastIndex());
+    long term = Math.max(1, Math.max(group.hardState.term(), last.id().term()));
     return Entry.seal(
         groupId,
         new EntryId(term, group.lastIndex() + 1),
