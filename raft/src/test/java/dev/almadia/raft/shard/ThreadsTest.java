@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
@@ -24,11 +25,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Agents on real threads that pause, as a broker runs them: no wake-up may get lost. */
-@Timeout(60)
+@Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ThreadsTest {
   private static final int GROUPS = 8;
 
-  /** The longest pause; a lost wake-up costs as much. */
+  private static final Duration HANG = Duration.ofMinutes(5);
   private static final RaftTimings TIMINGS = new RaftTimings(50, 30, 3);
 
   private final Map<String, Thread> threads = new ConcurrentHashMap<>();
@@ -41,6 +42,9 @@ class ThreadsTest {
   /** Set by the test, read by the agents' threads. */
   private volatile boolean running = true;
 
+  /** Set by the test: no pause ends by itself from now on, so a lost wake-up hangs. */
+  private volatile boolean pausesUntilWoken;
+
   @Test
   void threadsThatPauseMissNothing() {
     run();
@@ -49,18 +53,15 @@ class ThreadsTest {
       node.open(new GroupSpec(group, 1, alone, true, true, new Silent()), null);
     }
     await()
-        .atMost(Duration.ofSeconds(20))
+        .atMost(HANG)
         .until(() -> node.views().stream().filter(GroupView::confirmed).count() == GROUPS);
 
     // One after the other: each has to wake a shard, the writer, and the shard again.
-    int trips = 2_000;
-    long startNanos = System.nanoTime();
-    for (int i = 0; i < trips; i++) {
+    pausesUntilWoken = true;
+    for (int i = 0; i < 2_000; i++) {
       assertThat(propose(1 + i % GROUPS).join()).isPositive();
     }
-    long nanosPerTrip = (System.nanoTime() - startNanos) / trips;
 
-    assertThat(nanosPerTrip).as("far below a pause").isLessThan(TIMINGS.tickNanos() / 2);
     assertThat(fatals).isEmpty();
   }
 
@@ -69,7 +70,7 @@ class ThreadsTest {
     run();
     GroupConfig alone = GroupConfig.ofVoters(List.of(1));
     node.open(new GroupSpec(1, 1, alone, true, true, new Silent()), null);
-    await().atMost(Duration.ofSeconds(20)).until(() -> propose(1).join() > 0);
+    await().atMost(HANG).until(() -> propose(1).join() > 0);
 
     List<Thread> clients = new ArrayList<>();
     for (int client = 0; client < 4; client++) {
@@ -83,17 +84,15 @@ class ThreadsTest {
       clients.add(thread);
       thread.start();
     }
-    await().atMost(Duration.ofSeconds(20)).until(() -> committed.get() > 100);
+    await().atMost(HANG).until(() -> committed.get() > 100);
     node.stop();
     for (Thread client : clients) {
       client.join();
     }
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> node.shards().stream().allMatch(RaftShard::isStopped));
+    await().atMost(HANG).until(() -> node.shards().stream().allMatch(RaftShard::isStopped));
 
     assertThat(propose(1).join()).isEqualTo(-ProposalFailure.STOPPING.ordinal() - 1L);
-    await().atMost(Duration.ofSeconds(20)).until(() -> answers.get() == questions.get());
+    await().atMost(HANG).until(() -> answers.get() == questions.get());
     assertThat(answers.get()).isGreaterThan(80_000);
     assertThat(fatals).isEmpty();
   }
@@ -114,7 +113,8 @@ class ThreadsTest {
               () -> {
                 while (running) {
                   if (agent.doWork() == 0) {
-                    LockSupport.parkNanos(agent.idleNanos());
+                    long nanos = agent.idleNanos();
+                    LockSupport.parkNanos(pausesUntilWoken && nanos > 0 ? Long.MAX_VALUE : nanos);
                   }
                 }
               },
