@@ -49,6 +49,7 @@ import picocli.CommandLine.Option;
       "  almadia simulate --seeds 1..10000",
       "  almadia simulate --seeds fresh:300 --minutes 2 --jobs 2",
       "  almadia simulate --seeds 1..1000 --faults crash,partition --keep-going",
+      "  almadia simulate --scenario all --seeds fresh:3",
       "  almadia simulate --replay 4711 --without 0..6,9 --trace run.txt",
       "  almadia simulate --list",
       ""
@@ -56,6 +57,7 @@ import picocli.CommandLine.Option;
     optionListHeading = "%nOptions:%n")
 @SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
 final class SimulateCommand implements Callable<Integer> {
+  private static final String ALL = "all";
   private static final int JOBS_MAX = 1_024;
   private static final int LINES_MAX = 1_000_000;
   private static final double NANOS_OF_A_MINUTE = 60e9;
@@ -73,7 +75,9 @@ final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--scenario",
       paramLabel = "NAME",
-      description = "Scenario to simulate (default mix; see --list)")
+      description =
+          "Scenario to simulate (default mix; see --list), or all: each in turn with the same seeds,"
+              + " and a further seed for each run with too little traffic")
   private String scenario = RunSpec.MIX;
 
   @Option(
@@ -168,6 +172,12 @@ final class SimulateCommand implements Callable<Integer> {
       return list();
     }
     check();
+    if (scenario.equals(ALL)) {
+      demand(
+          replay == null && minutes == null && faults.isEmpty(),
+          "--scenario all takes no --replay, --minutes or --faults");
+      return search(RunSpec.of(0)).runEveryScenario();
+    }
     RunSpec run =
         RunSpec.of(0)
             .withScenario(known("scenario", scenario, Choices.scenarios()))
@@ -176,9 +186,13 @@ final class SimulateCommand implements Callable<Integer> {
     if (replay != null) {
       return replay(run.withSeed(replay));
     }
-    SearchSpec search = new SearchSpec(range(), run, jobs, timeBoxNanos(), failuresMax);
-    return new SimulateSearch(console, simulator.get(), search)
-        .run(color, format, new SimulateSearch.Depth(shrinkRuns, traceLines));
+    return search(run).run();
+  }
+
+  private SimulateSearch search(RunSpec run) {
+    SearchSpec search = new SearchSpec(range(), run, jobs, timeBoxNanos(), failuresMax, 0);
+    SimulateSearch.Report report = new SimulateSearch.Report(color, format, shrinkRuns, traceLines);
+    return new SimulateSearch(console, simulator.get(), search, report);
   }
 
   private void check() {

@@ -23,6 +23,15 @@ import org.jspecify.annotations.Nullable;
 final class SimulateJson {
   private SimulateJson() {}
 
+  /** The searches of all scenarios. */
+  static JsonObject of(List<SearchResult> results, Map<Failure, Shrunk> shrunk) {
+    JsonArray scenarios = new JsonArray();
+    results.forEach(result -> scenarios.add(of(result, shrunk)));
+    JsonObject tree = new JsonObject();
+    tree.add("scenarios", scenarios);
+    return tree;
+  }
+
   /** A search. */
   static JsonObject of(SearchResult result, Map<Failure, Shrunk> shrunk) {
     Totals totals = result.totals();

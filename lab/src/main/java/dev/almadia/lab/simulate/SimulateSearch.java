@@ -7,8 +7,10 @@ import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.common.Output;
 import dev.almadia.cli.common.Progress;
 import dev.almadia.cli.text.Units;
+import dev.almadia.simulation.run.Choices;
 import dev.almadia.simulation.run.Failure;
 import dev.almadia.simulation.run.FailureReport;
+import dev.almadia.simulation.run.Named;
 import dev.almadia.simulation.run.Search;
 import dev.almadia.simulation.run.SearchReport;
 import dev.almadia.simulation.run.SearchResult;
@@ -34,51 +36,95 @@ final class SimulateSearch {
   private final Console console;
   private final SeedRunner runner;
   private final SearchSpec spec;
+  private final Report report;
 
   /**
-   * How deep a report goes.
+   * How a report looks.
    *
    * @param shrinkRuns most runs to find a shortest schedule
    * @param traceLines how many of the last events it shows
    */
-  record Depth(int shrinkRuns, int traceLines) {}
+  record Report(
+      GlobalOptions.Color color, GlobalOptions.Format format, int shrinkRuns, int traceLines) {}
 
-  SimulateSearch(Console console, SeedRunner runner, SearchSpec spec) {
+  SimulateSearch(Console console, SeedRunner runner, SearchSpec spec, Report report) {
     this.console = console;
     this.runner = runner;
     this.spec = spec;
+    this.report = report;
   }
 
-  /** All of it; gives the exit code. */
-  int run(GlobalOptions.Color color, GlobalOptions.Format format, Depth depth)
-      throws InterruptedException {
+  /** Searches one scenario; gives the exit code. */
+  int run() throws InterruptedException {
+    announce("scenario " + spec.run().scenario());
+    SearchResult result = search(spec);
+    Map<Failure, Shrunk> shrunk = shrink(result.failures());
+    new Output(console, report.format())
+        .tree(
+            SimulateJson.of(result, shrunk),
+            () -> text(SearchReport.of(result), result.failures(), shrunk));
+    return exitCode(List.of(result));
+  }
+
+  /** Searches every scenario in turn; gives the exit code. */
+  int runEveryScenario() throws InterruptedException {
+    announce("every scenario");
+    List<SearchResult> results = new ArrayList<>();
+    for (Named scenario : Choices.scenarios()) {
+      SearchResult result = search(spec.withSparesIn(scenario.name()));
+      results.add(result);
+      if (report.format() == GlobalOptions.Format.table) {
+        console.out().print(SearchReport.line(result) + "\n");
+        boolean unused = console.flush();
+      }
+    }
+    List<Failure> failures = results.stream().flatMap(one -> one.failures().stream()).toList();
+    Map<Failure, Shrunk> shrunk = shrink(failures);
+    String summary =
+        String.format(
+            Locale.ROOT,
+            "Seeds %s: %d of %d scenarios passed",
+            spec.seeds().text(),
+            results.stream().filter(SimulateSearch::isProof).count(),
+            results.size());
+    new Output(console, report.format())
+        .tree(SimulateJson.of(results, shrunk), () -> text(List.of(summary), failures, shrunk));
+    return exitCode(results);
+  }
+
+  private void announce(String what) {
     console.say(
         String.format(
             Locale.ROOT,
-            "simulate: seeds %s of scenario %s on %d threads",
+            "simulate: seeds %s of %s on %d threads",
             spec.seeds().text(),
-            spec.run().scenario(),
+            what,
             spec.jobs()));
-    SearchResult result = search(color);
-    Map<Failure, Shrunk> shrunk = shrink(result.failures(), depth);
-    new Output(console, format).tree(SimulateJson.of(result, shrunk), () -> text(result, shrunk));
-    if (result.hasViolation()) {
-      return ExitCode.UNHEALTHY;
-    }
-    boolean isProof = result.failures().isEmpty() && Vacuity.of(result).isEmpty();
-    return isProof ? ExitCode.OK : ExitCode.PROVES_NOTHING;
   }
 
-  private SearchResult search(GlobalOptions.Color color) throws InterruptedException {
-    Search search = new Search(runner, spec);
+  private static int exitCode(List<SearchResult> results) {
+    if (results.stream().anyMatch(SearchResult::hasViolation)) {
+      return ExitCode.UNHEALTHY;
+    }
+    return results.stream().allMatch(SimulateSearch::isProof)
+        ? ExitCode.OK
+        : ExitCode.PROVES_NOTHING;
+  }
+
+  private static boolean isProof(SearchResult result) {
+    return result.failures().isEmpty() && Vacuity.of(result).isEmpty();
+  }
+
+  private SearchResult search(SearchSpec wanted) throws InterruptedException {
+    Search search = new Search(runner, wanted);
     Progress.Work work =
         new Progress.Work(
             "simulate",
             spec.seeds().count(),
             "seeds",
-            () -> search.totals().done(),
+            () -> search.totals().done() - Math.min(search.totals().vacuous(), wanted.sparesMax()),
             () -> more(search.totals()));
-    try (Progress progress = new Progress(console, color, work)) {
+    try (Progress progress = new Progress(console, report.color(), work)) {
       return search.run(totals -> progress.update());
     }
   }
@@ -92,10 +138,10 @@ final class SimulateSearch {
   }
 
   /** Of each rule that was broken only the first: the others mostly have the same cause. */
-  private Map<Failure, Shrunk> shrink(List<Failure> failures, Depth depth) {
+  private Map<Failure, Shrunk> shrink(List<Failure> failures) {
     Map<Failure, Shrunk> shrunk = new LinkedHashMap<>();
     List<Violation> known = new ArrayList<>();
-    Shrinker shrinker = new Shrinker(runner, depth.shrinkRuns(), SHRINK_NANOS_MAX);
+    Shrinker shrinker = new Shrinker(runner, report.shrinkRuns(), SHRINK_NANOS_MAX);
     for (Failure failure : failures) {
       Violation violation = failure.violation();
       if (violation != null && known.stream().noneMatch(violation::isSameAs)) {
@@ -107,15 +153,16 @@ final class SimulateSearch {
                 failure.spec().seed(),
                 violation.guarantee(),
                 violation.rule()));
-        shrunk.put(failure, shrinker.shrink(failure, depth.traceLines()));
+        shrunk.put(failure, shrinker.shrink(failure, report.traceLines()));
       }
     }
     return shrunk;
   }
 
-  private static String text(SearchResult result, Map<Failure, Shrunk> shrunk) {
-    List<String> lines = new ArrayList<>(SearchReport.of(result));
-    for (Failure failure : result.failures()) {
+  private static String text(
+      List<String> head, List<Failure> failures, Map<Failure, Shrunk> shrunk) {
+    List<String> lines = new ArrayList<>(head);
+    for (Failure failure : failures) {
       Shrunk shortest = shrunk.get(failure);
       lines.add("");
       lines.addAll(shortest == null ? FailureReport.brief(failure) : FailureReport.of(shortest));

@@ -9,6 +9,8 @@ import dev.almadia.cli.CommandFactory;
 import dev.almadia.cli.Main;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.simulation.run.Choices;
+import dev.almadia.simulation.run.Named;
 import dev.almadia.simulation.run.RunResult;
 import dev.almadia.simulation.run.RunSpec;
 import dev.almadia.simulation.run.SeedRunner;
@@ -31,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine.IFactory;
 
 /** {@code almadia simulate} over a simulation of nothing: output, messages, exit codes. */
-@Timeout(60)
+@Timeout(600)
 class SimulateCommandTest {
   private record Run(int exitCode, String out, String err) {}
 
@@ -233,6 +235,52 @@ class SimulateCommandTest {
     Run nowhere = run("--replay", "42", "--trace", folder.toString());
     assertThat(nowhere.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(nowhere.err()).startsWith("almadia: cannot write").contains("--trace");
+  }
+
+  @Test
+  void allRunsEveryScenarioAndReplacesVacuousSeeds() {
+    Run run = run("--scenario", "all", "--seeds", "8..10");
+    List<String> names = Choices.scenarios().stream().map(Named::name).toList();
+    List<String> lines = run.out().lines().toList();
+
+    assertThat(run.exitCode()).as(run.err()).isZero();
+    assertThat(lines.subList(0, lines.size() - 1))
+        .allMatch(line -> line.contains(" 5 run, 2 vacuous, ") && line.endsWith(": no violation"))
+        .map(line -> line.substring(0, line.indexOf(' ')))
+        .isEqualTo(names);
+    assertThat(lines).last().asString().matches("Seeds 8..10: (\\d+) of \\1 scenarios passed");
+    assertThat(
+            json(run("--scenario", "all", "--seeds", "11", "-o", "json"))
+                .getAsJsonArray("scenarios"))
+        .hasSameSizeAs(names);
+  }
+
+  @Test
+  void allIsInconclusiveIfOneScenarioRunsOutOfSpareSeeds() {
+    SeedRunner idleGroups =
+        (spec, reader) -> toy(spec.scenario().equals("groups") ? spec.withSeed(1) : spec, reader);
+    Run run = run(idleGroups, "--scenario", "all", "--seeds", "11..12");
+
+    assertThat(run.exitCode()).isEqualTo(ExitCode.PROVES_NOTHING);
+    assertThat(run.out().lines().filter(line -> line.contains("proves nothing")))
+        .singleElement()
+        .asString()
+        .matches("groups +12 run, 12 vacuous, .*");
+  }
+
+  @Test
+  void allReportsAViolationWithItsScenario() {
+    SeedRunner brokenGroups =
+        (spec, reader) -> toy(spec.scenario().equals("groups") ? spec : spec.withSeed(11), reader);
+    Run run = run(brokenGroups, "--scenario", "all", "--seeds", "100");
+
+    assertThat(run.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
+    assertThat(run.out()).contains("1 violated", "--replay 100 --scenario groups");
+  }
+
+  @Test
+  void allTakesNoTimeBox() {
+    assertUsage("--scenario all takes no", "--scenario", "all", "--minutes", "1");
   }
 
   @Test

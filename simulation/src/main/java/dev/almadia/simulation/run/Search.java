@@ -9,6 +9,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +28,9 @@ public final class Search {
 
   private final SeedRunner runner;
   private final SearchSpec spec;
-  private final long runNanosMax;
+  private final LongSupplier clock;
   private final Tally tally = new Tally(SearchSpec.OPERATIONS_MIN);
-  private final long startNanos = System.nanoTime();
+  private final long startNanos;
   private final CountDownLatch working;
 
   // All below under the lock of this.
@@ -41,14 +42,15 @@ public final class Search {
 
   /** A search; nothing runs yet. */
   public Search(SeedRunner runner, SearchSpec spec) {
-    this(runner, spec, SearchSpec.RUN_NANOS_MAX);
+    this(runner, spec, System::nanoTime);
   }
 
-  /** With another limit for one run, for tests. */
-  Search(SeedRunner runner, SearchSpec spec, long runNanosMax) {
+  /** With another clock of nanoseconds, for tests. */
+  Search(SeedRunner runner, SearchSpec spec, LongSupplier clock) {
     this.runner = runner;
     this.spec = spec;
-    this.runNanosMax = runNanosMax;
+    this.clock = clock;
+    this.startNanos = clock.getAsLong();
     this.next = spec.seeds().first();
     this.working = new CountDownLatch(spec.jobs());
   }
@@ -103,10 +105,11 @@ public final class Search {
 
   private synchronized OptionalLong begin(Worker worker) {
     worker.seed = -1;
-    if (isOver || next > spec.seeds().last() || failures.size() >= spec.failuresMax()) {
+    long last = spec.seeds().last() + Math.min(tally.totals().vacuous(), spec.sparesMax());
+    if (isOver || next > last || failures.size() >= spec.failuresMax()) {
       return OptionalLong.empty();
     }
-    worker.beginNanos = System.nanoTime();
+    worker.beginNanos = clock.getAsLong();
     if (spec.timeBoxNanos() > 0 && worker.beginNanos - startNanos >= spec.timeBoxNanos()) {
       isTimeUp = true;
       return OptionalLong.empty();
@@ -138,7 +141,7 @@ public final class Search {
 
   /** Each run has its own limit, also the second one of a seed. */
   private synchronized void restartClock(Worker worker) {
-    worker.beginNanos = System.nanoTime();
+    worker.beginNanos = clock.getAsLong();
   }
 
   private static boolean isSame(RunResult one, RunResult other) {
@@ -153,10 +156,10 @@ public final class Search {
   }
 
   private synchronized boolean isAnyStuck() {
-    long now = System.nanoTime();
+    long now = clock.getAsLong();
     boolean isAny = false;
     for (Worker worker : workers) {
-      if (worker.seed >= 0 && now - worker.beginNanos > runNanosMax) {
+      if (worker.seed >= 0 && now - worker.beginNanos > SearchSpec.RUN_NANOS_MAX) {
         isAny = true;
         List<String> lines = new ArrayList<>();
         lines.add("runs for " + (now - worker.beginNanos) / 1_000_000_000 + " s; its thread is at");

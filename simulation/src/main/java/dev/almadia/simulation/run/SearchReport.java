@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.stream.Collectors;
 
 /** Formats the result of a search for users. */
 public final class SearchReport {
@@ -54,6 +55,23 @@ public final class SearchReport {
     lines.addAll(counts(totals.faults()));
     Vacuity.of(result).forEach(reason -> lines.add("This proves nothing: " + reason));
     return lines;
+  }
+
+  /** One line, for a table of scenarios. */
+  public static String line(SearchResult result) {
+    Totals totals = result.totals();
+    return text(
+        "%-18s %,d run, %,d vacuous, %,d operations, %,d faults, %s: %s%s",
+        result.spec().run().scenario(),
+        totals.done(),
+        totals.vacuous(),
+        totals.operationCount(),
+        totals.faultCount(),
+        duration(totals.realNanos()),
+        outcome(result),
+        Vacuity.of(result).stream()
+            .map(reason -> "; this proves nothing: " + reason)
+            .collect(Collectors.joining()));
   }
 
   private static boolean isDeterministic(SearchResult result) {

@@ -11,9 +11,10 @@ import java.util.concurrent.TimeUnit;
  * @param jobs threads, at least 1
  * @param timeBoxNanos real time after which no more seeds are begun; 0 for none
  * @param failuresMax failures after which no more seeds are begun, at least 1
+ * @param sparesMax seeds after the range that may replace vacuous runs, one for each; 0 for none
  */
 public record SearchSpec(
-    SeedRange seeds, RunSpec run, int jobs, long timeBoxNanos, int failuresMax) {
+    SeedRange seeds, RunSpec run, int jobs, long timeBoxNanos, int failuresMax, long sparesMax) {
   /** One seed in so many is run twice. */
   public static final int REPEAT_EACH = 20;
 
@@ -26,23 +27,33 @@ public record SearchSpec(
    */
   public static final long RUN_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
+  /** If one run in five is vacuous, a search of five seeds needs more once in 80,000 times. */
+  private static final long SPARES_MIN = 10;
+
   /** All on this machine's cores until the first failure. */
   public static SearchSpec of(SeedRange seeds, RunSpec run) {
-    return new SearchSpec(seeds, run, Runtime.getRuntime().availableProcessors(), 0, 1);
+    return new SearchSpec(seeds, run, Runtime.getRuntime().availableProcessors(), 0, 1, 0);
   }
 
   /** The same on so many threads. */
   public SearchSpec withJobs(int threads) {
-    return new SearchSpec(seeds, run, threads, timeBoxNanos, failuresMax);
+    return new SearchSpec(seeds, run, threads, timeBoxNanos, failuresMax, sparesMax);
   }
 
   /** The same with a time box; 0 for none. */
   public SearchSpec withTimeBoxNanos(long nanos) {
-    return new SearchSpec(seeds, run, jobs, nanos, failuresMax);
+    return new SearchSpec(seeds, run, jobs, nanos, failuresMax, sparesMax);
   }
 
   /** The same that goes on until there are so many failures. */
   public SearchSpec withFailuresMax(int failures) {
-    return new SearchSpec(seeds, run, jobs, timeBoxNanos, failures);
+    return new SearchSpec(seeds, run, jobs, timeBoxNanos, failures, sparesMax);
+  }
+
+  /** The same in another scenario, with a spare seed for each vacuous run. */
+  public SearchSpec withSparesIn(String scenario) {
+    long spares = Math.max(SPARES_MIN, seeds.count());
+    return new SearchSpec(
+        seeds, run.withScenario(scenario), jobs, timeBoxNanos, failuresMax, spares);
   }
 }

@@ -14,7 +14,8 @@ import java.util.Locale;
  * <p>A run is vacuous if it had fewer than {@link SearchSpec#OPERATIONS_MIN} operations or less
  * than half succeeded. A run with transactional clients must also commit some transactions. A
  * search is vacuous if nothing ran, if more than a tenth of its runs are vacuous, or if an expected
- * fault never occurred in {@link #RUNS_EXPECTED} or more runs.
+ * fault never occurred in {@link #RUNS_EXPECTED} or more runs. A shorter search with spare seeds
+ * needs as many conclusive runs as it was asked for instead of that share.
  */
 public final class Vacuity {
   /** After so many runs each kind of fault must have been there. */
@@ -31,7 +32,7 @@ public final class Vacuity {
     if (totals.done() == 0 && result.failures().isEmpty()) {
       reasons.add("no seed was run to its end");
     }
-    if (hasTooManyVacuous(totals.vacuous(), totals.done())) {
+    if (hasTooManyVacuous(result.spec(), totals)) {
       reasons.add(
           String.format(
               Locale.ROOT,
@@ -55,6 +56,12 @@ public final class Vacuity {
       }
     }
     return reasons;
+  }
+
+  private static boolean hasTooManyVacuous(SearchSpec spec, Totals totals) {
+    return spec.sparesMax() > 0 && totals.done() < RUNS_EXPECTED
+        ? totals.vacuous() > spec.sparesMax()
+        : hasTooManyVacuous(totals.vacuous(), totals.done());
   }
 
   /**

@@ -20,7 +20,7 @@ final class ReplayDigests {
       MessageDigest digest = MessageDigest.getInstance("SHA-256");
       RunResult result =
           Replay.run(
-              Tested.runner(),
+              new Simulator(),
               RunSpec.of(seed),
               line -> digest.update((line + "\n").getBytes(StandardCharsets.UTF_8)));
       out.println(

@@ -26,7 +26,7 @@ class ReportTest {
     RunSpec spec = RunSpec.of(17);
     RunResult result = new ToyRunner().run(spec, null);
     Failure failure = new Failure(Failure.Kind.VIOLATION, spec, result, List.of());
-    Shrunk shrunk = new Shrinker(new ToyRunner(), 1_000, 60_000_000_000L).shrink(failure, 2);
+    Shrunk shrunk = new Shrinker(new ToyRunner(), 1_000, Long.MAX_VALUE).shrink(failure, 2);
     assertLines(FailureReport.of(shrunk), "violation.txt");
     assertLines(FailureReport.brief(failure), "violation-brief.txt");
   }

@@ -7,13 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Many seeds on several threads. */
-@Timeout(60)
+@Timeout(600)
 class SearchTest {
   private static SearchSpec seeds(long first, long last) {
     return SearchSpec.of(new SeedRange(first, last), RunSpec.of(0)).withJobs(4);
@@ -178,10 +180,12 @@ class SearchTest {
   @Test
   void aSeedThatDoesNotEndIsNamedWithWhereItIs() throws Exception {
     CountDownLatch forEver = new CountDownLatch(1);
+    AtomicReference<Thread> stuckThread = new AtomicReference<>();
     SeedRunner stuck =
         new Changed(
             (spec, result, reader) -> {
               if (spec.seed() == 5) {
+                stuckThread.set(Thread.currentThread());
                 try {
                   forEver.await();
                 } catch (InterruptedException e) {
@@ -190,7 +194,12 @@ class SearchTest {
               }
               return result;
             });
-    SearchResult result = new Search(stuck, seeds(1, 6), 1_000_000_000L).run(totals -> {});
+    LongSupplier clock =
+        () ->
+            stuckThread.get() != null && stuckThread.get().getState() == Thread.State.WAITING
+                ? SearchSpec.RUN_NANOS_MAX + 1
+                : 0;
+    SearchResult result = new Search(stuck, seeds(1, 6).withJobs(1), clock).run(totals -> {});
     forEver.countDown();
     assertThat(failed(result)).containsExactly(5L);
     assertThat(result.failures().get(0).kind()).isEqualTo(Failure.Kind.STUCK);

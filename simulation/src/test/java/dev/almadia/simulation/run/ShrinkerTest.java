@@ -12,14 +12,14 @@ import org.junit.jupiter.api.Test;
 
 /** The shortest fault schedule. */
 class ShrinkerTest {
-  private static final long MINUTE = 60_000_000_000L;
+  private static final long NO_TIME_LIMIT = Long.MAX_VALUE;
 
   private static Failure failure(SeedRunner runner, RunSpec spec) {
     return new Failure(Failure.Kind.VIOLATION, spec, runner.run(spec, null), List.of());
   }
 
   private static Shrunk shrink(SeedRunner runner, long seed) {
-    return new Shrinker(runner, 1_000, MINUTE).shrink(failure(runner, RunSpec.of(seed)), 40);
+    return new Shrinker(runner, 1_000, NO_TIME_LIMIT).shrink(failure(runner, RunSpec.of(seed)), 40);
   }
 
   /** Fails while this holds for the faults that are left, of 20. */
@@ -108,7 +108,7 @@ class ShrinkerTest {
           return new ToyRunner().run(spec, reader);
         };
     Failure failure = failure(new ToyRunner(), RunSpec.of(7));
-    Shrunk few = new Shrinker(counted, 5, MINUTE).shrink(failure, 40);
+    Shrunk few = new Shrinker(counted, 5, NO_TIME_LIMIT).shrink(failure, 40);
     assertThat(few.isShortest()).isFalse();
     assertThat(few.runs()).isEqualTo(5);
     assertThat(runs).hasValue(6);
@@ -120,7 +120,8 @@ class ShrinkerTest {
   void whatWasDroppedBeforeStaysDropped() {
     RunSpec spec = RunSpec.of(7).withDroppedFaults(List.of(other(7)));
     Shrunk shrunk =
-        new Shrinker(new ToyRunner(), 1_000, MINUTE).shrink(failure(new ToyRunner(), spec), 2);
+        new Shrinker(new ToyRunner(), 1_000, NO_TIME_LIMIT)
+            .shrink(failure(new ToyRunner(), spec), 2);
     assertThat(shrunk.kept()).containsExactlyElementsOf(ToyRunner.needed(7));
     assertThat(shrunk.lastLines()).hasSize(2);
   }
