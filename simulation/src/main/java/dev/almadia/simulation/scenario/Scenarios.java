@@ -173,6 +173,13 @@ public final class Scenarios {
               .withCuts()
               .withConsumers(new Consumers(3, 4)),
           Scenario.of(
+                  "coordinators",
+                  "consumer groups lose touch with their coordinators, which may be deposed",
+                  kinds("lost-watches", "lost-commits", "stale-leader"))
+              .with(new Intensity(2, 6, 20, false))
+              .with(ClusterHints.sizes(3))
+              .withConsumers(new Consumers(3, 3)),
+          Scenario.of(
               TransactionScenario.NAME,
               "transactions, a bank and an exactly-once pipeline under all kinds of fault",
               FaultKinds.forTransactions()),

@@ -93,12 +93,15 @@ final class GroupOperator implements WorkloadClient {
       case 2 -> removeSomebody(terms);
       case 3 -> {
         if (terms.isReset()) {
-          reset(terms, partition);
+          commit(terms, partition);
         }
       }
-      case 4 -> {
+      // A reset is the quickest way in which a member loses a partition without knowing it.
+      case 4, 5, 6 -> {
         if (terms.isReset()) {
-          commit(terms, partition);
+          reset(terms, partition);
+        } else {
+          ask(terms, partition);
         }
       }
       default -> ask(terms, partition);

@@ -21,11 +21,13 @@ public final class FaultKinds {
           .toList();
 
   private static final List<FaultKind> ALL =
-      Stream.concat(forTransactions().stream(), AccessFaults.all().stream()).toList();
+      Stream.of(forTransactions(), GroupFaults.all(), AccessFaults.all())
+          .flatMap(List::stream)
+          .toList();
 
   private FaultKinds() {}
 
-  /** All but those that aim at transactions or at access. */
+  /** All but those that aim at transactions, consumer groups or access. */
   public static List<FaultKind> general() {
     return GENERAL;
   }
