@@ -13,12 +13,15 @@ import java.util.stream.Stream;
 
 /**
  * The bugs that can be planted: one file each in {@code src/test/mutants}, which is what {@code git
- * diff} prints with three lines in front of it.
+ * diff} prints with a few lines in front of it. The line {@code seed} is optional. A bug that the
+ * simulator does not find has a line {@code unfound} with the reason.
  *
  * <pre>
  * breaks: followers answer before their disk has it
  * classes: 1, 4
  * guarantee: G1
+ * scenario: mix
+ * seed: 7
  * --- a/raft/src/main/java/dev/almadia/raft/...
  * +++ b/raft/src/main/java/dev/almadia/raft/...
  * &#64;&#64; line numbers here are not looked at
@@ -34,8 +37,7 @@ final class Catalogue {
 
   /** All of them, by name. */
   static List<Mutant> all() {
-    Path folder = Repository.root().resolve("simulation/src/test/mutants");
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(folder())) {
       return files
           .filter(file -> file.toString().endsWith(ENDING))
           .sorted()
@@ -52,6 +54,20 @@ final class Catalogue {
         .filter(mutant -> mutant.name().equals(name))
         .findFirst()
         .orElseThrow(() -> new IllegalArgumentException("no planted bug is called " + name));
+  }
+
+  /** Writes the seed that finds a bug into its file. */
+  static void recordSeed(String name, long seed) throws IOException {
+    Path file = folder().resolve(name + ENDING);
+    Files.writeString(file, withSeed(Files.readString(file), seed));
+  }
+
+  static String withSeed(String text, long seed) {
+    return text.replaceFirst("(?m)^(scenario: .*\n)(seed: .*\n)?", "$1seed: " + seed + "\n");
+  }
+
+  private static Path folder() {
+    return Repository.root().resolve("simulation/src/test/mutants");
   }
 
   private static Mutant read(Path file) {
@@ -84,6 +100,9 @@ final class Catalogue {
         field(name, head, "breaks"),
         field(name, head, "classes"),
         field(name, head, "guarantee"),
+        field(name, head, "scenario"),
+        Long.parseLong(head.getOrDefault("seed", "1")),
+        head.getOrDefault("unfound", ""),
         changes);
   }
 

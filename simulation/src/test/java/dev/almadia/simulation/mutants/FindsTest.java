@@ -19,7 +19,7 @@ class FindsTest {
   }
 
   private static LoadedSimulator simulator(Map<String, byte[]> changed) {
-    return new LoadedSimulator(LoadedSimulator.ENTRY, "", changed);
+    return new LoadedSimulator(LoadedSimulator.ENTRY, changed);
   }
 
   @ParameterizedTest
@@ -36,8 +36,9 @@ class FindsTest {
         "budget-not-given-back"
       })
   void theSimulatorFindsIt(String name) {
-    LoadedSimulator changed = simulator(new MutantCompiler().compile(Catalogue.named(name)));
-    Hunt.Found found = HUNT.first(changed, 1, SEEDS_MAX);
+    Mutant mutant = Catalogue.named(name);
+    LoadedSimulator changed = simulator(new MutantCompiler().compile(mutant));
+    Hunt.Found found = HUNT.first(changed, mutant.scenario(), mutant.seed(), SEEDS_MAX);
     assertThat(found).isNotNull();
     assertThat(found.message()).matches("G[0-9]+ .*");
   }

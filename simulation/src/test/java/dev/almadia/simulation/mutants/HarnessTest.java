@@ -4,52 +4,95 @@ package dev.almadia.simulation.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The harness itself, with a simulator of a few lines. */
 class HarnessTest {
   private static final String ENTRY = StandIn.class.getName();
 
-  private final LoadedSimulator sound = new LoadedSimulator(ENTRY, "", Map.of());
+  private final LoadedSimulator sound = new LoadedSimulator(ENTRY, Map.of());
+  private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
 
   @Test
   void findsABugThatIsThere() {
     Mutant mutant = Catalogue.named("vote-majority-off-by-one");
-    LoadedSimulator changed = new LoadedSimulator(ENTRY, "", new MutantCompiler().compile(mutant));
+    LoadedSimulator changed = new LoadedSimulator(ENTRY, new MutantCompiler().compile(mutant));
     try (Hunt hunt = new Hunt(sound, 2)) {
-      Hunt.Found found = hunt.first(changed, 1, 100);
+      Hunt.Found found = hunt.first(changed, "", 1, 100);
       assertThat(found).isNotNull();
       assertThat(found.message()).startsWith("G1 one leader per term");
-      assertThat(changed.run(found.seed())).isEqualTo(found.message());
+      assertThat(changed.run(found.seed(), "")).isEqualTo(found.message());
     }
   }
 
   @Test
   void findsNothingInTheCodeAsItIs() {
     try (Hunt hunt = new Hunt(sound, 2)) {
-      assertThat(hunt.first(sound, 1, 50)).isNull();
+      assertThat(hunt.first(sound, "", 1, 50)).isNull();
     }
   }
 
   @Test
-  void doesNotCountASeedThatFailsWithoutTheBugToo() {
+  void aSeedThatFailsWithoutTheBugTooBreaksTheHunt() {
     Mutant mutant = Catalogue.named("vote-majority-off-by-one");
-    LoadedSimulator changed = new LoadedSimulator(ENTRY, "", new MutantCompiler().compile(mutant));
+    LoadedSimulator changed = new LoadedSimulator(ENTRY, new MutantCompiler().compile(mutant));
     try (Hunt hunt = new Hunt(changed, 2)) {
-      assertThat(hunt.first(changed, 1, 20)).isNull();
+      assertThatThrownBy(() -> hunt.first(changed, "", 1, 100))
+          .hasMessageContaining("fails without the bug too");
     }
   }
 
   @Test
   void theFirstSeedIsTheSameOnAnyNumberOfThreads() {
     Mutant mutant = Catalogue.named("vote-majority-off-by-one");
-    LoadedSimulator changed = new LoadedSimulator(ENTRY, "", new MutantCompiler().compile(mutant));
+    LoadedSimulator changed = new LoadedSimulator(ENTRY, new MutantCompiler().compile(mutant));
     try (Hunt one = new Hunt(sound, 1);
         Hunt three = new Hunt(sound, 3)) {
-      assertThat(three.first(changed, 1, 100)).isEqualTo(one.first(changed, 1, 100));
+      assertThat(three.first(changed, "", 1, 100)).isEqualTo(one.first(changed, "", 1, 100));
     }
+  }
+
+  @Test
+  void aBugThatIsListedAsNotFoundMakesTheHuntInconclusive() {
+    assertThat(hunt("vote-majority-off-by-one")).isEqualTo(HuntMain.Outcome.FOUND);
+    assertThat(hunt("vote-majority-off-by-one", "lost-tail-not-believed"))
+        .isEqualTo(HuntMain.Outcome.INCONCLUSIVE);
+    assertThat(printed.toString(StandardCharsets.UTF_8))
+        .contains(Catalogue.named("lost-tail-not-believed").unfound());
+  }
+
+  /** The stand-in has no topics. */
+  @Test
+  void aBugThatIsMissedFailsTheHunt() {
+    assertThat(hunt("--seeds", "50", "etag-ignored", "lost-tail-not-believed"))
+        .isEqualTo(HuntMain.Outcome.FAILED);
+  }
+
+  private HuntMain.Outcome hunt(String... args) {
+    PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
+    return new HuntMain(ENTRY, HuntOptions.parse(List.of(args)), out).run();
+  }
+
+  @Test
+  void theShardsHoldEachBugOnce() {
+    assertThat(
+            Stream.of("1/3", "2/3", "3/3")
+                .flatMap(shard -> HuntOptions.parse(List.of("--shard", shard)).mutants().stream()))
+        .containsExactlyInAnyOrderElementsOf(Catalogue.all());
+    assertThatThrownBy(() -> HuntOptions.parse(List.of("--shard", "0/3")))
+        .hasMessageContaining("--shard");
+  }
+
+  @Test
+  void aRecordedSeedReplacesTheOneBefore() {
+    String once = Catalogue.withSeed("scenario: mix\n--- a/A.java\n", 7);
+    assertThat(Catalogue.withSeed(once, 12)).isEqualTo("scenario: mix\nseed: 12\n--- a/A.java\n");
   }
 
   @Test
@@ -71,6 +114,8 @@ class HarnessTest {
                 "breaks: something",
                 "classes: 1, 2",
                 "guarantee: G1",
+                "scenario: groups",
+                "seed: 7",
                 "diff --git a/x/A.java b/x/A.java",
                 "index 1..2 100644",
                 "--- a/x/A.java",
@@ -84,6 +129,8 @@ class HarnessTest {
                 "-- gone",
                 "+++ comes"));
     assertThat(mutant.breaks()).isEqualTo("something");
+    assertThat(mutant.scenario()).isEqualTo("groups");
+    assertThat(mutant.seed()).isEqualTo(7);
     assertThat(mutant.changes())
         .containsExactly(
             new SourceChange("x/A.java", List.of("kept", "old", ""), List.of("kept", "new", "")),

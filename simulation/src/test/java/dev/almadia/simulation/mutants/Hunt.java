@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * not depend on how many.
  */
 final class Hunt implements AutoCloseable {
-  /** Real time; a bug may make a run endless. */
-  private static final long SEED_SECONDS_MAX = 120;
+  /** Real time. A run takes seconds, so only an endless one gets here. */
+  private static final long SEED_SECONDS_MAX = 600;
 
   /**
    * What was found.
@@ -41,16 +41,22 @@ final class Hunt implements AutoCloseable {
   /**
    * Hunts.
    *
-   * @param sound the code as it is: what fails there too is not the planted bug
+   * @param sound the code as it is: what fails there too is a real bug
    */
   Hunt(LoadedSimulator sound, int threads) {
     this.sound = sound;
     this.threads = threads;
   }
 
-  /** The first seed from {@code firstSeed} on that shows it; null if {@code seedsMax} do not. */
-  @Nullable Found first(LoadedSimulator mutant, long firstSeed, long seedsMax) {
-    Search search = new Search(mutant, firstSeed, firstSeed + seedsMax);
+  /**
+   * The first seed from {@code firstSeed} on that shows it; null if {@code seedsMax} do not.
+   *
+   * @throws IllegalStateException if that seed fails without the bug too, or a run does not end
+   */
+  @Nullable Found first(LoadedSimulator mutant, String scenario, long firstSeed, long seedsMax) {
+    Search search = new Search(mutant, scenario, firstSeed, firstSeed + seedsMax);
+    // Mostly the first seed finds it, and other threads would run later ones in vain.
+    search.runNext();
     List<Future<?>> workers = new ArrayList<>();
     for (int i = 0; i < threads; i++) {
       workers.add(pool.submit(search::work));
@@ -58,7 +64,13 @@ final class Hunt implements AutoCloseable {
     for (Future<?> worker : workers) {
       join(worker);
     }
-    return search.best();
+    Found found = search.best();
+    String without = found == null ? null : runBounded(sound, scenario, found.seed());
+    if (found != null && without != null) {
+      throw new IllegalStateException(
+          "seed " + found.seed() + " fails without the bug too: " + without);
+    }
+    return found;
   }
 
   private static void join(Future<?> worker) {
@@ -69,25 +81,15 @@ final class Hunt implements AutoCloseable {
     }
   }
 
-  /** Runs the seed; a run without an end is a find too. */
-  private @Nullable String runBounded(LoadedSimulator simulator, long seed) {
-    Future<@Nullable String> run = pool.submit(() -> simulator.run(seed));
+  private @Nullable String runBounded(LoadedSimulator simulator, String scenario, long seed) {
+    Future<@Nullable String> run = pool.submit(() -> simulator.run(seed, scenario));
     try {
       return run.get(SEED_SECONDS_MAX, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
-      return "endless: no end after " + SEED_SECONDS_MAX + " s of real time";
+      throw new IllegalStateException("seed " + seed + " runs for " + SEED_SECONDS_MAX + " s", e);
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }
-  }
-
-  private boolean isSound(long seed) {
-    String message = runBounded(sound, seed);
-    if (message != null && message.startsWith(LoadedSimulator.THROWN)) {
-      // No scenario of this name, for example: nothing would ever be found.
-      throw new IllegalStateException("the simulator does not run: " + message);
-    }
-    return message == null;
   }
 
   @Override
@@ -98,25 +100,39 @@ final class Hunt implements AutoCloseable {
   /** One search; seeds are given out in order, and those below a find are run to their end. */
   private final class Search {
     private final LoadedSimulator mutant;
+    private final String scenario;
     private final long firstSeed;
     private final long endSeed;
     private final TreeMap<Long, String> found = new TreeMap<>();
     private long next;
 
-    private Search(LoadedSimulator mutant, long firstSeed, long endSeed) {
+    private Search(LoadedSimulator mutant, String scenario, long firstSeed, long endSeed) {
       this.mutant = mutant;
+      this.scenario = scenario;
       this.firstSeed = firstSeed;
       this.endSeed = endSeed;
       this.next = firstSeed;
     }
 
     private void work() {
-      for (long seed = take(); seed < endSeed; seed = take()) {
-        String message = runBounded(mutant, seed);
-        if (message != null && isSound(seed)) {
-          add(seed, message);
-        }
+      boolean hasRun = true;
+      while (hasRun) {
+        hasRun = runNext();
       }
+    }
+
+    /** Returns false if no seed is left. */
+    private boolean runNext() {
+      long seed = take();
+      if (seed >= endSeed) {
+        return false;
+      }
+      String message = runBounded(mutant, scenario, seed);
+      // An exception from the simulator itself names no broken guarantee.
+      if (message != null && !message.startsWith(LoadedSimulator.THROWN)) {
+        add(seed, message);
+      }
+      return true;
     }
 
     private synchronized long take() {

@@ -1,107 +1,119 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.mutants;
 
+import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 
-/**
- * The long hunt: how many fresh seeds it takes to find each planted bug, from several starts.
- * Prints a line of a Markdown table for each.
- *
- * <p>System properties: {@code mutants} (names with commas, or all), {@code mutants.seeds} (most
- * per start), {@code mutants.starts}, {@code mutants.first} (first seed), {@code mutants.options}
- * (for the simulator), {@code mutants.threads}, {@code mutants.entry} (another simulator).
- */
+/** What {@code tools/hunt} runs: hunts each planted bug in its scenario, and prints a line. */
 public final class HuntMain {
-  private static final long SEEDS_DEFAULT = 2_000;
-  private static final int STARTS_DEFAULT = 5;
+  /** Of one bug, or the worst of all. */
+  enum Outcome {
+    FOUND(0),
+    INCONCLUSIVE(11),
+    FAILED(1);
 
-  /** From one start to the next; more than the most seeds of a start. */
-  private static final long STRIDE = 1_000_000;
+    private final int exitCode;
 
-  private final PrintStream out;
+    Outcome(int exitCode) {
+      this.exitCode = exitCode;
+    }
+  }
+
+  private record Result(Outcome outcome, String text) {}
+
   private final MutantCompiler compiler = new MutantCompiler();
-  private final String entry = System.getProperty("mutants.entry", LoadedSimulator.ENTRY);
-  private final String options = System.getProperty("mutants.options", "");
-  private final long seedsMax = Long.getLong("mutants.seeds", SEEDS_DEFAULT);
-  private final int starts = Integer.getInteger("mutants.starts", STARTS_DEFAULT);
-  private final long firstSeed = Long.getLong("mutants.first", 1);
+  private final String entry;
+  private final HuntOptions options;
+  private final PrintStream out;
 
-  private HuntMain(PrintStream out) {
+  /**
+   * A hunt that has not begun.
+   *
+   * @param entry the simulator; see {@link LoadedSimulator#ENTRY}
+   */
+  HuntMain(String entry, HuntOptions options, PrintStream out) {
+    this.entry = entry;
+    this.options = options;
     this.out = out;
   }
 
-  /** Hunts and prints. */
+  /** Hunts, and exits although an endless run may still be going. */
   public static void main(String[] args) {
-    hunt(System.out);
-    // Runs without an end are still running.
-    System.exit(0);
-  }
-
-  /** Hunts and prints. */
-  static void hunt(PrintStream out) {
-    new HuntMain(out).run(wanted());
-  }
-
-  private static List<Mutant> wanted() {
-    String names = System.getProperty("mutants", "all");
-    return names.equals("all") || names.isEmpty()
-        ? Catalogue.all()
-        : List.of(names.split(",")).stream().map(Catalogue::named).toList();
-  }
-
-  private void run(List<Mutant> mutants) {
-    out.println(
-        "| bug | classes | breaks | expected | seeds: median | most | named | first message |");
-    out.println("|---|---|---|---|---|---|---|---|");
-    int threads = Integer.getInteger("mutants.threads", Runtime.getRuntime().availableProcessors());
-    try (Hunt hunt = new Hunt(new LoadedSimulator(entry, options, Map.of()), threads)) {
-      mutants.forEach(mutant -> out.println(row(hunt, mutant)));
+    try {
+      HuntOptions options = HuntOptions.parse(List.of(args));
+      System.exit(new HuntMain(LoadedSimulator.ENTRY, options, System.out).run().exitCode);
+    } catch (IllegalArgumentException e) {
+      System.err.println("hunt: " + e.getMessage());
+      System.exit(Outcome.FAILED.exitCode);
     }
   }
 
-  private String row(Hunt hunt, Mutant mutant) {
-    LoadedSimulator simulator = new LoadedSimulator(entry, options, compiler.compile(mutant));
-    List<Long> counts = new ArrayList<>();
-    TreeSet<String> named = new TreeSet<>();
-    Hunt.@Nullable Found shown = null;
-    int missed = 0;
-    for (int start = 0; start < starts; start++) {
-      Hunt.Found found = hunt.first(simulator, firstSeed + start * STRIDE, seedsMax);
-      if (found == null) {
-        missed++;
-      } else {
-        counts.add(found.seeds());
-        named.add(found.message().split("[ :]", 2)[0]);
-        shown = shown == null ? found : shown;
+  /** Hunts several bugs at once, and prints them in their order. */
+  Outcome run() {
+    int threads = Runtime.getRuntime().availableProcessors();
+    ExecutorService pool = Executors.newFixedThreadPool(threads);
+    List<Outcome> outcomes = new ArrayList<>();
+    try (Hunt hunt = new Hunt(new LoadedSimulator(entry, Map.of()), threads)) {
+      List<CompletableFuture<Result>> results =
+          options.mutants().stream()
+              .map(mutant -> CompletableFuture.supplyAsync(() -> resultOf(hunt, mutant), pool))
+              .toList();
+      for (int place = 0; place < results.size(); place++) {
+        Result result = results.get(place).join();
+        outcomes.add(result.outcome());
+        out.printf(
+            "%-12s %s: %s%n",
+            result.outcome().name().toLowerCase(Locale.ROOT),
+            options.mutants().get(place),
+            result.text().replaceAll("\\s+", " "));
       }
+    } finally {
+      pool.shutdownNow();
     }
-    Collections.sort(counts);
-    String most = missed > 0 ? "not found in " + missed + " of " + starts : last(counts);
-    return String.format(
-        Locale.ROOT,
-        "| %s | %s | %s | %s | %s | %s | %s | %s |",
-        mutant.name(),
-        mutant.classes(),
-        mutant.breaks(),
-        mutant.guarantee(),
-        counts.isEmpty() ? "-" : counts.get((counts.size() - 1) / 2),
-        most,
-        String.join(", ", named),
-        shown == null ? "-" : "seed " + shown.seed() + ": " + cell(shown.message()));
+    out.printf(
+        "%d planted bugs: %d found, %d inconclusive, %d failed%n",
+        outcomes.size(),
+        Collections.frequency(outcomes, Outcome.FOUND),
+        Collections.frequency(outcomes, Outcome.INCONCLUSIVE),
+        Collections.frequency(outcomes, Outcome.FAILED));
+    return Collections.max(outcomes);
   }
 
-  private static String last(List<Long> counts) {
-    return String.valueOf(counts.get(counts.size() - 1));
+  private Result resultOf(Hunt hunt, Mutant mutant) {
+    try {
+      return search(hunt, mutant);
+    } catch (IOException | RuntimeException e) {
+      return new Result(Outcome.FAILED, "the hunt broke in " + mutant.scenario() + ": " + e);
+    }
   }
 
-  private static String cell(String text) {
-    return text.replace('\n', ' ').replace('|', '/');
+  private Result search(Hunt hunt, Mutant mutant) throws IOException {
+    boolean isListed = !mutant.unfound().isEmpty();
+    if (isListed && !options.triesUnfound()) {
+      return new Result(Outcome.INCONCLUSIVE, mutant.unfound());
+    }
+    LoadedSimulator changed = new LoadedSimulator(entry, compiler.compile(mutant));
+    Hunt.Found found = hunt.first(changed, mutant.scenario(), mutant.seed(), options.seedsMax());
+    if (found == null) {
+      String missed = "not in " + options.seedsMax() + " seeds of " + mutant.scenario();
+      return isListed
+          ? new Result(Outcome.INCONCLUSIVE, missed + "; " + mutant.unfound())
+          : new Result(Outcome.FAILED, missed + ", from seed " + mutant.seed());
+    }
+    if (options.records()) {
+      Catalogue.recordSeed(mutant.name(), found.seed());
+    }
+    String tried = found.seeds() == 1 ? "" : " (" + found.seeds() + " tried)";
+    return new Result(
+        Outcome.FOUND,
+        "seed " + found.seed() + " of " + mutant.scenario() + tried + ": " + found.message());
   }
 }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoadedSimulator {
   /**
-   * What runs a seed: {@code public static String run(long seed, String options)}, which gives null
-   * or the first broken promise in a line that starts with its number.
+   * What runs a seed: {@code public static String run(long seed, String scenario)}, which gives
+   * null or the first broken promise in a line that starts with its number.
    */
   static final String ENTRY = OneSeed.class.getName();
 
@@ -21,17 +21,14 @@ final class LoadedSimulator {
   static final String THROWN = "thrown ";
 
   private final Method run;
-  private final String options;
 
   /**
    * A simulator.
    *
    * @param entry class with the method
-   * @param options for the method
    * @param changed classes that carry a planted bug; empty for the code as it is
    */
-  LoadedSimulator(String entry, String options, Map<String, byte[]> changed) {
-    this.options = options;
+  LoadedSimulator(String entry, Map<String, byte[]> changed) {
     try {
       Class<?> loaded = Class.forName(entry, true, new MutantLoader(changed));
       run = loaded.getMethod("run", long.class, String.class);
@@ -41,9 +38,9 @@ final class LoadedSimulator {
   }
 
   /** The first broken promise, null if none is. */
-  @Nullable String run(long seed) {
+  @Nullable String run(long seed, String scenario) {
     try {
-      return (String) run.invoke(null, seed, options);
+      return (String) run.invoke(null, seed, scenario);
     } catch (InvocationTargetException e) {
       return THROWN + e.getCause();
     } catch (IllegalAccessException e) {

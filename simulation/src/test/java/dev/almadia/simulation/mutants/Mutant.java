@@ -12,10 +12,20 @@ import java.util.List;
  * @param breaks what is wrong then, in one line
  * @param classes its bug classes as listed in docs/planted-bugs.md, or "new"
  * @param guarantee the guarantee that it violates, such as {@code G1}
+ * @param scenario where the simulator finds it
+ * @param seed where the search begins; the last one that was known to find it
+ * @param unfound why the simulator does not find it; empty if it does
  * @param changes of the sources, mostly one
  */
 record Mutant(
-    String name, String breaks, String classes, String guarantee, List<SourceChange> changes) {
+    String name,
+    String breaks,
+    String classes,
+    String guarantee,
+    String scenario,
+    long seed,
+    String unfound,
+    List<SourceChange> changes) {
   Mutant {
     changes = Collections.unmodifiableList(new ArrayList<>(changes));
   }

@@ -30,7 +30,7 @@ final class MutantCompiler {
    *
    * @throws IllegalStateException if the change no longer fits its source or does not compile
    */
-  Map<String, byte[]> compile(Mutant mutant) {
+  synchronized Map<String, byte[]> compile(Mutant mutant) {
     Map<String, List<String>> sources = new LinkedHashMap<>();
     for (SourceChange change : mutant.changes()) {
       List<String> source =

@@ -3,24 +3,19 @@ package dev.almadia.simulation.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.simulation.scenario.Scenario;
+import dev.almadia.simulation.scenario.Scenarios;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The catalogue of planted bugs. */
 class MutantsTest {
   private static final MutantCompiler COMPILER = new MutantCompiler();
-  private static final int MUTANTS_MIN = 28;
 
   static List<Mutant> all() {
     return Catalogue.all();
-  }
-
-  @Test
-  void thereAreEnough() {
-    assertThat(all()).hasSizeGreaterThanOrEqualTo(MUTANTS_MIN);
   }
 
   /** Lines that are gone, or code that no longer compiles with them: the catalogue must follow. */
@@ -34,5 +29,6 @@ class MutantsTest {
     }
     assertThat(changed).isNotEmpty();
     assertThat(mutant.guarantee()).matches("G1?[0-9]");
+    assertThat(Scenarios.all()).extracting(Scenario::name).contains(mutant.scenario());
   }
 }

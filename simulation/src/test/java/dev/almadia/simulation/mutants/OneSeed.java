@@ -13,12 +13,11 @@ public final class OneSeed {
   /**
    * Runs a seed.
    *
-   * @param scenario its name; empty for the default
+   * @param scenario its name
    * @return the first broken promise in a line that starts with its number; null if none is
    */
   public static @Nullable String run(long seed, String scenario) {
-    RunSpec spec = RunSpec.of(seed);
-    RunSpec wanted = scenario.isEmpty() ? spec : spec.withScenario(scenario);
+    RunSpec wanted = RunSpec.of(seed).withScenario(scenario);
     Violation violation = new Simulator().run(wanted, null).violation();
     return violation == null
         ? null

@@ -43,7 +43,7 @@ public final class StandIn {
   }
 
   /** As {@link LoadedSimulator#ENTRY} has it. */
-  public static @Nullable String run(long seed, String options) {
+  public static @Nullable String run(long seed, String scenario) {
     StandIn world = new StandIn(seed);
     String broken = null;
     for (int step = 0; step < STEPS && broken == null; step++) {

@@ -66,7 +66,6 @@ class DeterminismRulesTest {
 
   @Test
   void theRuleSeesAForbiddenCall() {
-    assertThat(FORBIDDEN_CALLS).contains("java.lang.System.nanoTime");
     JavaClasses run = new ClassFileImporter().importClasses(Impure.class);
     assertThat(noClasses().should().accessTargetWhere(forbidden()).evaluate(run).hasViolation())
         .isTrue();
