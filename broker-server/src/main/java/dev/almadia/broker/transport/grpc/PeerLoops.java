@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
+import io.grpc.Deadline;
+import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoop;
@@ -14,6 +16,8 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +31,8 @@ public final class PeerLoops implements AutoCloseable {
   private final boolean isEpoll = Epoll.isAvailable();
   private final int count;
   private final EventLoopGroup group;
+  private final List<ManagedChannel> channels = new ArrayList<>();
+  private boolean closed;
 
   /** Each thread starts with its first task. */
   public PeerLoops(String threadName, int count) {
@@ -50,16 +56,45 @@ public final class PeerLoops implements AutoCloseable {
         .channelType(isEpoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
   }
 
-  /** Lets a channel run on these loops. */
-  public NettyChannelBuilder connect(NettyChannelBuilder channel) {
-    return channel
-        .eventLoopGroup(group)
-        .channelType(isEpoll ? EpollSocketChannel.class : NioSocketChannel.class);
+  /** Opens a channel on these loops. It ends with them at the latest. */
+  public synchronized ManagedChannel open(NettyChannelBuilder builder) {
+    ManagedChannel channel =
+        builder
+            .eventLoopGroup(group)
+            .channelType(isEpoll ? EpollSocketChannel.class : NioSocketChannel.class)
+            .build();
+    if (closed) {
+      return channel.shutdownNow();
+    }
+    channels.removeIf(ManagedChannel::isTerminated);
+    channels.add(channel);
+    return channel;
   }
 
-  /** Closes the remaining connections and ends the threads. */
+  /**
+   * Ends the channels, and then the threads. A link may reconnect while its broker stops. On an
+   * ended loop its channel would neither connect nor fail, and nobody would shut it down.
+   */
   @Override
   public void close() {
+    List<ManagedChannel> open = refuseChannels();
+    open.forEach(ManagedChannel::shutdownNow);
+    Deadline until = Deadline.after(CLOSE_MS, TimeUnit.MILLISECONDS);
+    try {
+      for (ManagedChannel channel : open) {
+        boolean unused =
+            channel.awaitTermination(
+                until.timeRemaining(TimeUnit.MILLISECONDS), TimeUnit.MILLISECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
     group.shutdownGracefully(0, CLOSE_MS, TimeUnit.MILLISECONDS).awaitUninterruptibly(CLOSE_MS);
+  }
+
+  /** Returns the channels that were opened until now. */
+  private synchronized List<ManagedChannel> refuseChannels() {
+    closed = true;
+    return List.copyOf(channels);
   }
 }

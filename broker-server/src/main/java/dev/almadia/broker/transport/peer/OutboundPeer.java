@@ -97,17 +97,16 @@ final class OutboundPeer {
   static ManagedChannel nettyChannel(
       Endpoint address, ChannelCredentials credentials, PeerLoops loops) {
     String target = HostTargets.of(address.host(), address.port());
-    return loops
-        .connect(NettyChannelBuilder.forTarget(target, credentials))
-        .directExecutor()
-        .disableRetry()
-        .maxInboundMessageSize(GrpcServers.INTERNAL_MESSAGE_BYTES_MAX)
-        .flowControlWindow(WINDOW_BYTES)
-        .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, BulkTransfer.WRITE_MARKS)
-        .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .keepAliveWithoutCalls(true)
-        .build();
+    return loops.open(
+        NettyChannelBuilder.forTarget(target, credentials)
+            .directExecutor()
+            .disableRetry()
+            .maxInboundMessageSize(GrpcServers.INTERNAL_MESSAGE_BYTES_MAX)
+            .flowControlWindow(WINDOW_BYTES)
+            .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, BulkTransfer.WRITE_MARKS)
+            .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .keepAliveWithoutCalls(true));
   }
 
   void start() {
