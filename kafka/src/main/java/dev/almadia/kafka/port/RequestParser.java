@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.port;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
 import java.util.IdentityHashMap;
@@ -46,8 +48,11 @@ final class RequestParser extends ByteBufferAccessor {
   /** The estimated heap of a parsed field. */
   private static final int FIELD_BYTES = 32;
 
+  /** In processor time: a pause of the thread or the JVM must not refuse a sound request. */
   private static final long PARSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
   private static final int FIELDS_PER_CLOCK_READ = 4096;
+  private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
   /** So few keys are harmless, and most requests have no more. */
   private static final int KEYS_WITHOUT_STAND_IN = 64;
@@ -66,7 +71,9 @@ final class RequestParser extends ByteBufferAccessor {
           ApiKeys.DESCRIBE_LOG_DIRS,
           ApiKeys.ELECT_LEADERS);
 
-  private final long startNanos = System.nanoTime();
+  /** Read at the first check, so that small requests read no clock. */
+  private long startNanos;
+
   private int fields;
   private boolean isKeyed;
   private int keys;
@@ -200,11 +207,17 @@ final class RequestParser extends ByteBufferAccessor {
   }
 
   private void count() {
-    if (++fields > FIELDS_MAX
-        || (fields % FIELDS_PER_CLOCK_READ == 0
-            && System.nanoTime() - startNanos > PARSE_NANOS_MAX)) {
+    if (++fields > FIELDS_MAX || (fields % FIELDS_PER_CLOCK_READ == 0 && tookTooLong())) {
       throw new Refusal(Refusal.Reason.TOO_LARGE, "a request has too many fields");
     }
+  }
+
+  private boolean tookTooLong() {
+    long nowNanos = THREADS.getCurrentThreadCpuTime();
+    if (fields == FIELDS_PER_CLOCK_READ) {
+      startNanos = nowNanos;
+    }
+    return nowNanos - startNanos > PARSE_NANOS_MAX;
   }
 
   @Override

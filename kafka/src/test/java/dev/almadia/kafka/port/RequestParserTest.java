@@ -3,12 +3,16 @@ package dev.almadia.kafka.port;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import dev.almadia.kafka.RawClient;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -19,6 +23,7 @@ import org.apache.kafka.common.protocol.types.TaggedFields;
 import org.apache.kafka.common.protocol.types.Type;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -58,6 +63,24 @@ class RequestParserTest {
           .as("version %d", version)
           .isEqualTo(frame);
     }
+  }
+
+  @Test
+  void aPauseOfTheThreadRefusesNoLargeRequest() {
+    var request = new DeleteGroupsRequestData().setGroupsNames(Collections.nCopies(10_000, "g"));
+    byte[] frame =
+        RawClient.encode(new RequestHeader(ApiKeys.DELETE_GROUPS, (short) 2, "client", 1), request);
+
+    var parsed =
+        RequestParser.parse(
+            ByteBuffer.wrap(frame),
+            served -> {
+              // The fault under test: longer than a parse may take, as a garbage collection can be.
+              Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(1_100));
+              return true;
+            });
+
+    assertThat(parsed.body().data()).isEqualTo(request);
   }
 
   /** Sets every field. The outermost arrays have this many rows, and inner ones have two. */
