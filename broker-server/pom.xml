@@ -14,7 +14,7 @@
   <description>The broker: partitions, metadata, groups, transactions, routing, gRPC services.</description>
 
   <properties>
-    <test.classes.at.once>10</test.classes.at.once>
+    <test.classes.at.once>5</test.classes.at.once>
     <test.heap>2g</test.heap>
   </properties>
 

@@ -14,7 +14,7 @@
   <description>The port for programs that speak Kafka's protocol.</description>
 
   <properties>
-    <test.classes.at.once>6</test.classes.at.once>
+    <test.classes.at.once>3</test.classes.at.once>
   </properties>
 
   <dependencies>

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+
 import dev.almadia.broker.server.FreePorts;
 import dev.almadia.broker.server.TestCluster;
 import java.io.IOException;
@@ -60,6 +62,14 @@ public final class KafkaCluster implements AutoCloseable {
             20,
             "reconnect.backoff.ms",
             20,
+            "request.timeout.ms",
+            HANG_MS,
+            "default.api.timeout.ms",
+            HANG_MS,
+            "delivery.timeout.ms",
+            2 * HANG_MS,
+            "max.block.ms",
+            HANG_MS,
             "metric.reporters",
             "",
             "enable.metrics.push",

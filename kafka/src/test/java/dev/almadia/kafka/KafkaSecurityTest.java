@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.Message;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
@@ -14,7 +15,6 @@ import dev.almadia.v1.AccessRole;
 import dev.almadia.v1.AccessServiceGrpc;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.CreateApiKeyRequest;
-import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteApiKeyRequest;
 import dev.almadia.v1.GetSecurityReportRequest;
 import dev.almadia.v1.GrantRoleRequest;
@@ -23,8 +23,6 @@ import dev.almadia.v1.RevokeRoleRequest;
 import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.SetQuotaRequest;
 import dev.almadia.v1.SetSecurityModeRequest;
-import dev.almadia.v1.Topic;
-import dev.almadia.v1.TopicServiceGrpc;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -108,11 +106,7 @@ class KafkaSecurityTest {
             .context();
     access = AccessServiceGrpc.newBlockingStub(cluster.brokers().channel(1));
     for (String name : List.of("open", "secret")) {
-      TopicServiceGrpc.newBlockingStub(cluster.brokers().channel(1))
-          .createTopic(
-              CreateTopicRequest.newBuilder()
-                  .setTopic(Topic.newBuilder().setTopic(name).setPartitions(1))
-                  .build());
+      cluster.brokers().createTopic(name, 1);
     }
   }
 
@@ -129,30 +123,39 @@ class KafkaSecurityTest {
   }
 
   private static Binding grant(String principal, AccessRole role, String topics) {
-    return access
-        .grantRole(
-            GrantRoleRequest.newBuilder()
-                .setBinding(
-                    Binding.newBuilder()
-                        .setPrincipal(principal)
-                        .setRole(role)
-                        .addTopicPatterns(topics))
-                .build())
+    return confirmed(
+            access.grantRole(
+                GrantRoleRequest.newBuilder()
+                    .setBinding(
+                        Binding.newBuilder()
+                            .setPrincipal(principal)
+                            .setRole(role)
+                            .addTopicPatterns(topics))
+                    .build()))
         .getBinding();
   }
 
   private static String newKey(String name) {
-    return access.createApiKey(CreateApiKeyRequest.newBuilder().setName(name).build()).getToken();
+    return confirmed(access.createApiKey(CreateApiKeyRequest.newBuilder().setName(name).build()))
+        .getToken();
   }
 
   private static void setMode(SecurityMode mode) {
-    access.setSecurityMode(
-        SetSecurityModeRequest.newBuilder().setMode(mode).setDespiteReport(true).build());
+    confirmed(
+        access.setSecurityMode(
+            SetSecurityModeRequest.newBuilder().setMode(mode).setDespiteReport(true).build()));
   }
 
+  private static <R extends Message> R confirmed(R response) {
+    return cluster.brokers().confirmed(response);
+  }
+
+  /** Waits for a report of all brokers; one that answers late is left out. */
   private static List<String> report() {
-    return access
-        .getSecurityReport(GetSecurityReportRequest.getDefaultInstance())
+    return await()
+        .until(
+            () -> access.getSecurityReport(GetSecurityReportRequest.getDefaultInstance()),
+            report -> report.getUnreachableBrokerIdsCount() == 0)
         .getCallsList()
         .stream()
         .map(calls -> calls.getMethod() + " " + calls.getReason())
@@ -341,7 +344,7 @@ class KafkaSecurityTest {
   }
 
   private static void setQuota(PrincipalQuota.Builder quota) {
-    access.setQuota(SetQuotaRequest.newBuilder().setQuota(quota).build());
+    confirmed(access.setQuota(SetQuotaRequest.newBuilder().setQuota(quota).build()));
   }
 
   @Test
@@ -350,9 +353,9 @@ class KafkaSecurityTest {
     Binding binding = grant("key:brief", AccessRole.ACCESS_ROLE_WRITER, "*");
     assertThat(describe(client, "open")).isEqualTo(Errors.NONE);
     assertThat(describe(client, "not-its-to-create")).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
-    access.revokeRole(RevokeRoleRequest.newBuilder().setBinding(binding).build());
+    confirmed(access.revokeRole(RevokeRoleRequest.newBuilder().setBinding(binding).build()));
     assertThat(describe(client, "open")).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
-    access.deleteApiKey(DeleteApiKeyRequest.newBuilder().setName("brief").build());
+    confirmed(access.deleteApiKey(DeleteApiKeyRequest.newBuilder().setName("brief").build()));
     assertDisconnected(client);
   }
 
@@ -440,6 +443,7 @@ class KafkaSecurityTest {
   @Test
   void eachDataApiNeedsItsPermission() throws IOException {
     TestTopic topic = TestTopic.create(cluster.brokers().channel(1), "data", 1, Map.of());
+    cluster.brokers().awaitSettled();
     String token = newKey("data");
     RawClient first = loggedIn(1, token);
     Errors no = Errors.TOPIC_AUTHORIZATION_FAILED;
@@ -464,7 +468,7 @@ class KafkaSecurityTest {
       assertThat(List.of(topic.tryEachApi(first), topic.tryEachApi(second)))
           .as("at the leader")
           .contains(role.getValue());
-      access.revokeRole(RevokeRoleRequest.newBuilder().setBinding(binding).build());
+      confirmed(access.revokeRole(RevokeRoleRequest.newBuilder().setBinding(binding).build()));
     }
   }
 }

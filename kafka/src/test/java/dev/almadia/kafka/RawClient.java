@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
@@ -24,9 +27,15 @@ public final class RawClient implements AutoCloseable {
 
   public RawClient(Socket socket) throws IOException {
     this.socket = socket;
-    socket.setSoTimeout(30_000);
+    socket.setSoTimeout(HANG_MS);
     socket.setTcpNoDelay(true);
     in = new DataInputStream(socket.getInputStream());
+  }
+
+  /** Shortens the wait for responses, where a late one is the fault that a test looks for. */
+  public RawClient waitingAtMost(Duration wait) throws IOException {
+    socket.setSoTimeout((int) wait.toMillis());
+    return this;
   }
 
   /** Sends a request in its newest version and reads the response. */

@@ -304,6 +304,11 @@ public final class Broker {
     watcher.start();
   }
 
+  /** The broker's parts, for tests that wait for a state of theirs. */
+  RunningBroker running() {
+    return running;
+  }
+
   void reloadCertificates() {
     running.tls().reload();
   }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import static dev.almadia.broker.Waits.HANG_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
-import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.raft.core.EntryDraft;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.shard.Proposal;
@@ -31,7 +31,7 @@ class ControlEntriesTest {
 
   @Test
   void readersSkipWhatHoldsNoRecords(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS)) {
       cluster.createTopic("control", 1);
       for (int i = 0; i < ROUNDS; i++) {
         control(cluster);
@@ -87,7 +87,7 @@ class ControlEntriesTest {
         .leaderOf("control", 0)
         .groups()
         .propose(cluster.groupOf("control", 0), new ControlProposal(committed));
-    assertThat(committed.get(20, TimeUnit.SECONDS)).isPositive();
+    assertThat(committed.get(HANG_MS, TimeUnit.MILLISECONDS)).isPositive();
   }
 
   private static FetchResponse fetch(

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
-import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.raft.shard.GroupView;
@@ -23,7 +23,6 @@ import dev.almadia.v1.WriteOutcome;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,7 +39,7 @@ class CutLogTest {
 
   @Test
   void whoAsksForWhatIsGoneIsToldHowMuchIsLost(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS)) {
       cluster.createTopic("cut", 1);
       for (int i = 0; i < 10; i++) {
         var unused =
@@ -79,7 +78,7 @@ class CutLogTest {
   @Test
   void whoMeasuresALogThatIsCutMeanwhileHearsThatItIsGone(@TempDir Path directory)
       throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 1, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 1, LiveCluster.LIMITS)) {
       cluster.createTopic("cut", 1);
       var unused =
           ProducerServiceGrpc.newBlockingStub(cluster.channelTo(1))
@@ -101,7 +100,7 @@ class CutLogTest {
 
   private static PartitionResult send(LiveCluster cluster, int broker, long sequence) {
     return ProducerServiceGrpc.newBlockingStub(cluster.channelTo(broker))
-        .withDeadlineAfter(20, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .produce(
             DataServicesTest.request("cut", 0, "p" + sequence).toBuilder()
                 .setProducerId("p")
@@ -118,7 +117,7 @@ class CutLogTest {
 
   @Test
   void whatWasCutIsKnownToBeThereAlsoByWhoOnlyGotTheRest(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS)) {
       cluster.createTopic("cut", 1);
       long group = cluster.groupOf("cut", 0);
       for (long sequence = 1; sequence <= 10; sequence++) {
@@ -137,7 +136,6 @@ class CutLogTest {
       cluster.restart(late);
       RaftNode filled = cluster.broker(late).node();
       await()
-          .atMost(20, TimeUnit.SECONDS)
           .until(
               () ->
                   filled.view(group) != null
@@ -156,7 +154,6 @@ class CutLogTest {
       assertThat(send(cluster, late, 12).getFirstOffset()).isEqualTo(11);
       cluster.leaderOf("cut", 0).groups().transferLeadership(group, late);
       await()
-          .atMost(20, TimeUnit.SECONDS)
           .until(
               () -> {
                 cluster.leaderOf("cut", 0).groups().transferLeadership(group, late);

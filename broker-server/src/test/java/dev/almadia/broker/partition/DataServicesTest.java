@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import static dev.almadia.broker.Waits.BEFORE_LONG_POLL_ENDS;
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.LONG_POLL_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.record.Murmur2;
-import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.CompressedRecords;
@@ -38,16 +40,17 @@ import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,7 +61,7 @@ class DataServicesTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT);
+    cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS);
   }
 
   @AfterAll
@@ -238,14 +241,14 @@ class DataServicesTest {
                           fetch(
                                   "poll",
                                   Position.newBuilder().setLatest(Latest.getDefaultInstance()))
-                              .setMaxWaitMs(20_000)
+                              .setMaxWaitMs(LONG_POLL_MS)
                               .build()));
       await().until(() -> cluster.waitingAtLeader("poll", 0) > 0);
       assertThat(waiting).isNotDone();
 
       producer(1).produce(request("poll", 0, "now"));
 
-      assertThat(values(waiting.get(10, TimeUnit.SECONDS))).containsExactly("now");
+      assertThat(values(early(waiting))).containsExactly("now");
       await().until(() -> cluster.waitingAtLeader("poll", 0) == 0);
     }
   }
@@ -261,13 +264,13 @@ class DataServicesTest {
                 () ->
                     consumer(via)
                         .withDeadlineAfter(300, TimeUnit.MILLISECONDS)
-                        .fetch(fetch("gone", earliest()).setMaxWaitMs(30_000).build()))
+                        .fetch(fetch("gone", earliest()).setMaxWaitMs(LONG_POLL_MS).build()))
             .getStatus()
             .getCode()
             .name();
 
     assertThat(reason).isEqualTo("DEADLINE_EXCEEDED");
-    await().until(() -> cluster.waitingAtLeader("gone", 0) == 0);
+    await().atMost(BEFORE_LONG_POLL_ENDS).until(() -> cluster.waitingAtLeader("gone", 0) == 0);
   }
 
   @Test
@@ -412,8 +415,7 @@ class DataServicesTest {
             .addAllStartOffsets(List.of(1L, 4L, 3L))
             .addAllStopOffsets(List.of(3L, -1L, 4L))
             .build();
-    Iterator<SubscribeResponse> stream =
-        consumer(2).withDeadlineAfter(20, TimeUnit.SECONDS).subscribe(request);
+    Iterator<SubscribeResponse> stream = consumer(2).withDeadlineAfter(HANG).subscribe(request);
 
     List<String> values = new ArrayList<>();
     Set<Integer> ended = new HashSet<>();
@@ -440,7 +442,7 @@ class DataServicesTest {
     cluster.createTopic("follow", 1);
     Iterator<SubscribeResponse> stream =
         consumer(2)
-            .withDeadlineAfter(20, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .subscribe(
                 SubscribeRequest.newBuilder()
                     .setTopic("follow")
@@ -486,10 +488,9 @@ class DataServicesTest {
     }
   }
 
-  @Test
+  @AfterEach
   void whatIsHeldIsGivenBack() {
     await()
-        .atMost(Duration.ofSeconds(10))
         .until(() -> IntStream.rangeClosed(1, 3).allMatch(b -> cluster.broker(b).heldBytes() == 0));
   }
 
@@ -517,6 +518,11 @@ class DataServicesTest {
         .stream()
         .map(o -> o.getOffset())
         .toList();
+  }
+
+  /** The response of a long poll that must not run to its end. */
+  static FetchResponse early(Future<FetchResponse> poll) throws Exception {
+    return poll.get(BEFORE_LONG_POLL_ENDS.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   static List<String> values(FetchResponse response) {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -38,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FailoverTest {
   @Test
   void aKilledLeaderIsLatencyToProducersAndSubscribers(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS)) {
       cluster.createTopic("kill", 1);
       int via = cluster.otherThanLeader("kill", 0);
       int leader = cluster.leaderOf("kill", 0).brokerId();
@@ -58,13 +60,13 @@ class FailoverTest {
       List<String> log = ProduceStreamTest.readAll(cluster, via, "kill").get(0);
       assertThat(log).doesNotHaveDuplicates().containsAll(acked);
       assertThat(log).allMatch(value -> acked.contains(value) || unknown.contains(value));
-      assertThat(subscriber.get(20, TimeUnit.SECONDS)).isEqualTo(log);
+      assertThat(subscriber.get(HANG_MS, TimeUnit.MILLISECONDS)).isEqualTo(log);
     }
   }
 
   @Test
   void aHandOverIsNotEvenNoticed(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS)) {
       cluster.createTopic("move", 1);
       CompletableFuture<List<String>> subscriber = follow(cluster, 1, "move", "v399");
       List<CompletableFuture<Set<String>>> unknowns = new ArrayList<>();
@@ -86,7 +88,7 @@ class FailoverTest {
       }
       Set<String> unknown = new TreeSet<>();
       for (CompletableFuture<Set<String>> one : unknowns) {
-        unknown.addAll(one.get(60, TimeUnit.SECONDS));
+        unknown.addAll(one.get(HANG_MS, TimeUnit.MILLISECONDS));
       }
       produce(cluster, 2, "move", "v399", new TreeSet<>(), unknown);
 
@@ -102,7 +104,7 @@ class FailoverTest {
                     .toList());
       }
       assertThat(unknown).as("a hand-over settles what is under way").isEmpty();
-      assertThat(subscriber.get(20, TimeUnit.SECONDS)).isEqualTo(log);
+      assertThat(subscriber.get(HANG_MS, TimeUnit.MILLISECONDS)).isEqualTo(log);
     }
   }
 
@@ -131,36 +133,41 @@ class FailoverTest {
 
   @Test
   void aStoppingBrokerSaysGoodbyeToItsSubscribers(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 2, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 2, LiveCluster.LIMITS)) {
       cluster.createTopic("bye", 1);
       Iterator<SubscribeResponse> stream =
           ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(1))
-              .subscribe(SubscribeRequest.newBuilder().setTopic("bye").build());
+              .subscribe(
+                  SubscribeRequest.newBuilder()
+                      .setTopic("bye")
+                      .setProgressIntervalMs(60_000)
+                      .build());
       assertThat(stream.next().hasProgress()).isTrue();
 
       cluster.broker(1).announceStop();
 
       SubscribeResponse message = stream.next();
       assertThat(message.getGoingAway().getEndpointsList()).containsExactly("broker2:9400");
-      try {
-        stream.next();
-      } catch (StatusRuntimeException e) {
-        assertThat(Statuses.nameOf(Statuses.errorOf(e).reason())).isEqualTo("BROKER_STOPPING");
-      }
+      assertThat(Statuses.nameOf(Statuses.errorOf(catchThrowable(stream::next)).reason()))
+          .isEqualTo("BROKER_STOPPING");
     }
   }
 
   @Test
   void aDrainedBrokerAsksItsStreamsToGoAndServesThemAllTheSame(@TempDir Path directory)
       throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS)) {
       cluster.createTopic("drained", 1);
       BlockingQueue<Object> produced = new LinkedBlockingQueue<>();
       StreamObserver<ProduceStreamRequest> out = openStream(cluster, 1, "drained", produced);
       assertThat(next(produced).hasOpened()).isTrue();
       Iterator<SubscribeResponse> subscribed =
           ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(1))
-              .subscribe(SubscribeRequest.newBuilder().setTopic("drained").build());
+              .subscribe(
+                  SubscribeRequest.newBuilder()
+                      .setTopic("drained")
+                      .setProgressIntervalMs(60_000)
+                      .build());
       assertThat(subscribed.next().hasProgress()).isTrue();
 
       cluster.setState(1, BrokerState.BROKER_STATE_DRAINING);
@@ -182,19 +189,21 @@ class FailoverTest {
   @Test
   void aStoppingBrokerEndsAProduceStreamAfterItsLastAnswer(@TempDir Path directory)
       throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 2, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 2, LiveCluster.LIMITS)) {
       cluster.createTopic("ends", 1);
       BlockingQueue<Object> produced = new LinkedBlockingQueue<>();
       StreamObserver<ProduceStreamRequest> out = openStream(cluster, 1, "ends", produced);
       assertThat(next(produced).hasOpened()).isTrue();
 
+      cluster.broker(1).freezeTime(true);
       cluster.broker(1).announceStop();
 
       GoingAway asked = next(produced).getGoingAway();
       assertThat(asked.getGraceMs()).isPositive();
       out.onNext(batch(1, "in the grace"));
       assertThat(next(produced).getAck().getBatchId()).isEqualTo(1);
-      Object end = produced.poll(20, TimeUnit.SECONDS);
+      cluster.broker(1).freezeTime(false);
+      Object end = produced.poll(HANG_MS, TimeUnit.MILLISECONDS);
       assertThat(end).isInstanceOf(StatusRuntimeException.class);
       assertThat(Statuses.nameOf(Statuses.errorOf((Throwable) end).reason()))
           .isEqualTo("BROKER_STOPPING");
@@ -231,7 +240,7 @@ class FailoverTest {
 
   private static ProduceStreamResponse next(BlockingQueue<Object> received)
       throws InterruptedException {
-    Object message = received.poll(20, TimeUnit.SECONDS);
+    Object message = received.poll(HANG_MS, TimeUnit.MILLISECONDS);
     assertThat(message).isInstanceOf(ProduceStreamResponse.class);
     return (ProduceStreamResponse) message;
   }

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import static dev.almadia.broker.Waits.BEFORE_LONG_POLL_ENDS;
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.LONG_POLL_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.record.CompressedSet;
-import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.CompressedRecords;
@@ -32,7 +34,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -49,7 +50,7 @@ class FilteredReadsTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT);
+    cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS);
   }
 
   @AfterAll
@@ -94,7 +95,7 @@ class FilteredReadsTest {
 
   private static FetchResponse fetch(int broker, FetchRequest.Builder request) {
     return ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(broker))
-        .withDeadlineAfter(30, TimeUnit.SECONDS)
+        .withDeadlineAfter(request.getMaxWaitMs() > 0 ? BEFORE_LONG_POLL_ENDS : HANG)
         .fetch(request.build());
   }
 
@@ -170,7 +171,7 @@ class FilteredReadsTest {
   private static Iterator<SubscribeResponse> subscribe(
       int broker, String topic, long start, Position.Builder stop) {
     return ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(broker))
-        .withDeadlineAfter(30, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .subscribe(
             SubscribeRequest.newBuilder()
                 .setTopic(topic)
@@ -205,7 +206,7 @@ class FilteredReadsTest {
       produce("dull", Codec.CODEC_ZSTD, megabyte);
     }
     int calls = 0;
-    FetchResponse answer = fetch(2, from("dull", 0).setMaxWaitMs(30_000));
+    FetchResponse answer = fetch(2, from("dull", 0).setMaxWaitMs(LONG_POLL_MS));
     while (answer.getNextOffset() < 120) {
       assertThat(answer.getEmptyReason()).isEqualTo(EmptyReason.EMPTY_REASON_FILTERED);
       assertThat(answer.getBatchesCount()).isZero();
@@ -221,14 +222,14 @@ class FilteredReadsTest {
     cluster.createTopic("waits", 1);
     produce("waits", Codec.CODEC_UNSPECIFIED, List.of(record("a", "0")));
     CompletableFuture<FetchResponse> waiting =
-        CompletableFuture.supplyAsync(() -> fetch(3, from("waits", 0).setMaxWaitMs(30_000)));
+        CompletableFuture.supplyAsync(() -> fetch(3, from("waits", 0).setMaxWaitMs(LONG_POLL_MS)));
     for (int i = 1; i < 20; i++) {
       produce("waits", Codec.CODEC_UNSPECIFIED, List.of(record("a", "" + i)));
     }
     assertThat(waiting).isNotDone();
     produce("waits", Codec.CODEC_GZIP, List.of(record("a", "20"), record("b", "21")));
     Map<Long, String> seen = new TreeMap<>();
-    take(waiting.get(30, TimeUnit.SECONDS).getBatchesList(), seen);
+    take(DataServicesTest.early(waiting).getBatchesList(), seen);
     assertThat(seen).containsExactly(Map.entry(21L, "21"));
   }
 
@@ -247,7 +248,7 @@ class FilteredReadsTest {
         assertThat(answer.getNextOffset()).isEqualTo(end);
       }
       FetchResponse none =
-          fetch(1, from("ends", 3).setFilter(filter).setEndOffset(2).setMaxWaitMs(30_000));
+          fetch(1, from("ends", 3).setFilter(filter).setEndOffset(2).setMaxWaitMs(LONG_POLL_MS));
       assertThat(none.getEmptyReason()).isEqualTo(EmptyReason.EMPTY_REASON_END_REACHED);
       assertThat(none.getNextOffset()).isEqualTo(3);
     }

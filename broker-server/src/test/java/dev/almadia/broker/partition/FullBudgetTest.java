@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import dev.almadia.broker.core.BrokerError;
@@ -15,7 +16,6 @@ import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -29,16 +29,14 @@ class FullBudgetTest {
 
   @Test
   void whatFindsNoRoomIsToldToComeAgainAndHarmsNothing(@TempDir Path directory) throws Exception {
-    DataLimits limits = new DataLimits(BUDGET_BYTES, BUDGET_BYTES, 10, 60_000);
+    DataLimits limits = new DataLimits(BUDGET_BYTES, BUDGET_BYTES, 10, HANG_MS);
     List<ManagedChannel> clients = new ArrayList<>();
     try (LiveCluster cluster = new LiveCluster(directory, 3, limits)) {
       cluster.createTopic("full", 1);
       cluster.kill(2);
       cluster.kill(3);
       long group = cluster.groupOf("full", 0);
-      await()
-          .atMost(Duration.ofSeconds(20))
-          .until(() -> !isLedBy(cluster.broker(1).node().view(group)));
+      await().until(() -> !isLedBy(cluster.broker(1).node().view(group)));
       for (int i = 0; i < 3; i++) {
         clients.add(LiveBroker.channel(cluster.broker(1).port()));
       }
@@ -60,11 +58,11 @@ class FullBudgetTest {
       cluster.restart(2);
       cluster.restart(3);
       for (ListenableFuture<ProduceResponse> write : waiting) {
-        assertThat(write.get(30, TimeUnit.SECONDS).getResultsCount()).isEqualTo(1);
+        assertThat(write.get(HANG_MS, TimeUnit.MILLISECONDS).getResultsCount()).isEqualTo(1);
       }
       assertThat(ProduceStreamTest.readAll(cluster, 1, "full").get(0))
           .containsExactlyInAnyOrder(HALF, HALF, "small");
-      await().atMost(Duration.ofSeconds(10)).until(() -> cluster.broker(1).heldBytes() == 0);
+      await().until(() -> cluster.broker(1).heldBytes() == 0);
     } finally {
       clients.forEach(ManagedChannel::shutdownNow);
     }
@@ -75,7 +73,7 @@ class FullBudgetTest {
   }
 
   private static void awaitHeld(LiveCluster cluster, int bytes) {
-    await().atMost(Duration.ofSeconds(10)).until(() -> cluster.broker(1).heldBytes() >= bytes);
+    await().until(() -> cluster.broker(1).heldBytes() >= bytes);
   }
 
   private static ListenableFuture<ProduceResponse> produce(ManagedChannel client, String value) {
@@ -84,6 +82,6 @@ class FullBudgetTest {
   }
 
   private static BrokerError refusal(ListenableFuture<ProduceResponse> write) {
-    return Statuses.errorOf(catchThrowable(() -> write.get(10, TimeUnit.SECONDS)));
+    return Statuses.errorOf(catchThrowable(() -> write.get(HANG_MS, TimeUnit.MILLISECONDS)));
   }
 }

@@ -4,7 +4,6 @@ package dev.almadia.broker.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.codec.Codecs;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.CompressedRecords;
@@ -35,7 +34,7 @@ class InflatedOnceTest {
 
   @BeforeEach
   void start() throws Exception {
-    cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT);
+    cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS);
     cluster.createTopic("t", 1);
     leader = cluster.leaderOf("t", 0);
     forwarder = cluster.broker(cluster.otherThanLeader("t", 0));

@@ -4,7 +4,6 @@ package dev.almadia.broker.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.Position;
@@ -27,7 +26,7 @@ class LargeEntryReadTest {
 
   @Test
   void smallFetchesLoadALargeEntryOnce(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 1, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 1, LiveCluster.LIMITS)) {
       cluster.createTopic("t", 1);
       for (int i = 0; i < 4; i++) {
         produce(cluster, 0);
@@ -62,7 +61,7 @@ class LargeEntryReadTest {
   void aSubscriptionOfManyPartitionsDoesNotLoadAnEntryForEachPiece(@TempDir Path directory)
       throws Exception {
     int partitions = 128;
-    try (LiveCluster cluster = new LiveCluster(directory, 1, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 1, LiveCluster.LIMITS)) {
       cluster.createTopic("t", partitions);
       for (int partition = 0; partition < partitions; partition++) {
         produce(cluster, partition);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
@@ -57,6 +58,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -98,6 +100,7 @@ final class LiveBroker implements BrokerContext {
   private final Server server;
   private volatile boolean running = true;
   private volatile boolean stopping;
+  private volatile OptionalLong frozenNanos = OptionalLong.empty();
 
   /**
    * Starts one.
@@ -220,6 +223,11 @@ final class LiveBroker implements BrokerContext {
     }
   }
 
+  /** While frozen, the services see no time pass; Raft and the deadlines of calls still do. */
+  void freezeTime(boolean isFrozen) {
+    frozenNanos = isFrozen ? OptionalLong.of(System.nanoTime()) : OptionalLong.empty();
+  }
+
   void announceStop() {
     stopping = true;
   }
@@ -242,6 +250,7 @@ final class LiveBroker implements BrokerContext {
     }
     timers.shutdownNow();
     readPool.shutdownNow();
+    Uninterruptibles.awaitTerminationUninterruptibly(readPool);
     store.close();
   }
 
@@ -317,6 +326,11 @@ final class LiveBroker implements BrokerContext {
   }
 
   @Override
+  public long nanoTime() {
+    return frozenNanos.orElseGet(System::nanoTime);
+  }
+
+  @Override
   public Deadline.Ticker ticker() {
     return Deadline.getSystemTicker();
   }
@@ -357,9 +371,11 @@ final class LiveBroker implements BrokerContext {
     return stopping;
   }
 
+  /** The window is fixed. gRPC would widen it by the speed that it measures. */
   static ManagedChannel channel(int port) {
     return NettyChannelBuilder.forAddress("127.0.0.1", port)
         .usePlaintext()
+        .flowControlWindow(1 << 20)
         .maxInboundMessageSize(16 << 20)
         .build();
   }

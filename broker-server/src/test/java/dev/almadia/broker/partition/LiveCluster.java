@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
-import static org.awaitility.Awaitility.await;
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 
 import com.google.protobuf.FieldMask;
 import dev.almadia.broker.coordinator.GroupCalls;
@@ -24,13 +25,20 @@ import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.UpdateTopicRequest;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Some {@link LiveBroker}s in one process. */
 public final class LiveCluster implements AutoCloseable {
+  /** A broker's limits, but a call waits for a leader as long as it takes. */
+  public static final DataLimits LIMITS =
+      new DataLimits(
+          DataLimits.DEFAULT.produceBytesMax(),
+          DataLimits.DEFAULT.streamBytesMax(),
+          DataLimits.DEFAULT.streamBatchesMax(),
+          HANG_MS);
+
   private final Map<Integer, LiveBroker> brokers = new ConcurrentHashMap<>();
   private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final Path directory;
@@ -125,7 +133,7 @@ public final class LiveCluster implements AutoCloseable {
             .build());
   }
 
-  /** Creates a topic, and waits for its leaders. */
+  /** Creates a topic, and waits until its replicas know their leaders. */
   public void createTopic(String name, int partitions) {
     Decision<MetadataCommand> decision =
         TopicCommands.create(
@@ -141,8 +149,18 @@ public final class LiveCluster implements AutoCloseable {
       brokers.values().forEach(broker -> broker.open(placed));
     }
     for (int partition = 0; partition < partitions; partition++) {
+      long group = groupOf(name, partition);
       leaderOf(name, partition);
+      await()
+          .until(
+              () ->
+                  brokers.values().stream()
+                      .allMatch(broker -> knowsLeader(broker.node().view(group))));
     }
+  }
+
+  private static boolean knowsLeader(GroupView view) {
+    return view != null && view.leaderId() != 0;
   }
 
   /** Changes the topic's dedup.window. */
@@ -186,8 +204,6 @@ public final class LiveCluster implements AutoCloseable {
   LiveBroker leaderOf(String topic, int partition) {
     long group = groupOf(topic, partition);
     return await()
-        .atMost(Duration.ofSeconds(20))
-        .pollInterval(Duration.ofMillis(5))
         .until(
             () ->
                 brokers.values().stream()

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.raft.shard.RaftNode;
 import dev.almadia.v1.ConsumerServiceGrpc;
@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -36,7 +35,7 @@ class OvertakenReadersTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT);
+    cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS);
   }
 
   @AfterAll
@@ -65,7 +64,7 @@ class OvertakenReadersTest {
   private static Iterator<SubscribeResponse> subscribe(
       String topic, int broker, OnDataLoss choice, long start, long stop) {
     return ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(broker))
-        .withDeadlineAfter(30, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .subscribe(
             SubscribeRequest.newBuilder()
                 .setTopic(topic)
@@ -73,6 +72,7 @@ class OvertakenReadersTest {
                 .setStart(Position.newBuilder().setOffset(start))
                 .setStop(Position.newBuilder().setOffset(stop))
                 .setOnDataLoss(choice)
+                .setProgressIntervalMs(60_000)
                 .build());
   }
 

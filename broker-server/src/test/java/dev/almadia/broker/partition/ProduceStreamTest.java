@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -54,7 +55,7 @@ class ProduceStreamTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    cluster = new LiveCluster(directory, 3, new DataLimits(256L << 20, 64 << 10, 32, 5_000));
+    cluster = new LiveCluster(directory, 3, new DataLimits(256L << 20, 64 << 10, 32, HANG_MS));
   }
 
   @AfterAll
@@ -206,7 +207,6 @@ class ProduceStreamTest {
     stream.out.onError(new IllegalStateException("enough"));
 
     await()
-        .atMost(Duration.ofSeconds(10))
         .until(() -> IntStream.rangeClosed(1, 3).allMatch(b -> cluster.broker(b).heldBytes() == 0));
   }
 
@@ -255,12 +255,11 @@ class ProduceStreamTest {
     AtomicLong before = new AtomicLong();
     await()
         .during(Duration.ofMillis(500))
-        .atMost(Duration.ofSeconds(30))
         .until(() -> before.getAndSet(end.getAsLong()) == end.getAsLong() && before.get() > 10);
     assertThat(readAll("unread").get(0)).hasSizeLessThan(UNREAD / 2);
 
     call.get().request(Integer.MAX_VALUE);
-    await().atMost(Duration.ofSeconds(30)).until(() -> acked.get() == UNREAD);
+    await().until(() -> acked.get() == UNREAD);
     narrow.shutdownNow();
   }
 
@@ -333,7 +332,7 @@ class ProduceStreamTest {
     }
 
     private void awaitEnd() {
-      await().atMost(Duration.ofSeconds(30)).until(() -> ended.getCount() == 0);
+      await().until(() -> ended.getCount() == 0);
     }
 
     private List<Long> acked() {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.codec.Codecs;
 import dev.almadia.raft.shard.RaftNode;
 import dev.almadia.v1.Codec;
@@ -24,7 +24,6 @@ import dev.almadia.v1.StoredBatch;
 import dev.almadia.v1.WriteOutcome;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,7 +44,7 @@ class RecordIdLogTest {
 
   private static List<PartitionResult> send(LiveCluster cluster, int broker, RecordBatch batch) {
     return ProducerServiceGrpc.newBlockingStub(cluster.channelTo(broker))
-        .withDeadlineAfter(20, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .produce(
             ProduceRequest.newBuilder().setTopic("ids").setPartition(0).setBatch(batch).build())
         .getResultsList();
@@ -80,7 +79,7 @@ class RecordIdLogTest {
 
   @Test
   void whatWasCutIsKnownAlsoByWhoOnlyGotTheRest(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS)) {
       cluster.createTopic("ids", 1);
       cluster.setDedupWindow("ids", HOUR_MS);
       long group = cluster.groupOf("ids", 0);
@@ -99,7 +98,6 @@ class RecordIdLogTest {
       cluster.restart(late);
       RaftNode filled = cluster.broker(late).node();
       await()
-          .atMost(20, TimeUnit.SECONDS)
           .until(
               () ->
                   filled.view(group) != null
@@ -108,7 +106,6 @@ class RecordIdLogTest {
       cluster.kill(leader);
       cluster.restart(leader);
       await()
-          .atMost(20, TimeUnit.SECONDS)
           .until(
               () -> {
                 cluster.leaderOf("ids", 0).groups().transferLeadership(group, late);
@@ -118,7 +115,6 @@ class RecordIdLogTest {
       assertOne(send(cluster, late, "i10"), DUPLICATE, 10);
       assertOne(send(cluster, late, "i11"), APPLIED, 11);
       await()
-          .atMost(20, TimeUnit.SECONDS)
           .until(
               () -> {
                 cluster.leaderOf("ids", 0).groups().transferLeadership(group, leader);
@@ -131,7 +127,7 @@ class RecordIdLogTest {
 
   @Test
   void whoHasNotHeardOfTheSettingGoesByWhatTheLogSays(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 3, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 3, LiveCluster.LIMITS)) {
       cluster.createTopic("ids", 1);
       MetadataImage before = cluster.image();
       assertOne(send(cluster, 1, "early"), APPLIED, 0);
@@ -156,7 +152,7 @@ class RecordIdLogTest {
 
   @Test
   void readersGetNothingOfWhatBrokersKeepOfIds(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 1, DataLimits.DEFAULT)) {
+    try (LiveCluster cluster = new LiveCluster(directory, 1, LiveCluster.LIMITS)) {
       cluster.createTopic("ids", 1);
       cluster.setDedupWindow("ids", HOUR_MS);
       assertOne(send(cluster, 1, "a", "b"), APPLIED, 0);
@@ -164,7 +160,7 @@ class RecordIdLogTest {
 
       var response =
           ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(1))
-              .withDeadlineAfter(20, TimeUnit.SECONDS)
+              .withDeadlineAfter(HANG)
               .fetch(
                   FetchRequest.newBuilder()
                       .setTopic("ids")

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.LONG_POLL_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -19,7 +21,6 @@ import dev.almadia.v1.SubscribeRequest;
 import dev.almadia.v1.SubscribeResponse;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Random;
@@ -53,7 +54,7 @@ class ReplicaReadsTest {
   private long produce(String value) {
     return ProducerServiceGrpc.newBlockingStub(
             cluster.channelTo(cluster.leaderOf("near", 0).brokerId()))
-        .withDeadlineAfter(20, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .produce(DataServicesTest.request("near", 0, value))
         .getResults(0)
         .getFirstOffset();
@@ -62,7 +63,6 @@ class ReplicaReadsTest {
   private void awaitAtFollower(long highWatermark) {
     long group = cluster.groupOf("near", 0);
     await()
-        .atMost(Duration.ofSeconds(20))
         .until(() -> cluster.broker(follower).node().view(group).highWatermark() == highWatermark);
   }
 
@@ -80,7 +80,7 @@ class ReplicaReadsTest {
 
   private FetchResponse fetch(int broker, FetchRequest.Builder request) {
     return ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(broker))
-        .withDeadlineAfter(30, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .fetch(request.build());
   }
 
@@ -101,7 +101,7 @@ class ReplicaReadsTest {
     }
     Iterator<SubscribeResponse> stream =
         ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(follower))
-            .withDeadlineAfter(30, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .subscribe(
                 SubscribeRequest.newBuilder()
                     .setTopic("near")
@@ -131,16 +131,16 @@ class ReplicaReadsTest {
         }) {
       // Younger than the last answer of the leader, or with the own write in it.
       await()
-          .atMost(Duration.ofSeconds(20))
           .untilAsserted(
               () ->
                   assertThat(DataServicesTest.values(fetch(follower, strict)))
                       .containsExactly("a", "b"));
     }
     CompletableFuture<FetchResponse> waiting =
-        CompletableFuture.supplyAsync(() -> fetch(follower, stale(2, 200).setMaxWaitMs(20_000)));
+        CompletableFuture.supplyAsync(
+            () -> fetch(follower, stale(2, 200).setMaxWaitMs(LONG_POLL_MS)));
     produce("c");
-    assertThat(DataServicesTest.values(waiting.get(20, TimeUnit.SECONDS))).containsExactly("c");
+    assertThat(DataServicesTest.values(DataServicesTest.early(waiting))).containsExactly("c");
   }
 
   /**
@@ -150,6 +150,9 @@ class ReplicaReadsTest {
   void whoWaitsAtAReplicaMissesNothingWhenTheLeaderHasToGoOn() throws Exception {
     produce("a");
     awaitAtFollower(1);
+    // What the follower learns from the leader stays fresh until the poll waits.
+    cluster.broker(follower).freezeTime(true);
+    await().until(() -> fetch(follower, stale(0, 300)).getServedBy() == follower);
     CompletableFuture<FetchResponse> waiting =
         CompletableFuture.supplyAsync(
             () ->
@@ -157,12 +160,13 @@ class ReplicaReadsTest {
                     follower,
                     stale(0, 300)
                         .setPosition(Position.newBuilder().setLatest(Latest.getDefaultInstance()))
-                        .setMaxWaitMs(20_000)));
+                        .setMaxWaitMs(LONG_POLL_MS)));
     await().until(() -> cluster.broker(follower).listenerCount(cluster.groupOf("near", 0)) > 0);
+    cluster.broker(follower).freezeTime(false);
     cluster.setDeaf(follower);
     produce("b");
     produce("c");
-    assertThat(DataServicesTest.values(waiting.get(20, TimeUnit.SECONDS))).startsWith("b");
+    assertThat(DataServicesTest.values(DataServicesTest.early(waiting))).startsWith("b");
   }
 
   @Test
@@ -179,7 +183,6 @@ class ReplicaReadsTest {
     // Two brokers may have gone within the 100 ms.
     StatusRuntimeException refused =
         await()
-            .atMost(Duration.ofSeconds(30))
             .until(
                 () ->
                     catchThrowableOfType(
@@ -234,11 +237,11 @@ class ReplicaReadsTest {
       int asked = broker;
       CompletableFuture<FetchResponse> waiting =
           CompletableFuture.supplyAsync(
-              () -> fetch(asked, from(0).setMinOffset(next + 1).setMaxWaitMs(20_000)));
+              () -> fetch(asked, from(0).setMinOffset(next + 1).setMaxWaitMs(LONG_POLL_MS)));
+      await().until(() -> cluster.waitingAtLeader("near", 0) > 0);
       assertThat(waiting).isNotDone();
       assertThat(produce("b")).isEqualTo(next);
-      assertThat(DataServicesTest.values(waiting.get(20, TimeUnit.SECONDS)))
-          .hasSize((int) next + 1);
+      assertThat(DataServicesTest.values(DataServicesTest.early(waiting))).hasSize((int) next + 1);
       StatusRuntimeException never =
           catchThrowableOfType(
               StatusRuntimeException.class,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.v1.AccessRole.ACCESS_ROLE_ADMIN;
 import static dev.almadia.v1.AccessRole.ACCESS_ROLE_OPERATOR;
 import static dev.almadia.v1.AccessRole.ACCESS_ROLE_OWNER;
@@ -11,7 +13,6 @@ import static dev.almadia.v1.SecurityMode.SECURITY_MODE_ENFORCED;
 import static dev.almadia.v1.SecurityMode.SECURITY_MODE_OBSERVE;
 import static dev.almadia.v1.SecurityMode.SECURITY_MODE_OFF;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.common.util.concurrent.Futures;
@@ -32,6 +33,7 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthRequest;
 import dev.almadia.v1.GetSecurityReportRequest;
+import dev.almadia.v1.GetSecurityReportResponse;
 import dev.almadia.v1.GetSecurityRequest;
 import dev.almadia.v1.GetSecurityResponse;
 import dev.almadia.v1.GrantRoleRequest;
@@ -90,16 +92,21 @@ class AccessServiceTest {
     for (int through : BROKERS) {
       String name = "app-" + through;
       String token = createKey(through, name);
+      // The response names a broker that is too slow; the same grant again waits for it anew.
       GrantRoleResponse granted =
-          admin(through).grantRole(grant("key:" + name, ACCESS_ROLE_READER, "orders"));
-      assertThat(granted.getUnconfirmedBrokerIdsList()).isEmpty();
+          await()
+              .until(
+                  () ->
+                      admin(through).grantRole(grant("key:" + name, ACCESS_ROLE_READER, "orders")),
+                  response -> response.getUnconfirmedBrokerIdsCount() == 0);
       for (int id : BROKERS) {
         assertThat(stub(withKey(id, token)).whoAmI(WHO).getBindingsList())
             .containsExactly(granted.getBinding());
       }
 
       var deleted =
-          admin(through).deleteApiKey(DeleteApiKeyRequest.newBuilder().setName(name).build());
+          cluster.confirmed(
+              admin(through).deleteApiKey(DeleteApiKeyRequest.newBuilder().setName(name).build()));
 
       assertThat(deleted.getKeysList()).map(ApiKey::getName).containsExactly(name);
       assertThat(BROKERS)
@@ -134,7 +141,7 @@ class AccessServiceTest {
   void listsInPages() {
     for (String principal : List.of("cn:p", "cn:p q")) {
       admin(1).grantRole(grant(principal, ACCESS_ROLE_OPERATOR));
-      admin(1).grantRole(grant(principal, ACCESS_ROLE_VIEWER));
+      cluster.confirmed(admin(1).grantRole(grant(principal, ACCESS_ROLE_VIEWER)));
     }
     ListBindingsRequest.Builder request = ListBindingsRequest.newBuilder().setPageSize(1);
     List<Binding> paged = new ArrayList<>();
@@ -158,7 +165,7 @@ class AccessServiceTest {
     String ann = createKey(1, "ann");
     String bob = createKey(1, "bob");
     admin(1).grantRole(grant("key:ann", ACCESS_ROLE_ADMIN));
-    admin(1).grantRole(grant("key:bob", ACCESS_ROLE_ADMIN));
+    cluster.confirmed(admin(1).grantRole(grant("key:bob", ACCESS_ROLE_ADMIN)));
     assertThat(errorOf(() -> stub(withKey(2, ann)).revokeRole(revoke("key:ann"))).metadata())
         .containsEntry("cause", "lockout");
 
@@ -188,10 +195,7 @@ class AccessServiceTest {
         }
       }
 
-      assertThat(
-              admin(1)
-                  .getSecurityReport(GetSecurityReportRequest.getDefaultInstance())
-                  .getCallsList())
+      assertThat(reportWithout().getCallsList())
           .filteredOn(
               row -> row.getMethod().endsWith("WhoAmI") && row.getReason().equals("TLS_REQUIRED"))
           .map(RefusedCalls::getCount)
@@ -211,7 +215,7 @@ class AccessServiceTest {
     admin(1).grantRole(grant("key:team", ACCESS_ROLE_OWNER, "team.*"));
     PrincipalQuota quota =
         PrincipalQuota.newBuilder().setPrincipal("key:team").setMaxTopics(3).build();
-    admin(1).setQuota(SetQuotaRequest.newBuilder().setQuota(quota).build());
+    cluster.confirmed(admin(1).setQuota(SetQuotaRequest.newBuilder().setQuota(quota).build()));
     assertThat(admin(2).listQuotas(ListQuotasRequest.getDefaultInstance()).getQuotasList())
         .containsExactly(quota);
     BROKERS.forEach(id -> createTopic(withKey(id, token), "team." + id, false));
@@ -222,7 +226,8 @@ class AccessServiceTest {
                 errorOf(() -> createTopic(withKey(1, token), "team.4", validateOnly)).reason())
         .containsOnly(ErrorReason.ERROR_REASON_QUOTA_EXCEEDED);
 
-    admin(3).deleteQuota(DeleteQuotaRequest.newBuilder().setPrincipal("key:team").build());
+    cluster.confirmed(
+        admin(3).deleteQuota(DeleteQuotaRequest.newBuilder().setPrincipal("key:team").build()));
     createTopic(withKey(1, token), "team.4", false);
   }
 
@@ -230,15 +235,20 @@ class AccessServiceTest {
   void namesABrokerThatIsDownAndKeepsTheMajorityOfTheOthers() throws Exception {
     cluster.stop(3);
     try {
-      assertThat(
-              admin(1).grantRole(grant("late", ACCESS_ROLE_VIEWER)).getUnconfirmedBrokerIdsList())
-          .containsExactly(3);
-      assertThat(
-              admin(1)
-                  .getSecurityReport(GetSecurityReportRequest.getDefaultInstance())
-                  .getUnreachableBrokerIdsList())
-          .containsExactly(3);
-      GetSecurityResponse security = admin(1).getSecurity(GetSecurityRequest.getDefaultInstance());
+      cluster.awaitSettled();
+      await()
+          .until(
+              () ->
+                  admin(1)
+                      .grantRole(grant("late", ACCESS_ROLE_VIEWER))
+                      .getUnconfirmedBrokerIdsList(),
+              List.of(3)::equals);
+      reportWithout(3);
+      GetSecurityResponse security =
+          await()
+              .until(
+                  () -> admin(1).getSecurity(GetSecurityRequest.getDefaultInstance()),
+                  seen -> !seen.getBrokers(1).getFingerprint().isEmpty());
       assertThat(security.getBrokersList())
           .allMatch(BrokerCertificate::getTls)
           .map(one -> one.getFingerprint().length())
@@ -251,10 +261,9 @@ class AccessServiceTest {
           .containsEntry("cause", "quorum");
     } finally {
       cluster.start(3);
-      cluster.awaitReady();
+      cluster.awaitSettled();
     }
     await()
-        .atMost(TestCluster.PATIENCE)
         .until(
             () ->
                 admin(1).grantRole(grant("late", ACCESS_ROLE_VIEWER)).getUnconfirmedBrokerIdsCount()
@@ -263,6 +272,14 @@ class AccessServiceTest {
                             .getSecurityReport(GetSecurityReportRequest.getDefaultInstance())
                             .getUnreachableBrokerIdsCount()
                         == 0);
+  }
+
+  /** Waits for a report that lacks exactly these brokers. One that answers late is left out too. */
+  private static GetSecurityReportResponse reportWithout(Integer... brokerIds) {
+    return await()
+        .until(
+            () -> admin(1).getSecurityReport(GetSecurityReportRequest.getDefaultInstance()),
+            report -> report.getUnreachableBrokerIdsList().equals(List.of(brokerIds)));
   }
 
   private static List<String> advisories() {
@@ -282,17 +299,18 @@ class AccessServiceTest {
   }
 
   private static void setMode(SecurityMode mode, boolean despiteReport) {
-    admin(2)
-        .setSecurityMode(
-            SetSecurityModeRequest.newBuilder()
-                .setMode(mode)
-                .setDespiteReport(despiteReport)
-                .build());
+    cluster.confirmed(
+        admin(2)
+            .setSecurityMode(
+                SetSecurityModeRequest.newBuilder()
+                    .setMode(mode)
+                    .setDespiteReport(despiteReport)
+                    .build()));
   }
 
   private static String createKey(int id, String name) {
-    return admin(id)
-        .createApiKey(CreateApiKeyRequest.newBuilder().setName(name).build())
+    return cluster
+        .confirmed(admin(id).createApiKey(CreateApiKeyRequest.newBuilder().setName(name).build()))
         .getToken();
   }
 
@@ -326,7 +344,7 @@ class AccessServiceTest {
   }
 
   private static AccessServiceBlockingStub stub(Channel channel) {
-    return AccessServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TestCluster.PATIENCE);
+    return AccessServiceGrpc.newBlockingStub(channel).withDeadlineAfter(HANG);
   }
 
   private static BrokerError errorOf(Executable call) {

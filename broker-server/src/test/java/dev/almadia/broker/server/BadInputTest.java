@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -39,7 +40,6 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -66,7 +66,7 @@ class BadInputTest {
 
   BadInputTest(@TempDir Path folder) throws Exception {
     cluster = new TestCluster(folder, 1).startAll();
-    BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+    cluster.createTopic("orders", 1);
   }
 
   @AfterAll
@@ -262,7 +262,7 @@ class BadInputTest {
   }
 
   private static CallOptions soon() {
-    return CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS);
+    return CallOptions.DEFAULT.withDeadlineAfter(HANG);
   }
 
   private static Call produce(String topic, int partition) {
@@ -371,7 +371,7 @@ class BadInputTest {
     return channel -> {
       var unused =
           TopicServiceGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(10, TimeUnit.SECONDS)
+              .withDeadlineAfter(HANG)
               .createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
     };
   }

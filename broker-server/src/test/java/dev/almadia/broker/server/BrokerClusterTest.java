@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.v1.ClusterServiceGrpc;
@@ -11,9 +12,12 @@ import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.FetchResponse;
 import dev.almadia.v1.GetClusterHealthRequest;
+import dev.almadia.v1.GetOperationRequest;
 import dev.almadia.v1.GetPartitionRequest;
 import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.ListPartitionsRequest;
+import dev.almadia.v1.Operation;
+import dev.almadia.v1.OperationState;
 import dev.almadia.v1.Partition;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
@@ -27,12 +31,9 @@ import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
 import io.grpc.Channel;
-import io.grpc.Status;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,7 +44,7 @@ class BrokerClusterTest {
   @Test
   void everyBrokerServesEverything() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 6);
+      cluster.createTopic("orders", 6);
 
       for (int id : cluster.running()) {
         assertThat(topicNames(cluster.channel(id))).containsExactly("orders");
@@ -62,7 +63,7 @@ class BrokerClusterTest {
   @Test
   void aKilledLeaderLosesNothingAndCatchesUp() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 3);
+      cluster.createTopic("orders", 3);
       List<String> written = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
         written.add("a" + i);
@@ -72,13 +73,14 @@ class BrokerClusterTest {
       int other = leader == 1 ? 2 : 1;
 
       cluster.kill(leader);
+      cluster.awaitSettled();
 
       for (int i = 20; i < 40; i++) {
         written.add("a" + i);
         assertThat(produce(cluster.channel(other), "orders", 0, "a" + i)).isEqualTo(i);
       }
       cluster.start(leader);
-      cluster.awaitReady();
+      cluster.awaitSettled();
       awaitHealthy(cluster.channel(other));
       assertThat(fetch(cluster.channel(leader), "orders", 0)).isEqualTo(written);
       awaitEqual(cluster.channel(leader), "orders", 0, 40);
@@ -89,6 +91,7 @@ class BrokerClusterTest {
   void allBrokersKilledAtOnceKeepEverything() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       createTopic(cluster.channel(2), "orders", 2);
+      cluster.awaitSettled();
       for (int i = 0; i < 10; i++) {
         assertThat(produce(cluster.channel(3), "orders", i % 2, "v" + i)).isEqualTo(i / 2);
       }
@@ -105,8 +108,8 @@ class BrokerClusterTest {
 
   @Test
   void aGracefulStopHandsLeadersOver() throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 9);
+    try (TestCluster cluster = new TestCluster(folder, 3).withCompleteHandOvers().startAll()) {
+      cluster.createTopic("orders", 9);
       awaitHealthy(cluster.channel(1));
 
       cluster.stop(3);
@@ -122,10 +125,10 @@ class BrokerClusterTest {
   @Test
   void aDeletedTopicStaysDeletedAfterARestart() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      createTopic(cluster.channel(1), "old", 3);
+      cluster.createTopic("old", 3);
       TopicServiceGrpc.newBlockingStub(cluster.channel(1))
           .deleteTopic(dev.almadia.v1.DeleteTopicRequest.newBuilder().setTopic("old").build());
-      createTopic(cluster.channel(1), "new", 2);
+      cluster.createTopic("new", 2);
       assertThat(produce(cluster.channel(1), "new", 1, "x")).isZero();
 
       cluster.stop(1);
@@ -139,7 +142,7 @@ class BrokerClusterTest {
   static void createTopic(Channel channel, String name, int partitions) {
     var unused =
         TopicServiceGrpc.newBlockingStub(channel)
-            .withDeadlineAfter(15, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .createTopic(
                 CreateTopicRequest.newBuilder()
                     .setTopic(Topic.newBuilder().setTopic(name).setPartitions(partitions))
@@ -159,22 +162,13 @@ class BrokerClusterTest {
         .toList();
   }
 
-  /** Tries again while the broker has not heard of the topic yet. */
   static long produce(Channel channel, String topic, int partition, String value) {
-    return await()
-        .atMost(TestCluster.PATIENCE)
-        .pollDelay(Duration.ZERO)
-        .ignoreExceptionsMatching(e -> Status.fromThrowable(e).getCode() == Status.Code.NOT_FOUND)
-        .until(() -> produceOnce(channel, topic, partition, value), offset -> true);
-  }
-
-  private static long produceOnce(Channel channel, String topic, int partition, String value) {
     RecordSet records =
         RecordSet.newBuilder()
             .addRecords(Record.newBuilder().setValue(ByteString.copyFromUtf8(value)))
             .build();
     return ProducerServiceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(15, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .produce(
             ProduceRequest.newBuilder()
                 .setTopic(topic)
@@ -192,7 +186,7 @@ class BrokerClusterTest {
     do {
       response =
           ConsumerServiceGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(15, TimeUnit.SECONDS)
+              .withDeadlineAfter(HANG)
               .fetch(
                   FetchRequest.newBuilder()
                       .setTopic(topic)
@@ -223,9 +217,18 @@ class BrokerClusterTest {
         .getPartitionsList();
   }
 
+  /** Waits until an operation has ended, in whatever state. */
+  static Operation awaitEnd(Channel channel, Operation begun) {
+    GetOperationRequest request =
+        GetOperationRequest.newBuilder().setName(begun.getName()).setWaitMs(60_000).build();
+    return await()
+        .until(
+            () -> ClusterServiceGrpc.newBlockingStub(channel).getOperation(request),
+            now -> now.getState() != OperationState.OPERATION_STATE_RUNNING);
+  }
+
   static void awaitHealthy(Channel channel) {
     await()
-        .atMost(TestCluster.PATIENCE)
         .untilAsserted(
             () ->
                 assertThat(
@@ -237,7 +240,6 @@ class BrokerClusterTest {
 
   static void awaitEqual(Channel channel, String topic, int partition, long records) {
     await()
-        .atMost(TestCluster.PATIENCE)
         .untilAsserted(
             () -> {
               VerifyPartitionResponse verified =

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
@@ -32,20 +32,20 @@ class BrokerMetricsTest {
       calls.create("orders", 1);
       calls.create(Topic.newBuilder().setTopic("single").setPartitions(3).setReplicationFactor(1));
 
+      cluster.awaitSettled();
       cluster.running().forEach(broker -> writeFourRecords(cluster, broker));
-      assertThat(sum(cluster, "topic_in_records_total{topic=\"orders\"}")).isEqualTo(3 * 4);
-      assertThat(sum(cluster, "produce_seconds_count")).isEqualTo(3 * 4);
+      awaitSum(cluster, "topic_in_records_total{topic=\"orders\"}", 3 * 4);
+      awaitSum(cluster, "produce_seconds_count", 3 * 4);
       assertThat(sum(cluster, "log_sync_seconds_count")).isPositive();
 
       cluster.running().forEach(broker -> readFourTimes(cluster, broker, 12));
-      assertThat(sum(cluster, "topic_out_records_total{topic=\"orders\"}")).isEqualTo(3 * 4 * 12);
+      awaitSum(cluster, "topic_out_records_total{topic=\"orders\"}", 3 * 4 * 12);
       assertThat(sum(cluster, "in_bytes_total"))
           .isPositive()
           .isLessThan(sum(cluster, "out_bytes_total") / (3 * 4));
 
       cluster.kill(3);
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () -> {
                 double replicated = sum(cluster, "partitions") / 2 - 3;
@@ -119,6 +119,11 @@ class BrokerMetricsTest {
         GroupStream.open(cluster.channel(broker), GroupStream.terms("group-" + broker, "orders"));
     member.credit(1_000, 1 << 20).awaitValues(count);
     member.leave();
+  }
+
+  /** A broker may count after its response has left. */
+  private static void awaitSum(TestCluster cluster, String series, int expected) {
+    await().untilAsserted(() -> assertThat(sum(cluster, series)).isEqualTo(expected));
   }
 
   private static double sum(TestCluster cluster, String series) throws IOException {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.StartupException;
@@ -105,10 +106,15 @@ class BrokerStartTest {
   @Test
   void machinesSeeMetricsHealthAndTheSchema() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "seen", 1);
+      cluster.createTopic("seen", 1);
       var unused = BrokerClusterTest.produce(cluster.channel(1), "seen", 0, "x");
 
-      String metrics = get(cluster, "/metrics").body();
+      // A call is counted after its response has left.
+      String metrics =
+          await()
+              .until(
+                  () -> get(cluster, "/metrics").body(),
+                  page -> page.contains("ProducerService/Produce"));
       assertThat(metrics)
           .contains("almadia_shard_commits_total{shard=")
           .contains("almadia_log_syncs_total")
@@ -140,17 +146,15 @@ class BrokerStartTest {
   @Test
   void theAdviceForADamagedDirectoryDependsOnTheOthers() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "t", 1);
+      cluster.createTopic("t", 1);
       cluster.stop(3);
       Files.delete(folder.resolve("broker-3/synced.mark"));
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () -> assertStartSays(cluster, "they have it now: each partition has a leader"));
 
       cluster.stop(2);
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () -> assertStartSays(cluster, "they do not have it now, so keep the directory"));
 
@@ -201,7 +205,7 @@ class BrokerStartTest {
   @Test
   void machinesSeeWhatBecomesOfWritesWithNumbers() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "seen", 2);
+      cluster.createTopic("seen", 2);
       ProducerServiceGrpc.ProducerServiceBlockingStub stub =
           ProducerServiceGrpc.newBlockingStub(cluster.channel(1));
       long epoch =
@@ -237,7 +241,7 @@ class BrokerStartTest {
   @Test
   void aBrokerIdInUseIsNotTakenOver() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "t", 1);
+      cluster.createTopic("t", 1);
       Map<String, String> settings = cluster.settings(3);
       settings.put("data", folder.resolve("empty").toString());
       settings.put("internal-listen", "127.0.0.1:0");
@@ -246,9 +250,11 @@ class BrokerStartTest {
       try {
         // Its broker id belongs to one that is alive, so it can neither vote nor serve.
         await()
-            .during(2, TimeUnit.SECONDS)
-            .atMost(10, TimeUnit.SECONDS)
-            .until(() -> !stranger.isReady());
+            .untilAsserted(
+                () ->
+                    assertThat(stranger.running().checkServing().error().metadata())
+                        .containsEntry("problem", "BROKER_ID_IN_USE"));
+        assertThat(stranger.isReady()).isFalse();
         assertThat(BrokerClusterTest.produce(cluster.channel(1), "t", 0, "x")).isZero();
       } finally {
         stranger.kill();
@@ -269,11 +275,10 @@ class BrokerStartTest {
       settings.put("initial-brokers", mine.settings(1).get("initial-brokers"));
       Broker foreign = Broker.start(ConfigLoader.load(null, settings), (broker, cause) -> {});
       try {
-        BrokerClusterTest.createTopic(mine.channel(2), "t", 1);
+        mine.createTopic("t", 1);
         assertThat(mine.running()).containsExactly(2, 3);
         await()
             .during(1, TimeUnit.SECONDS)
-            .atMost(10, TimeUnit.SECONDS)
             .until(() -> !isLinked(foreign, 2) && !isLinked(foreign, 3));
       } finally {
         foreign.kill();
@@ -289,7 +294,7 @@ class BrokerStartTest {
       Thread answering = new Thread(() -> answerLikeAWebServer(stranger));
       answering.start();
       Broker first = cluster.start(1);
-      await().atMost(TestCluster.PATIENCE).until(() -> scrape(first).contains("peer=\"2\""));
+      await().until(() -> scrape(first).contains("peer=\"2\""));
       assertThat(first.isReady()).isFalse();
       stranger.close();
       answering.join();
@@ -362,7 +367,7 @@ class BrokerStartTest {
                   public void onCompleted() {}
                 });
     ask.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
-    List<String> found = names.get(10, TimeUnit.SECONDS);
+    List<String> found = names.get(HANG_MS, TimeUnit.MILLISECONDS);
     ask.onCompleted();
     return found;
   }

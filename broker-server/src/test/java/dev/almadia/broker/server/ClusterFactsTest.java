@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
-import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.v1.Broker;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.DecommissionBrokerRequest;
-import dev.almadia.v1.GetOperationRequest;
 import dev.almadia.v1.GetServerInfoRequest;
 import dev.almadia.v1.ListBrokersRequest;
 import dev.almadia.v1.ListOperationsRequest;
@@ -23,7 +22,6 @@ import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,7 +33,7 @@ class ClusterFactsTest {
   void brokersTellTheirClocksAndDisksAndWhenTheyWereHeard() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       long before = System.currentTimeMillis();
-      createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       assertThat(produce(cluster.channel(1), "orders", 0, "x".repeat(100_000))).isZero();
 
       assertThat(
@@ -44,7 +42,6 @@ class ClusterFactsTest {
                   .getTimeMs())
           .isBetween(before, System.currentTimeMillis());
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () ->
                   assertThat(brokers(cluster.channel(2)))
@@ -58,9 +55,7 @@ class ClusterFactsTest {
                           }));
 
       cluster.kill(3);
-      await()
-          .atMost(TestCluster.PATIENCE)
-          .until(() -> !brokers(cluster.channel(2)).get(2).getReachable());
+      await().until(() -> !brokers(cluster.channel(2)).get(2).getReachable());
       Broker gone = brokers(cluster.channel(2)).get(2);
       assertThat(gone.getDiskBytes()).isZero();
       assertThat(gone.getLastHeardMs()).isGreaterThanOrEqualTo(before);
@@ -74,7 +69,7 @@ class ClusterFactsTest {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       cluster.join(4, Map.of());
       cluster.awaitReady();
-      createTopic(cluster.channel(1), "orders", 4);
+      cluster.createTopic("orders", 4);
       for (int partition = 0; partition < 4; partition++) {
         assertThat(produce(cluster.channel(1), "orders", partition, "x".repeat(50_000))).isZero();
       }
@@ -100,7 +95,7 @@ class ClusterFactsTest {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       cluster.join(4, Map.of());
       cluster.awaitReady();
-      createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       assertThat(produce(cluster.channel(1), "orders", 0, "x".repeat(50_000))).isZero();
       Partition before = BrokerClusterTest.partition(cluster.channel(1), "orders", 0);
       List<Integer> holders = before.getTargetBrokerIdsList();
@@ -109,18 +104,17 @@ class ClusterFactsTest {
       int outside = 10 - holders.stream().mapToInt(id -> id).sum();
       List<Integer> after = List.of(holders.get(0), holders.get(1), outside);
       cluster.kill(outside);
+      cluster.awaitSettled();
 
-      String name =
+      Operation begun =
           stub(cluster.channel(holders.get(0)))
               .moveReplicas(
                   MoveReplicasRequest.newBuilder()
                       .addMoves(ReplicaMove.newBuilder().setTopic("orders").addAllBrokerIds(after))
                       .build())
-              .getOperation()
-              .getName();
+              .getOperation();
       ManagedChannel channel = cluster.channel(holders.get(1));
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () -> {
                 Partition moving = BrokerClusterTest.partition(channel, "orders", 0);
@@ -133,7 +127,7 @@ class ClusterFactsTest {
                     stub(channel)
                         .listOperations(ListOperationsRequest.getDefaultInstance())
                         .getOperations(0);
-                assertThat(waiting.getName()).isEqualTo(name);
+                assertThat(waiting.getName()).isEqualTo(begun.getName());
                 assertThat(waiting.getRequestedBy()).contains("from 127.0.0.1");
                 assertThat(waiting.getTotalBytes()).isPositive();
                 assertThat(waiting.getEtaSeconds()).isEqualTo(-1);
@@ -145,10 +139,7 @@ class ClusterFactsTest {
         cluster.start(outside);
       }
       cluster.awaitReady();
-      Operation done =
-          stub(channel)
-              .getOperation(
-                  GetOperationRequest.newBuilder().setName(name).setWaitMs(30_000).build());
+      Operation done = BrokerClusterTest.awaitEnd(channel, begun);
       assertThat(done.getState()).isEqualTo(OperationState.OPERATION_STATE_DONE);
     }
   }
@@ -158,6 +149,6 @@ class ClusterFactsTest {
   }
 
   private static ClusterServiceGrpc.ClusterServiceBlockingStub stub(ManagedChannel channel) {
-    return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(60, TimeUnit.SECONDS);
+    return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(HANG);
   }
 }

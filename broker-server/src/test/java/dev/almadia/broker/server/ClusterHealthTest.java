@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
@@ -34,15 +34,17 @@ class ClusterHealthTest {
       GetClusterHealthRequest request =
           GetClusterHealthRequest.newBuilder().setAllChecks(true).build();
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () ->
                   assertThat(service.getClusterHealth(request).getFindingsList())
                       .extracting(one -> one.getCode() + " " + one.getResource())
                       .contains("DISK_LOW brokers/2"));
-      assertThat(service.getClusterHealth(request).getWarningsList())
-          .extracting(Finding::getCode)
-          .contains("ZONES_UNEVEN");
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(service.getClusterHealth(request).getWarningsList())
+                      .extracting(Finding::getCode)
+                      .contains("ZONES_UNEVEN"));
     }
   }
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
-import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
+import dev.almadia.broker.Waits;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.ClusterEvent;
 import dev.almadia.v1.ClusterServiceGrpc;
@@ -33,18 +34,19 @@ class ClusterWatchTest {
   @Test
   void brokersLeadersAndOperationsAreTold() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 3);
+      cluster.createTopic("orders", 3);
       // A channel of its own: the cluster's ends before its broker does.
       ManagedChannel channel =
           NettyChannelBuilder.forAddress("127.0.0.1", cluster.broker(1).publicPort())
               .usePlaintext()
               .build();
       Watch watch = new Watch(channel, false);
-      watch.headers.get(20, TimeUnit.SECONDS);
+      watch.headers.get(HANG_MS, TimeUnit.MILLISECONDS);
       assertThat(watch.events).isEmpty();
 
       cluster.join(4, Map.of());
       watch.await("BROKER_JOINED", "brokers/4");
+      cluster.awaitSettled();
 
       var drained =
           ClusterServiceGrpc.newBlockingStub(cluster.channel(2))
@@ -56,12 +58,10 @@ class ClusterWatchTest {
 
       cluster.kill(3);
       watch.await("BROKER_DOWN", "brokers/3");
-      await()
-          .atMost(TestCluster.PATIENCE)
-          .until(() -> watch.events.stream().anyMatch(ClusterWatchTest::isElection));
+      await().until(() -> watch.events.stream().anyMatch(ClusterWatchTest::isElection));
       cluster.start(3);
       watch.await("BROKER_UP", "brokers/3");
-      createTopic(cluster.channel(1), "more", 1);
+      cluster.createTopic("more", 1);
       watch.await("TOPIC_CREATED", "topics/more");
       assertThat(watch.events).allMatch(event -> event.getTimeMs() > 0);
 
@@ -70,7 +70,7 @@ class ClusterWatchTest {
       late.call.cancel("enough", null);
       assertThat(watch.ended).isNotDone();
       cluster.stop(1);
-      assertThat(watch.ended.get(20, TimeUnit.SECONDS).getCode())
+      assertThat(watch.ended.get(HANG_MS, TimeUnit.MILLISECONDS).getCode())
           .isEqualTo(Status.Code.UNAVAILABLE);
       assertThat(watch.reason()).isEqualTo(ErrorReason.ERROR_REASON_BROKER_STOPPING);
       channel.shutdownNow();
@@ -103,8 +103,8 @@ class ClusterWatchTest {
     }
 
     void await(String type, String resource) {
-      org.awaitility.Awaitility.await(type + " " + resource)
-          .atMost(TestCluster.PATIENCE)
+      Waits.await()
+          .alias(type + " " + resource)
           .until(
               () ->
                   events.stream()

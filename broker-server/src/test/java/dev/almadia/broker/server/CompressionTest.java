@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.HANG_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -83,7 +85,7 @@ class CompressionTest {
   @EnumSource(names = {"CODEC_GZIP", "CODEC_LZ4", "CODEC_ZSTD"})
   void aBatchGoesOutAsItCameToThoseWhoAcceptItAndPlainToAllOthers(Codec codec) {
     String topic = "round-" + codec.getNumber();
-    BrokerClusterTest.createTopic(channel(1), topic, 1);
+    cluster.createTopic(topic, 1);
     List<RecordBatch> came = new ArrayList<>();
     for (int broker = 1; broker <= 3; broker++) {
       // Both a short one, checked at once, and a long one.
@@ -113,7 +115,7 @@ class CompressionTest {
 
   @Test
   void readersBeginAndEndWhereTheyWantAndOnlyWholeBatchesGoOutCompressed() {
-    BrokerClusterTest.createTopic(channel(1), "middle", 1);
+    cluster.createTopic("middle", 1);
     for (Codec codec : CODECS) {
       result(1, "middle", compressed(codec, records(0, 100)));
     }
@@ -146,7 +148,7 @@ class CompressionTest {
 
   @Test
   void subscriptionsAndTimesSeeTheRecordsInside() {
-    BrokerClusterTest.createTopic(channel(1), "seen", 1);
+    cluster.createTopic("seen", 1);
     for (Codec codec : CODECS) {
       result(3, "seen", compressed(codec, records(1000 * codec.getNumber(), 1_000)));
     }
@@ -154,7 +156,7 @@ class CompressionTest {
     for (List<Codec> accepted : List.of(List.<Codec>of(), CODECS)) {
       Iterator<SubscribeResponse> stream =
           ConsumerServiceGrpc.newBlockingStub(channel(1))
-              .withDeadlineAfter(20, TimeUnit.SECONDS)
+              .withDeadlineAfter(HANG)
               .subscribe(
                   SubscribeRequest.newBuilder()
                       .setTopic("seen")
@@ -184,7 +186,7 @@ class CompressionTest {
 
   @Test
   void aStreamAcknowledgesCompressedAndPlainBatchesInOrder() throws Exception {
-    BrokerClusterTest.createTopic(channel(1), "stream", 1);
+    cluster.createTopic("stream", 1);
     BlockingQueue<Object> heard = new LinkedBlockingQueue<>();
     StreamObserver<ProduceStreamRequest> stream = open("stream", heard);
     List<String> sent = new ArrayList<>();
@@ -206,12 +208,13 @@ class CompressionTest {
 
     long offset = 0;
     for (int i = 1; i <= 60; i++) {
-      ProduceStreamResponse ack = (ProduceStreamResponse) heard.poll(20, TimeUnit.SECONDS);
+      ProduceStreamResponse ack =
+          (ProduceStreamResponse) heard.poll(HANG_MS, TimeUnit.MILLISECONDS);
       assertThat(ack.getAck().getBatchId()).isEqualTo(i);
       assertThat(ack.getAck().getResults(0).getFirstOffset()).isEqualTo(offset);
       offset += ack.getAck().getResults(0).getRecordCount();
     }
-    assertThat(heard.poll(20, TimeUnit.SECONDS)).isEqualTo("completed");
+    assertThat(heard.poll(HANG_MS, TimeUnit.MILLISECONDS)).isEqualTo("completed");
     List<String> stored = new ArrayList<>();
     for (long at = 0; at < offset; ) {
       FetchResponse next = fetch(1, "stream", at(at, "stream"));
@@ -223,7 +226,7 @@ class CompressionTest {
 
   @Test
   void partsByKeyStayCompressed() {
-    BrokerClusterTest.createTopic(channel(1), "keys", 4);
+    cluster.createTopic("keys", 4);
     for (Codec codec : CODECS) {
       for (int count : new int[] {20, 3_000}) {
         RecordSet.Builder set = RecordSet.newBuilder();
@@ -266,7 +269,7 @@ class CompressionTest {
 
   @Test
   void theSettingIsChangedWhileTheTopicIsUsed() {
-    BrokerClusterTest.createTopic(channel(1), "rule", 1);
+    cluster.createTopic("rule", 1);
     assertThat(topic("rule").getConfig().getCompression())
         .isEqualTo(TopicCompression.TOPIC_COMPRESSION_ANY);
     result(1, "rule", plain("first"));
@@ -292,7 +295,7 @@ class CompressionTest {
 
   @Test
   void whatLiesIsRefusedOnTheWireAndHarmsNothing() throws Exception {
-    BrokerClusterTest.createTopic(channel(1), "lies", 1);
+    cluster.createTopic("lies", 1);
     for (Codec codec : CODECS) {
       CompressedRecords good = compressed(codec, records(0, 3_000)).getCompressed();
       byte[] data = good.getData().toByteArray();
@@ -323,7 +326,7 @@ class CompressionTest {
 
   @Test
   void aGibibyteOfZerosIsRefusedUnaryAndOnAStream() throws Exception {
-    BrokerClusterTest.createTopic(channel(1), "bomb", 2);
+    cluster.createTopic("bomb", 2);
     CompressedRecords.Builder bomb =
         CompressedRecords.newBuilder()
             .setCodec(Codec.CODEC_ZSTD)
@@ -345,7 +348,8 @@ class CompressionTest {
             ProduceStreamRequest.newBuilder()
                 .setBatch(ProduceStreamBatch.newBuilder().setBatchId(7).setBatch(lying))
                 .build());
-    StatusRuntimeException ended = (StatusRuntimeException) heard.poll(20, TimeUnit.SECONDS);
+    StatusRuntimeException ended =
+        (StatusRuntimeException) heard.poll(HANG_MS, TimeUnit.MILLISECONDS);
     assertThat(Statuses.errorOf(ended).metadata()).containsEntry("batch_id", "7");
     assertThat(Statuses.errorOf(ended).reason().name()).endsWith("SIZE_MISMATCH");
     assertThat(result(1, "bomb", plain("well")).getFirstOffset()).isZero();
@@ -353,7 +357,7 @@ class CompressionTest {
 
   @Test
   void aStreamEndsAtABatchThatTheTopicDoesNotTakeOrThatIsMiscounted() throws Exception {
-    BrokerClusterTest.createTopic(channel(1), "ends", 1);
+    cluster.createTopic("ends", 1);
     setCompression("ends", TopicCompression.TOPIC_COMPRESSION_ZSTD);
     RecordBatch good = compressed(Codec.CODEC_ZSTD, records(0, 2));
     RecordBatch miscounted = batch(good.getCompressed().toBuilder().setRecordCount(3));
@@ -377,9 +381,9 @@ class CompressionTest {
               .setBatch(ProduceStreamBatch.newBuilder().setBatchId(++id).setBatch(batch))
               .build());
     }
-    ProduceStreamResponse ack = (ProduceStreamResponse) heard.poll(20, TimeUnit.SECONDS);
+    ProduceStreamResponse ack = (ProduceStreamResponse) heard.poll(HANG_MS, TimeUnit.MILLISECONDS);
     assertThat(ack.getAck().getBatchId()).isEqualTo(1);
-    BrokerError error = Statuses.errorOf((Throwable) heard.poll(20, TimeUnit.SECONDS));
+    BrokerError error = Statuses.errorOf((Throwable) heard.poll(HANG_MS, TimeUnit.MILLISECONDS));
     assertThat(error.metadata()).containsEntry("batch_id", "2");
     return error.reason().name();
   }
@@ -398,7 +402,7 @@ class CompressionTest {
   void compressedBatchesSurviveTheEndOfAllBrokersAndAllReplicasAreEqual(@TempDir Path other)
       throws Exception {
     try (TestCluster restarted = new TestCluster(other, 3).startAll()) {
-      BrokerClusterTest.createTopic(restarted.channel(1), "kept", 1);
+      restarted.createTopic("kept", 1);
       for (Codec codec : CODECS) {
         assertThat(
                 ProducerServiceGrpc.newBlockingStub(restarted.channel(1))
@@ -466,7 +470,7 @@ class CompressionTest {
 
   private static PartitionResult result(int broker, String topic, RecordBatch batch) {
     return ProducerServiceGrpc.newBlockingStub(channel(broker))
-        .withDeadlineAfter(20, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .produce(request(topic, batch))
         .getResults(0);
   }
@@ -494,7 +498,7 @@ class CompressionTest {
 
   private static FetchResponse fetch(int broker, String topic, FetchRequest.Builder request) {
     return ConsumerServiceGrpc.newBlockingStub(channel(broker))
-        .withDeadlineAfter(20, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .fetch(request.setTopic(topic).build());
   }
 
@@ -579,7 +583,8 @@ class CompressionTest {
         ProduceStreamRequest.newBuilder()
             .setOpen(ProduceStreamOpen.newBuilder().setTopic(topic))
             .build());
-    ProduceStreamResponse opened = (ProduceStreamResponse) heard.poll(20, TimeUnit.SECONDS);
+    ProduceStreamResponse opened =
+        (ProduceStreamResponse) heard.poll(HANG_MS, TimeUnit.MILLISECONDS);
     assertThat(opened.hasOpened()).isTrue();
     return stream;
   }

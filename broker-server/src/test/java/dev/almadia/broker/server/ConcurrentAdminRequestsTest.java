@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.v1.ChangeReplicationFactorRequest;
@@ -22,7 +23,7 @@ class ConcurrentAdminRequestsTest {
   void requestsThatAreAppliedTogetherEachGetTheirOwnOperation() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 2).startAll()) {
       for (int i = 0; i < TOPICS; i++) {
-        BrokerClusterTest.createTopic(cluster.channel(1), "t" + i, 1);
+        cluster.createTopic("t" + i, 1);
       }
       List<Future<OperationResponse>> answers = new ArrayList<>();
       for (int i = 0; i < TOPICS; i++) {
@@ -35,7 +36,7 @@ class ConcurrentAdminRequestsTest {
                         .build()));
       }
       for (int i = 0; i < TOPICS; i++) {
-        var operation = answers.get(i).get(20, TimeUnit.SECONDS).getOperation();
+        var operation = answers.get(i).get(HANG_MS, TimeUnit.MILLISECONDS).getOperation();
         assertThat(operation.getName()).startsWith("operations/");
         assertThat(operation.getResource()).isEqualTo("topics/t" + i);
       }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.ConsumeResponse;
@@ -32,7 +33,7 @@ class ConsumeFailoverTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new TestCluster(folder, 3).startAll();
-    BrokerClusterTest.createTopic(cluster.channel(1), "orders", 3);
+    cluster.createTopic("orders", 3);
   }
 
   @AfterEach
@@ -53,7 +54,6 @@ class ConsumeFailoverTest {
 
   private static int coordinatorOf(Channel channel) {
     return await()
-        .atMost(TestCluster.PATIENCE)
         .until(
             () ->
                 GroupServiceGrpc.newBlockingStub(channel)
@@ -79,6 +79,7 @@ class ConsumeFailoverTest {
     member.awaitValues(15);
 
     cluster.kill(coordinator);
+    cluster.awaitSettled();
 
     produce(cluster.channel(other), 5);
     assertThat(member.awaitValues(30)).containsExactlyInAnyOrderElementsOf(written);
@@ -92,7 +93,7 @@ class ConsumeFailoverTest {
     GroupStream first =
         GroupStream.open(
             cluster.channel(3),
-            GroupStream.terms("billing", "orders").setMemberId("m").setResumeWindowMs(30_000));
+            GroupStream.terms("billing", "orders").setMemberId("m").setResumeWindowMs(HANG_MS));
     first.credit(PLENTY, PLENTY);
     produce(cluster.channel(3), 5);
     first.awaitOwned(3);
@@ -106,6 +107,7 @@ class ConsumeFailoverTest {
     second.credit(PLENTY, PLENTY);
 
     assertThat(second.awaitOwned(3)).allMatch(one -> one.getResumed() && one.getStartOffset() == 5);
+    cluster.awaitSettled();
     written.clear();
     produce(cluster.channel(2), 5);
     assertThat(second.awaitValues(15)).containsExactlyInAnyOrderElementsOf(written);
@@ -138,7 +140,6 @@ class ConsumeFailoverTest {
     orderly.addAll(present);
 
     await()
-        .atMost(TestCluster.PATIENCE)
         .untilAsserted(
             () -> {
               present.forEach(GroupStream::work);

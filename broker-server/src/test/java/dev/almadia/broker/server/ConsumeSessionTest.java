@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.LiveCluster;
-import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.internal.v1.DeliveryReport;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.v1.ConsumeOpen;
@@ -42,7 +41,7 @@ class ConsumeSessionTest {
 
   @BeforeEach
   void start() throws Exception {
-    cluster = new LiveCluster(folder, 1, DataLimits.DEFAULT, group);
+    cluster = new LiveCluster(folder, 1, LiveCluster.LIMITS, group);
     cluster.createTopic("orders", 2);
   }
 
@@ -106,7 +105,7 @@ class ConsumeSessionTest {
     group.holdAnswers(true);
     long id = give(0, 0);
 
-    await().atMost(TestCluster.PATIENCE).until(() -> offsets(id).equals(List.of(4L)));
+    await().until(() -> offsets(id).equals(List.of(4L)));
     progress(member, one -> one.getPartitionSessionId() == id);
     assertThat(member.records()).isEmpty();
 
@@ -125,7 +124,7 @@ class ConsumeSessionTest {
     member.awaitOpened();
     group.holdAnswers(true);
     long id = give(0, 0);
-    await().atMost(TestCluster.PATIENCE).until(() -> offsets(id).equals(List.of(4L)));
+    await().until(() -> offsets(id).equals(List.of(4L)));
 
     group.revoke(id);
     progress(member, one -> one.getReason() == WaitReason.WAIT_REASON_REVOKING);
@@ -193,7 +192,7 @@ class ConsumeSessionTest {
         open(terms().setFilter(Filter.newBuilder().setKeyPrefix(ByteString.copyFromUtf8("k"))));
     long id = give(0, 0);
 
-    await().atMost(TestCluster.PATIENCE).until(() -> offsets(id).contains(3L));
+    await().until(() -> offsets(id).contains(3L));
   }
 
   @Test
@@ -209,7 +208,7 @@ class ConsumeSessionTest {
 
     var loss = member.one(ConsumeResponse::hasDataLoss, ConsumeResponse::getDataLoss, one -> true);
     assertThat(loss.getToOffset()).isEqualTo(10);
-    await().atMost(TestCluster.PATIENCE).until(() -> offsets(id).contains(10L));
+    await().until(() -> offsets(id).contains(10L));
   }
 
   @Test
@@ -219,8 +218,13 @@ class ConsumeSessionTest {
       var unused = BrokerClusterTest.produce(cluster.channelTo(1), "orders", 1, "w" + i);
     }
     GroupStream member = GroupStream.open(cluster.channelTo(1), terms());
-    give(0, 0);
-    give(1, 0);
+    for (long id : List.of(give(0, 0), give(1, 0))) {
+      progress(
+          member,
+          one ->
+              one.getPartitionSessionId() == id
+                  && one.getReason() == WaitReason.WAIT_REASON_NO_CREDIT);
+    }
     for (int round = 1; round <= 6; round++) {
       member.credit(10, 0);
       member.awaitValues(10 * round);
@@ -268,13 +272,11 @@ class ConsumeSessionTest {
     member.send(ConsumeRequest.newBuilder().setOpen(terms()));
     fillTransport(member);
     long id = give(1, 0);
-    await().atMost(TestCluster.PATIENCE).until(() -> reported(id).isPresent());
+    await().until(() -> reported(id).isPresent());
 
     group.revoke(id);
 
-    await()
-        .atMost(TestCluster.PATIENCE)
-        .until(() -> group.commands().stream().anyMatch(GroupCommand::hasRelease));
+    await().until(() -> group.commands().stream().anyMatch(GroupCommand::hasRelease));
     member.read(Integer.MAX_VALUE);
     assertThat(member.awaitValues(200)).hasSize(200);
     assertThat(member.heard()).noneMatch(one -> sessionOf(one) == id);
@@ -289,7 +291,6 @@ class ConsumeSessionTest {
     member.credit(PLENTY, PLENTY);
     long id = give(0, 0);
     await()
-        .atMost(TestCluster.PATIENCE)
         .until(
             () ->
                 reported(id)
@@ -322,18 +323,14 @@ class ConsumeSessionTest {
 
     assertThat(member.awaitFailure().reason()).isEqualTo(ErrorReason.ERROR_REASON_BROKER_STOPPING);
     assertThat(member.heard()).anyMatch(ConsumeResponse::hasGoingAway);
-    await()
-        .atMost(TestCluster.PATIENCE)
-        .until(() -> group.commands().stream().anyMatch(GroupCommand::hasAway));
+    await().until(() -> group.commands().stream().anyMatch(GroupCommand::hasAway));
   }
 
   @Test
   void whoStillWaitsForItsGroupIsToldToo() {
     group.holdAnswers(true);
     GroupStream member = open(terms());
-    await()
-        .atMost(TestCluster.PATIENCE)
-        .until(() -> group.commands().stream().anyMatch(GroupCommand::hasJoin));
+    await().until(() -> group.commands().stream().anyMatch(GroupCommand::hasJoin));
 
     cluster.announceStop(1);
 
@@ -348,7 +345,7 @@ class ConsumeSessionTest {
     member.awaitValues(3);
     group.holdAnswers(true);
     member.askCommit(Map.of(id, 1L));
-    await().atMost(TestCluster.PATIENCE).until(() -> offsets(id).equals(List.of(1L)));
+    await().until(() -> offsets(id).equals(List.of(1L)));
     member.askCommit(Map.of(id, 2L));
     member.askCommit(Map.of(id, 3L));
     // Messages are taken in order, so the commits are there when this is answered.
@@ -357,9 +354,7 @@ class ConsumeSessionTest {
 
     member.cancel();
 
-    await()
-        .atMost(TestCluster.PATIENCE)
-        .until(() -> group.commands().stream().anyMatch(GroupCommand::hasAway));
+    await().until(() -> group.commands().stream().anyMatch(GroupCommand::hasAway));
     assertThat(offsets(id)).containsExactly(1L, 3L);
   }
 

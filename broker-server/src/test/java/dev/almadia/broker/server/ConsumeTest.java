@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
@@ -27,10 +29,8 @@ import dev.almadia.v1.RevokeReason;
 import dev.almadia.v1.WaitReason;
 import io.grpc.Channel;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -59,7 +59,7 @@ class ConsumeTest {
   }
 
   private static void createTopic(String topic, int partitions) {
-    BrokerClusterTest.createTopic(broker(1), topic, partitions);
+    cluster.createTopic(topic, partitions);
   }
 
   /** Writes v0, v1, … to a partition. */
@@ -113,7 +113,7 @@ class ConsumeTest {
     for (int granted = 1; granted <= 2 * partitions; granted++) {
       member.credit(1, 0);
       int count = granted;
-      await().pollInterval(Duration.ofMillis(1)).until(() -> member.values().size() == count);
+      await().until(() -> member.values().size() == count);
     }
     assertThat(member.values()).filteredOn("v0"::equals).hasSize(partitions);
 
@@ -149,7 +149,7 @@ class ConsumeTest {
     createTopic("back", 2);
     produce("back", 0, 0, 4);
     GroupStream first =
-        GroupStream.open(broker(1), GroupStream.terms("back", "back").setResumeWindowMs(60_000));
+        GroupStream.open(broker(1), GroupStream.terms("back", "back").setResumeWindowMs(HANG_MS));
     first.credit(PLENTY, PLENTY);
     List<ConsumeAssigned> had = first.awaitOwned(2);
     assertThat(had).noneMatch(ConsumeAssigned::getResumed);
@@ -249,7 +249,7 @@ class ConsumeTest {
     Record record = Record.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
     var unused =
         ProducerServiceGrpc.newBlockingStub(broker(1))
-            .withDeadlineAfter(15, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .produce(
                 ProduceRequest.newBuilder()
                     .setTopic(topic)
@@ -268,6 +268,7 @@ class ConsumeTest {
     first.awaitOwned(2);
 
     GroupStream second = GroupStream.open(broker(2), GroupStream.terms("late", "late"));
+    assertThat(first.awaitRevoking().getGraceMs()).isLessThanOrEqualTo(300);
     var revoked = first.awaitRevoked(first.awaitRevoking().getPartitionSessionId());
 
     assertThat(revoked.getLost()).isTrue();
@@ -448,7 +449,7 @@ class ConsumeTest {
     }
     member.halfClose();
 
-    await().atMost(TestCluster.PATIENCE).until(member::isEnded);
+    await().until(member::isEnded);
     assertThat(member.all(ConsumeResponse::hasCommitted, one -> one.getCommitted().getCommitId()))
         .containsExactly(1L, 2L, 3L);
     GroupStream next = GroupStream.open(broker(1), GroupStream.terms("half", "half"));

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.server.BrokerClusterTest.awaitEqual;
 import static dev.almadia.broker.server.BrokerClusterTest.awaitHealthy;
-import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
 import static dev.almadia.broker.server.BrokerClusterTest.fetch;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.Finding;
@@ -47,28 +46,26 @@ class DiskRollbackHandlerTest {
   @Test
   void oneThatTheOthersRememberIsSetAsideAndItsBrokerIsFilled() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       assertThat(produce(cluster.channel(1), "orders", 0, "before")).isZero();
       cluster.stop(3);
       copy(data(3), folder.resolve("copy"));
       cluster.start(3);
-      cluster.awaitReady();
+      cluster.awaitSettled();
       assertThat(produce(cluster.channel(1), "orders", 0, "after")).isEqualTo(1);
-
+      awaitEqual(cluster.channel(1), "orders", 0, 2);
       cluster.kill(3);
       cluster.wipe(3);
       copy(folder.resolve("copy"), data(3));
       cluster.kill(2);
       cluster.start(3);
-      await("health names the broker")
-          .atMost(TestCluster.PATIENCE)
+      await()
+          .alias("health names the broker")
           .until(() -> findings(cluster).contains("DATA_PUT_BACK"));
       assertThat(cluster.broker(3).isReady()).isFalse();
 
       cluster.start(2);
-      await("the others fill it")
-          .atMost(TestCluster.PATIENCE)
-          .until(() -> cluster.broker(3).beginsAnew());
+      await().alias("the others fill it").until(() -> cluster.broker(3).beginsAnew());
       cluster.broker(3).awaitStop();
       cluster.start(3);
       cluster.awaitReady();
@@ -85,9 +82,10 @@ class DiskRollbackHandlerTest {
   @Test
   void aCopyThatLacksOnlyTheLastAcknowledgementIsRefused() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       assertThat(produce(cluster.channel(1), "orders", 0, "before")).isZero();
       cluster.stop(2);
+      cluster.awaitSettled();
       assertThat(produce(cluster.channel(1), "orders", 0, "in the copy")).isEqualTo(1);
       // A running broker may rename a file during the copy.
       Path snapshot = await().ignoreExceptions().until(() -> snapshotOf(3), Files::exists);
@@ -98,8 +96,8 @@ class DiskRollbackHandlerTest {
 
       cluster.start(3);
 
-      await("health names the broker")
-          .atMost(TestCluster.PATIENCE)
+      await()
+          .alias("health names the broker")
           .until(() -> findings(cluster).contains("DATA_PUT_BACK"));
     }
   }
@@ -116,7 +114,7 @@ class DiskRollbackHandlerTest {
   @Test
   void aWholeClusterGoesBackTogether() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       assertThat(produce(cluster.channel(1), "orders", 0, "before")).isZero();
       for (int broker = 1; broker <= 3; broker++) {
         cluster.stop(broker);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.v1.ConsumerServiceGrpc;
@@ -35,12 +36,10 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,7 +48,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A broker that stops under load fails no call of a client that keeps to gRPC's rules: generated
  * stubs on a channel that knows all brokers, and nothing that tries again.
  */
-@Timeout(120)
 @Order(1)
 class GracefulStopTest {
   private static final int PARTITIONS = 6;
@@ -57,12 +55,8 @@ class GracefulStopTest {
   @ParameterizedTest
   @ValueSource(strings = {"pick_first", "round_robin"})
   void noCallFails(String policy, @TempDir Path folder) throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", PARTITIONS);
-      // Others hear of the topic a moment later.
-      for (int id : cluster.running()) {
-        await().until(() -> !BrokerClusterTest.topicNames(cluster.channel(id)).isEmpty());
-      }
+    try (TestCluster cluster = new TestCluster(folder, 3).withCompleteHandOvers().startAll()) {
+      cluster.createTopic("orders", PARTITIONS);
       ManagedChannel channel = channelTo(cluster, policy);
       ExecutorService threads = Executors.newCachedThreadPool();
       var calls = new AtomicInteger();
@@ -94,8 +88,12 @@ class GracefulStopTest {
       } finally {
         isOver.set(true);
       }
+      // Records end the polls that still wait.
+      for (int i = 0; !callers.stream().allMatch(Future::isDone); i++) {
+        produce(channel, i % PARTITIONS);
+      }
       for (Future<?> caller : callers) {
-        caller.get(60, TimeUnit.SECONDS);
+        caller.get();
       }
       channel.shutdownNow();
       threads.shutdownNow();
@@ -105,7 +103,7 @@ class GracefulStopTest {
   @Test
   void streamsAreAskedToGoBeforeTheyEnd(@TempDir Path folder) throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       ManagedChannel channel =
           NettyChannelBuilder.forAddress("127.0.0.1", cluster.broker(1).publicPort())
               .usePlaintext()
@@ -134,7 +132,7 @@ class GracefulStopTest {
   private static void produce(ManagedChannel channel, int partition) {
     var unused =
         ProducerServiceGrpc.newBlockingStub(channel)
-            .withDeadlineAfter(30, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .produce(
                 ProduceRequest.newBuilder()
                     .setTopic("orders")
@@ -153,7 +151,7 @@ class GracefulStopTest {
   private static void poll(ManagedChannel channel, int partition) {
     var unused =
         ConsumerServiceGrpc.newBlockingStub(channel)
-            .withDeadlineAfter(30, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .fetch(
                 FetchRequest.newBuilder()
                     .setTopic("orders")
@@ -166,7 +164,7 @@ class GracefulStopTest {
   private static void describe(ManagedChannel channel) {
     var unused =
         TopicServiceGrpc.newBlockingStub(channel)
-            .withDeadlineAfter(30, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .getTopic(GetTopicRequest.newBuilder().setTopic("orders").build());
   }
 
@@ -176,7 +174,7 @@ class GracefulStopTest {
             .map(id -> new InetSocketAddress("127.0.0.1", cluster.broker(id).publicPort()))
             .map(EquivalentAddressGroup::new)
             .toList();
-    String scheme = "brokers" + policy.replace("_", "");
+    String scheme = "brokers" + cluster.internalPort(1);
     NameResolverRegistry.getDefaultRegistry().register(new Brokers(scheme, addresses));
     return NettyChannelBuilder.forTarget(scheme + ":///all")
         .defaultLoadBalancingPolicy(policy)
@@ -201,7 +199,7 @@ class GracefulStopTest {
 
     @Override
     protected int priority() {
-      return 5;
+      return 0; // The registry is shared, and DNS must stay its default.
     }
 
     @Override

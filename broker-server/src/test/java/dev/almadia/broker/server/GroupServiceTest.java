@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.Assertions.tuple;
@@ -45,7 +47,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -78,16 +79,13 @@ class GroupServiceTest {
   }
 
   private static GroupServiceGrpc.GroupServiceBlockingStub groups(int broker) {
-    return GroupServiceGrpc.newBlockingStub(cluster.channel(broker))
-        .withDeadlineAfter(20, TimeUnit.SECONDS);
+    return GroupServiceGrpc.newBlockingStub(cluster.channel(broker)).withDeadlineAfter(HANG);
   }
 
   /** A topic with so many records in each partition, ten in a batch. */
   private static void topic(String name, int partitions, int records) throws Exception {
-    BrokerClusterTest.createTopic(cluster.channel(1), name, partitions);
-    var producer =
-        ProducerServiceGrpc.newBlockingStub(cluster.channel(1))
-            .withDeadlineAfter(20, TimeUnit.SECONDS);
+    cluster.createTopic(name, partitions);
+    var producer = ProducerServiceGrpc.newBlockingStub(cluster.channel(1)).withDeadlineAfter(HANG);
     Record record =
         Record.newBuilder().setValue(ByteString.copyFrom(new byte[RECORD_BYTES])).build();
     for (int partition = 0; partition < partitions; partition++) {
@@ -137,9 +135,16 @@ class GroupServiceTest {
   }
 
   private static Group get(int broker, String group) {
-    return groups(broker)
-        .getGroup(GetGroupRequest.newBuilder().setGroup(group).setIncludeLag(true).build())
-        .getGroup();
+    // A broker leaves out the lag of a leader that answers late.
+    return await()
+        .until(
+            () ->
+                groups(broker)
+                    .getGroup(
+                        GetGroupRequest.newBuilder().setGroup(group).setIncludeLag(true).build())
+                    .getGroup(),
+            found ->
+                found.getPartitionsList().stream().noneMatch(one -> one.getLag().hasFailure()));
   }
 
   private static List<OffsetChange> reset(int broker, ResetOffsetsRequest.Builder request) {

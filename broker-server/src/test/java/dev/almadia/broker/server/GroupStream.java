@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -246,7 +246,6 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
   /** Waits for a message that is as wanted. */
   <T> T one(Predicate<ConsumeResponse> is, Function<ConsumeResponse, T> get, Predicate<T> wanted) {
     return await()
-        .atMost(TestCluster.PATIENCE)
         .until(
             () -> all(is, get).stream().filter(wanted).findFirst().orElse(null),
             found -> found != null);
@@ -282,11 +281,7 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
 
   /** Waits until it has so many partitions. */
   List<ConsumeAssigned> awaitOwned(int count) {
-    return List.copyOf(
-        await()
-            .atMost(TestCluster.PATIENCE)
-            .until(this::owned, owned -> owned.size() == count)
-            .values());
+    return List.copyOf(await().until(this::owned, owned -> owned.size() == count).values());
   }
 
   List<ConsumeRecords> records() {
@@ -309,9 +304,7 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
   }
 
   List<String> awaitValues(int count) {
-    return await()
-        .atMost(TestCluster.PATIENCE)
-        .until(this::values, values -> values.size() >= count);
+    return await().until(this::values, values -> values.size() >= count);
   }
 
   synchronized boolean isEnded() {
@@ -319,7 +312,7 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
   }
 
   private void awaitEnd() {
-    await().atMost(TestCluster.PATIENCE).until(this::isEnded);
+    await().until(this::isEnded);
   }
 
   /** Waits for the end of the stream, which must be a failure. */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.transport.http.RawHttp.JSON;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -34,7 +34,6 @@ import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -147,8 +146,6 @@ class HttpApiTest {
           Message request = harmlessRequest(method);
           // Some answers have figures that change between calls.
           await()
-              .pollDelay(Duration.ZERO)
-              .atMost(Duration.ofSeconds(10))
               .untilAsserted(
                   () -> {
                     Message expected = overGrpc(method, request);

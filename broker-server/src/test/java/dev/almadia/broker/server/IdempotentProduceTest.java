@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.HANG_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
@@ -31,7 +32,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -62,7 +62,7 @@ class IdempotentProduceTest {
   private static ProduceResponse produce(
       TestCluster cluster, int broker, ProduceRequest.Builder request) {
     return ProducerServiceGrpc.newBlockingStub(cluster.channel(broker))
-        .withDeadlineAfter(20, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .produce(request.build());
   }
 
@@ -97,7 +97,7 @@ class IdempotentProduceTest {
   @Test
   void whatIsSentAgainIsThereOnceWhoeverIsAskedAndWhoeverLeads() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       for (int i = 0; i < 5; i++) {
         PartitionResult result = one(cluster, 1, request("p", 1 + 2L * i, 2));
         assertOutcome(result, APPLIED, 2L * i);
@@ -111,7 +111,7 @@ class IdempotentProduceTest {
       int killed = leader(cluster);
       cluster.kill(killed);
       // What was just sent to it would have an unknown outcome.
-      await().until(() -> !Set.of(0, killed).contains(leader(cluster)));
+      cluster.awaitSettled();
       int other = cluster.running().get(0);
       assertOutcome(one(cluster, other, request("p", 1, 2)), DUPLICATE, 0);
       assertOutcome(one(cluster, other, request("p", 9, 2)), DUPLICATE, 8);
@@ -131,7 +131,7 @@ class IdempotentProduceTest {
   @Test
   void manyThatSendTheSameAtOnceAreAnsweredAlikeAndOneOfThemAppends() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       for (int round = 0; round < 10; round++) {
         List<CompletableFuture<PartitionResult>> answers = new ArrayList<>();
         long sequence = 1 + 3L * round;
@@ -142,7 +142,7 @@ class IdempotentProduceTest {
         }
         int applied = 0;
         for (CompletableFuture<PartitionResult> answer : answers) {
-          PartitionResult result = answer.get(30, TimeUnit.SECONDS);
+          PartitionResult result = answer.get(HANG_MS, TimeUnit.MILLISECONDS);
           applied += result.getOutcome() == APPLIED ? 1 : 0;
           assertThat(result.getFirstOffset()).isEqualTo(3L * round);
         }
@@ -157,7 +157,7 @@ class IdempotentProduceTest {
   @Test
   void recordsThatTheBrokerRoutesFindTheSamePlaceAgain() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 4);
+      cluster.createTopic("orders", 4);
       RecordSet.Builder keyed = RecordSet.newBuilder();
       for (int i = 0; i < 20; i++) {
         Record.Builder record = Record.newBuilder().setValue(ByteString.copyFromUtf8("v" + i));
@@ -195,7 +195,7 @@ class IdempotentProduceTest {
   @Test
   void eachRefusalHasItsReasonAndChangesNothing() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       assertOutcome(one(cluster, 1, request("p", 1, 5)), APPLIED, 0);
 
       assertThat(
@@ -240,13 +240,13 @@ class IdempotentProduceTest {
   @Test
   void whatBrokersTellEachOtherIsNotBelievedOfClients() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       Metadata mark = new Metadata();
       mark.put(Forwarder.FORWARDED, "1");
       ProducerServiceGrpc.ProducerServiceBlockingStub pretender =
           ProducerServiceGrpc.newBlockingStub(cluster.channel(1))
               .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(mark))
-              .withDeadlineAfter(20, TimeUnit.SECONDS);
+              .withDeadlineAfter(HANG);
 
       PartitionResult result = pretender.produce(pretended(request("p", 1, 1))).getResults(0);
 
@@ -293,7 +293,7 @@ class IdempotentProduceTest {
   @Test
   void badClaimsAreInvalid() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       List<ProduceRequest.Builder> bad =
           List.of(
               request("p", 0, 1),

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
-import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.server.BrokerClusterTest.topicNames;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.BrokerError;
@@ -24,7 +24,6 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +37,7 @@ class InvalidAdminRequestsTest {
   @Test
   void ordersThatHarmAreRefusedWithWhatWouldHelp() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 3);
+      cluster.createTopic("orders", 3);
       ClusterServiceGrpc.ClusterServiceBlockingStub stub = stub(cluster.channel(2));
 
       assertRefused(
@@ -81,7 +80,7 @@ class InvalidAdminRequestsTest {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       cluster.join(4, Map.of());
       cluster.awaitReady();
-      createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       ClusterServiceGrpc.ClusterServiceBlockingStub stub = stub(cluster.channel(1));
       List<Integer> holders =
           BrokerClusterTest.partition(cluster.channel(1), "orders", 0).getReplicasList().stream()
@@ -113,7 +112,6 @@ class InvalidAdminRequestsTest {
 
       cluster.kill(3);
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () ->
                   assertRefused(
@@ -134,7 +132,7 @@ class InvalidAdminRequestsTest {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       cluster.join(4, Map.of());
       cluster.awaitReady();
-      createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       ClusterServiceGrpc.ClusterServiceBlockingStub stub = stub(cluster.channel(1));
       List<Integer> holders =
           BrokerClusterTest.partition(cluster.channel(1), "orders", 0).getReplicasList().stream()
@@ -208,10 +206,9 @@ class InvalidAdminRequestsTest {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       cluster.join(4, Map.of());
       cluster.awaitReady();
-      createTopic(cluster.channel(1), "orders", 4);
+      cluster.createTopic("orders", 4);
       var begun = decommission(stub(cluster.channel(2)), 4);
       await()
-          .atMost(TestCluster.PATIENCE)
           .until(
               () ->
                   stub(cluster.channel(1))
@@ -223,7 +220,6 @@ class InvalidAdminRequestsTest {
 
       cluster.join(4, Map.of());
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () ->
                   assertRefused(
@@ -253,7 +249,6 @@ class InvalidAdminRequestsTest {
         NettyChannelBuilder.forAddress("127.0.0.1", broker.publicPort()).usePlaintext().build();
     try {
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () -> {
                 BrokerError error = errorOf(() -> topicNames(channel));
@@ -315,6 +310,6 @@ class InvalidAdminRequestsTest {
   }
 
   private static ClusterServiceGrpc.ClusterServiceBlockingStub stub(ManagedChannel channel) {
-    return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(60, TimeUnit.SECONDS);
+    return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(HANG);
   }
 }

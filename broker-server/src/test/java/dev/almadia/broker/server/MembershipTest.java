@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.server.BrokerClusterTest.awaitEqual;
 import static dev.almadia.broker.server.BrokerClusterTest.awaitHealthy;
-import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
 import static dev.almadia.broker.server.BrokerClusterTest.fetch;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.v1.Broker;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.DecommissionBrokerRequest;
 import dev.almadia.v1.DrainBrokerRequest;
-import dev.almadia.v1.GetOperationRequest;
 import dev.almadia.v1.ListBrokersRequest;
 import dev.almadia.v1.ListPartitionsRequest;
 import dev.almadia.v1.MoveReplicasRequest;
@@ -35,7 +34,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +46,7 @@ class MembershipTest {
   @Test
   void aBrokerJoinsARunningCluster() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 2);
+      cluster.createTopic("orders", 2);
       assertThat(produce(cluster.channel(2), "orders", 0, "a")).isZero();
 
       cluster.join(4, Map.of("zone", "cellar"));
@@ -63,22 +61,21 @@ class MembershipTest {
       cluster.stop(4);
       cluster.join(4, Map.of("zone", "attic"));
       cluster.awaitReady();
-      await()
-          .atMost(TestCluster.PATIENCE)
-          .until(() -> brokers(cluster.channel(1)).get(3).getZone().equals("attic"));
+      await().until(() -> brokers(cluster.channel(1)).get(3).getZone().equals("attic"));
     }
   }
 
   @Test
   void aBrokerThatLostItsDiskIsFilledAgain() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 4);
+      cluster.createTopic("orders", 4);
       for (int i = 0; i < 40; i++) {
         assertThat(produce(cluster.channel(1), "orders", i % 4, "v" + i)).isEqualTo(i / 4);
       }
 
       cluster.kill(3);
       cluster.wipe(3);
+      cluster.awaitSettled();
       assertThat(produce(cluster.channel(1), "orders", 0, "meanwhile")).isEqualTo(10);
       cluster.start(3);
       cluster.awaitReady();
@@ -91,7 +88,7 @@ class MembershipTest {
       cluster.kill(2);
       cluster.kill(1);
       cluster.start(1);
-      cluster.awaitReady();
+      cluster.awaitSettled();
       assertThat(fetch(cluster.channel(3), "orders", 3))
           .containsExactly("v3", "v7", "v11", "v15", "v19", "v23", "v27", "v31", "v35", "v39");
       assertThat(produce(cluster.channel(3), "orders", 3, "after")).isEqualTo(10);
@@ -101,13 +98,14 @@ class MembershipTest {
   @Test
   void anotherBrokerMayStopOnceAReplacedDiskHasCaughtUp() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       assertThat(produce(cluster.channel(1), "orders", 0, "before")).isZero();
       cluster.kill(3);
       cluster.wipe(3);
 
       awaitCaughtUp(cluster.start(3).httpPort());
       cluster.stop(2);
+      cluster.awaitSettled();
 
       assertThat(produce(cluster.channel(3), "orders", 0, "after")).isEqualTo(1);
     }
@@ -119,7 +117,6 @@ class MembershipTest {
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + "/health/caught-up"))
             .build();
     await()
-        .atMost(TestCluster.PATIENCE)
         .until(
             () -> client.send(probe, HttpResponse.BodyHandlers.discarding()).statusCode() == 200);
   }
@@ -127,12 +124,12 @@ class MembershipTest {
   @Test
   void replicasMoveAndABrokerIsDecommissioned() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 6);
+      cluster.createTopic("orders", 6);
       for (int i = 0; i < 60; i++) {
         assertThat(produce(cluster.channel(1), "orders", i % 6, "v" + i)).isEqualTo(i / 6);
       }
       cluster.join(4, Map.of());
-      cluster.awaitReady();
+      cluster.awaitSettled();
 
       Operation moved =
           done(
@@ -159,6 +156,7 @@ class MembershipTest {
           .extracting(Broker::getBrokerId)
           .containsExactly(1, 2, 4);
       cluster.stop(3);
+      cluster.awaitSettled();
       for (int partition = 0; partition < 6; partition++) {
         awaitEqual(cluster.channel(4), "orders", partition, 10);
         assertThat(produce(cluster.channel(4), "orders", partition, "x")).isEqualTo(10);
@@ -170,7 +168,7 @@ class MembershipTest {
   @Test
   void aDrainedBrokerLeadsNothingAndWrongOrdersAreRefused() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 6);
+      cluster.createTopic("orders", 6);
       Operation drained =
           done(
               cluster.channel(1),
@@ -199,6 +197,7 @@ class MembershipTest {
       var unused =
           stub(cluster.channel(3))
               .undrainBroker(UndrainBrokerRequest.newBuilder().setBrokerId(2).build());
+      cluster.awaitSettled();
       assertThat(
               stub(cluster.channel(3))
                   .transferLeadership(
@@ -215,7 +214,7 @@ class MembershipTest {
   @Test
   void leadersOfADrainedBrokerGoToTheNextReplicaInOrder() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 60);
+      cluster.createTopic("orders", 60);
       awaitHealthy(cluster.channel(1));
       Map<Integer, Integer> heirs = new TreeMap<>();
       for (Partition partition : partitions(cluster.channel(1))) {
@@ -253,16 +252,11 @@ class MembershipTest {
   }
 
   private static ClusterServiceGrpc.ClusterServiceBlockingStub stub(Channel channel) {
-    return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
+    return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(HANG);
   }
 
   private static Operation done(Channel channel, OperationResponse begun) {
-    return stub(channel)
-        .getOperation(
-            GetOperationRequest.newBuilder()
-                .setName(begun.getOperation().getName())
-                .setWaitMs(25_000)
-                .build());
+    return BrokerClusterTest.awaitEnd(channel, begun.getOperation());
   }
 
   private static List<Broker> brokers(Channel channel) {

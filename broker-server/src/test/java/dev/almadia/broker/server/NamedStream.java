@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
@@ -91,7 +91,7 @@ final class NamedStream implements StreamObserver<ProduceStreamResponse> {
   }
 
   ProduceStreamOpened awaitOpened() {
-    await().atMost(TestCluster.PATIENCE).until(() -> opened != null || ended.getCount() == 0);
+    await().until(() -> opened != null || ended.getCount() == 0);
     assertThat(failure).isNull();
     return opened;
   }
@@ -106,7 +106,7 @@ final class NamedStream implements StreamObserver<ProduceStreamResponse> {
   }
 
   List<PartitionResult> awaitAck(long batchId) {
-    await().atMost(TestCluster.PATIENCE).until(() -> ack(batchId) != null || ended.getCount() == 0);
+    await().until(() -> ack(batchId) != null || ended.getCount() == 0);
     assertThat(failure).isNull();
     assertThat(isOver() && ack(batchId) == null).isFalse();
     return ack(batchId);
@@ -133,7 +133,7 @@ final class NamedStream implements StreamObserver<ProduceStreamResponse> {
   }
 
   void awaitEnd() {
-    await().atMost(TestCluster.PATIENCE).until(() -> ended.getCount() == 0);
+    await().until(() -> ended.getCount() == 0);
   }
 
   boolean isOver() {

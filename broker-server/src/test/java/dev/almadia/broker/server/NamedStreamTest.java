@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.ErrorReason;
@@ -21,7 +22,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -49,7 +49,6 @@ class NamedStreamTest {
 
   private static int leader(TestCluster cluster) {
     return await()
-        .atMost(TestCluster.PATIENCE)
         .until(
             () ->
                 BrokerClusterTest.partition(cluster.channel(cluster.running().get(0)), "orders", 0)
@@ -86,7 +85,7 @@ class NamedStreamTest {
   @Test
   void whatIsSentAgainIsThereOnceOverWhicheverBrokerAndWhoeverLeads() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       NamedStream first = NamedStream.open(cluster, leader(cluster), "p");
       send(first, 1, 60);
       first.awaitAck(60);
@@ -103,6 +102,7 @@ class NamedStreamTest {
       assertThat(second.ackCount()).isEqualTo(80);
 
       cluster.kill(leader(cluster));
+      cluster.awaitSettled();
       NamedStream third = NamedStream.open(cluster, cluster.running().get(0), "p");
       send(third, 1, 120);
       third.finish();
@@ -122,7 +122,7 @@ class NamedStreamTest {
   @Test
   void manyBatchesGoIntoOneEntryWhereverTheyComeFrom() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       NamedStream here = NamedStream.open(cluster, leader(cluster), "p");
       send(here, 1, 500);
       here.finish();
@@ -154,7 +154,7 @@ class NamedStreamTest {
     do {
       response =
           ConsumerServiceGrpc.newBlockingStub(cluster.channel(1))
-              .withDeadlineAfter(15, TimeUnit.SECONDS)
+              .withDeadlineAfter(HANG)
               .fetch(
                   FetchRequest.newBuilder()
                       .setTopic("orders")
@@ -169,7 +169,7 @@ class NamedStreamTest {
   @Test
   void aNewStreamEndsTheOneBeforeAlsoWhatItHasUnderWay() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       for (int round = 0; round < 5; round++) {
         NamedStream before = NamedStream.open(cluster, 1 + round % 3, "p");
         long start = before.awaitOpened().getPositions(0).getLastSequence() + 1;
@@ -179,6 +179,9 @@ class NamedStreamTest {
         for (long next = start; !before.isOver(); ) {
           if (next - start < before.ackCount() + 30) {
             before.send(batch(0, next++, 1));
+          } else {
+            int acks = (int) (next - start) - 30;
+            await().until(() -> before.isOver() || before.ackCount() > acks);
           }
         }
         assertThat(before.awaitRefusal(ErrorReason.ERROR_REASON_PRODUCER_FENCED))
@@ -201,7 +204,7 @@ class NamedStreamTest {
   @Test
   void streamsAttachToAnEpochThatIsOpenAndToNoOther() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 2);
+      cluster.createTopic("orders", 2);
       ProduceStreamOpened opened = NamedStream.open(cluster, 1, "p").awaitOpened();
       assertThat(opened.getProducerEpoch()).isEqualTo(1);
       assertThat(opened.getTopicId()).isPositive();
@@ -235,7 +238,7 @@ class NamedStreamTest {
   @Test
   void eachRefusalHasItsReasonAndEndsTheStreamBehindWhatWasBefore() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 3);
+      cluster.createTopic("orders", 3);
       Map<ErrorReason, List<ProduceStreamBatch.Builder>> refused =
           Map.of(
               ErrorReason.ERROR_REASON_SEQUENCE_GAP,
@@ -281,7 +284,7 @@ class NamedStreamTest {
   @Test
   void ofBatchesThatWaitTogetherOnlyTheWrongOneIsRefused() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       NamedStream first = NamedStream.open(cluster, 1, "p");
       send(first, 1, 30);
       first.finish();
@@ -304,7 +307,7 @@ class NamedStreamTest {
   @Test
   void openingsThatMakeNoSenseAreInvalid() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 2);
+      cluster.createTopic("orders", 2);
       for (ProduceStreamOpen.Builder bad :
           List.of(
               ProduceStreamOpen.newBuilder().setProducerId("a/b"),
@@ -338,7 +341,7 @@ class NamedStreamTest {
   @Test
   void aBatchIsAppendedOnlyAtTheOffsetThatItExpects() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       int other = otherThanLeader(cluster);
       for (String producer : List.of("", "p")) {
         NamedStream stream =

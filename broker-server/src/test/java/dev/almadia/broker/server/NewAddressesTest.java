@@ -2,7 +2,6 @@
 package dev.almadia.broker.server;
 
 import static dev.almadia.broker.server.BrokerClusterTest.awaitHealthy;
-import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
 import static dev.almadia.broker.server.BrokerClusterTest.fetch;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,7 +19,7 @@ class NewAddressesTest {
   @Test
   void initialBrokersFindEachOtherByTheirConfiguration() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       assertThat(produce(cluster.channel(1), "orders", 0, "a")).isZero();
       List.of(1, 2, 3).forEach(cluster::stop);
 

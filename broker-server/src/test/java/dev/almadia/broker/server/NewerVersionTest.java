@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.server.BrokerClusterTest.awaitEqual;
 import static dev.almadia.broker.server.BrokerClusterTest.awaitHealthy;
-import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
 import static dev.almadia.broker.server.BrokerClusterTest.fetch;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.UnknownFieldSet;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -36,8 +35,8 @@ class NewerVersionTest {
   }
 
   private static void awaitFinding(TestCluster cluster, int broker, String code, String... texts) {
-    await("health names the version")
-        .atMost(TestCluster.PATIENCE)
+    await()
+        .alias("health names the version")
         .untilAsserted(
             () ->
                 assertThat(findings(cluster, broker))
@@ -52,16 +51,17 @@ class NewerVersionTest {
   void aPartitionThatItCannotReadStandsStillAndAllOthersAreServed() throws Exception {
     Path disk = folder.resolve("broker-3");
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 1);
-      createTopic(cluster.channel(1), "others", 4);
+      cluster.createTopic("orders", 1);
+      cluster.createTopic("others", 4);
       produce(cluster.channel(1), "orders", 0, "before");
+      awaitEqual(cluster.channel(1), "orders", 0, 1);
       cluster.stop(3);
       long group = MetadataImage.FIRST_PARTITION_GROUP;
       long last = NewerRows.lastIndex(disk, group);
       NewerRows.Content known = NewerRows.replace(disk, group, last, KIND, null);
 
       cluster.start(3);
-      cluster.awaitReady();
+      cluster.awaitSettled();
       for (int partition = 0; partition < 4; partition++) {
         assertThat(produce(cluster.channel(3), "others", partition, "x")).isZero();
       }
@@ -96,7 +96,7 @@ class NewerVersionTest {
             .build()
             .toByteArray();
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       cluster.stop(3);
       long last = NewerRows.lastIndex(disk, MetadataImage.METADATA_GROUP);
       NewerRows.Content known =

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.HANG_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -35,8 +37,7 @@ class OpenProducerTest {
 
   private static ProducerServiceGrpc.ProducerServiceBlockingStub stub(
       TestCluster cluster, int broker) {
-    return ProducerServiceGrpc.newBlockingStub(cluster.channel(broker))
-        .withDeadlineAfter(20, TimeUnit.SECONDS);
+    return ProducerServiceGrpc.newBlockingStub(cluster.channel(broker)).withDeadlineAfter(HANG);
   }
 
   private static OpenProducerResponse open(
@@ -93,7 +94,7 @@ class OpenProducerTest {
   @Test
   void anOpeningEndsTheInstanceBeforeEverywhereAndTellsWhereItStood() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 6);
+      cluster.createTopic("orders", 6);
       produce(cluster, 1, 2, 0, 1);
       produce(cluster, 1, 2, 0, 2);
 
@@ -135,7 +136,7 @@ class OpenProducerTest {
   @Test
   void anOpeningThatIsRepeatedIsTheSameAndEndsNobody() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 3);
+      cluster.createTopic("orders", 3);
       for (String id : List.of("p", "~p")) {
         long before = repeat(cluster, 70, id, 1);
         assertThat(repeat(cluster, 71, id, 1)).isGreaterThan(before);
@@ -158,13 +159,14 @@ class OpenProducerTest {
   @Test
   void whoWasFencedStaysFencedWhoeverLeadsAndAfterARestart() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 1);
+      cluster.createTopic("orders", 1);
       open(cluster, 1, "p");
       produce(cluster, 1, 0, 1, 1);
       assertThat(open(cluster, 1, "p").getPositions(0).getLastSequence()).isEqualTo(1);
 
       cluster.kill(
           BrokerClusterTest.partition(cluster.channel(1), "orders", 0).getLeaderBrokerId());
+      cluster.awaitSettled();
       int left = cluster.running().get(0);
       refused(ErrorReason.ERROR_REASON_PRODUCER_FENCED, () -> produce(cluster, left, 0, 1, 2));
       assertThat(produce(cluster, left, 0, 2, 1).getOutcome())
@@ -184,7 +186,7 @@ class OpenProducerTest {
   @Test
   void ofManyThatOpenAtOnceEachHasItsOwnEpochAndTheLastCanWrite() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 4);
+      cluster.createTopic("orders", 4);
       List<CompletableFuture<Long>> calls = new ArrayList<>();
       for (int i = 0; i < 6; i++) {
         int broker = 1 + i % 3;
@@ -202,7 +204,7 @@ class OpenProducerTest {
       }
       List<Long> epochs = new ArrayList<>();
       for (CompletableFuture<Long> call : calls) {
-        epochs.add(call.get(30, TimeUnit.SECONDS));
+        epochs.add(call.get(HANG_MS, TimeUnit.MILLISECONDS));
       }
       assertThat(epochs.stream().filter(epoch -> epoch > 0)).isNotEmpty().doesNotHaveDuplicates();
 
@@ -218,7 +220,7 @@ class OpenProducerTest {
   @Test
   void partitionsThatAreNotNamedKeepTheirEpochAndBadCallsAreRefused() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", 3);
+      cluster.createTopic("orders", 3);
       OpenProducerResponse some = open(cluster, 1, "p", 2, 0);
       assertThat(some.getPositionsList())
           .extracting(ProducerPosition::getPartition)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.v1.CreateTopicRequest;
@@ -14,11 +15,9 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Lists come in pages that clients of any language take: most refuse messages above 4 MiB. */
-@Timeout(120)
 class PagedListsTest {
   private static final int TOPICS = 160;
 
@@ -39,7 +38,7 @@ class PagedListsTest {
                 .createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build()));
       }
       for (Future<?> each : created) {
-        assertThat(each.get(60, TimeUnit.SECONDS)).isNotNull();
+        assertThat(each.get(HANG_MS, TimeUnit.MILLISECONDS)).isNotNull();
       }
       List<String> listed = new ArrayList<>();
       int pages = 0;

@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.config.BrokerConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 
-/** Alone, as Awaitility lets a test that waits fail with what ends a thread of another one. */
-@Isolated
 class PoolsTest {
   /** As direct memory does: the JVM's own option for it sees the heap only. */
   private static void runOutOfMemory() {
@@ -32,14 +30,14 @@ class PoolsTest {
             new SimpleMeterRegistry(),
             (thread, thrown) -> failures.add(thread + " " + thrown.getClass().getSimpleName()))) {
       pools.reads().execute(PoolsTest::runOutOfMemory);
-      assertThat(failures.poll(10, TimeUnit.SECONDS))
+      assertThat(failures.poll(HANG_MS, TimeUnit.MILLISECONDS))
           .isEqualTo("almadia-1-read-1 OutOfMemoryError");
 
       var unused =
           pools
               .timers()
               .scheduleWithFixedDelay(PoolsTest::runOutOfMemory, 0, 1, TimeUnit.MILLISECONDS);
-      assertThat(failures.poll(10, TimeUnit.SECONDS))
+      assertThat(failures.poll(HANG_MS, TimeUnit.MILLISECONDS))
           .isEqualTo("almadia-1-timer-1 OutOfMemoryError");
     }
   }
@@ -57,7 +55,7 @@ class PoolsTest {
       closing = pools.links().schedule(() -> {}, 0, TimeUnit.MILLISECONDS);
     }
 
-    assertThat(closing).succeedsWithin(Duration.ofSeconds(10));
+    assertThat(closing).succeedsWithin(HANG);
   }
 
   @Test
@@ -76,7 +74,7 @@ class PoolsTest {
                   () -> {
                     throw new IllegalStateException("x");
                   });
-      pools.timers().submit(() -> {}).get(10, TimeUnit.SECONDS);
+      pools.timers().submit(() -> {}).get(HANG_MS, TimeUnit.MILLISECONDS);
 
       assertThat(failures).isEmpty();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -25,7 +26,6 @@ import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -48,8 +48,7 @@ class ProducerQueriesTest {
   }
 
   private static ProducerServiceGrpc.ProducerServiceBlockingStub stub(int broker) {
-    return ProducerServiceGrpc.newBlockingStub(cluster.channel(broker))
-        .withDeadlineAfter(20, TimeUnit.SECONDS);
+    return ProducerServiceGrpc.newBlockingStub(cluster.channel(broker)).withDeadlineAfter(HANG);
   }
 
   private static PartitionResult produce(
@@ -93,7 +92,7 @@ class ProducerQueriesTest {
 
   @Test
   void anyBrokerTellsWhereAProducerStandsInEachPartitionThatKnowsIt() throws Exception {
-    BrokerClusterTest.createTopic(cluster.channel(1), "where", 4);
+    cluster.createTopic("where", 4);
     produce("where", "p", 1, 0, 1);
     produce("where", "p", 1, 0, 2);
     PartitionResult last = produce("where", "p", 3, 0, 1);
@@ -113,7 +112,7 @@ class ProducerQueriesTest {
 
   @Test
   void producersAreListedByNameInPagesAndEachOnce() throws Exception {
-    BrokerClusterTest.createTopic(cluster.channel(1), "listed", 3);
+    cluster.createTopic("listed", 3);
     List<String> ids = new ArrayList<>();
     for (int i = 0; i < 7; i++) {
       ids.add("p" + i);
@@ -152,7 +151,7 @@ class ProducerQueriesTest {
 
   @Test
   void whoIsFencedWritesNoMoreUntilItIsOpenedAgain() throws Exception {
-    BrokerClusterTest.createTopic(cluster.channel(1), "fenced", 2);
+    cluster.createTopic("fenced", 2);
     produce("fenced", "p", 0, 0, 1);
 
     FenceProducerResponse fenced =

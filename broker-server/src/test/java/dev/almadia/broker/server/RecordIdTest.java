@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.FieldMask;
@@ -39,7 +41,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -58,7 +59,7 @@ class RecordIdTest {
   private static void create(TestCluster cluster, String topic, int partitions, long windowMs) {
     var unused =
         TopicServiceGrpc.newBlockingStub(cluster.channel(1))
-            .withDeadlineAfter(15, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .createTopic(
                 CreateTopicRequest.newBuilder()
                     .setTopic(
@@ -67,12 +68,13 @@ class RecordIdTest {
                             .setPartitions(partitions)
                             .setConfig(TopicConfig.newBuilder().setDedupWindowMs(windowMs)))
                     .build());
+    cluster.awaitSettled();
   }
 
   private static void alter(TestCluster cluster, String topic, long windowMs) {
     var unused =
         TopicServiceGrpc.newBlockingStub(cluster.channel(1))
-            .withDeadlineAfter(15, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .updateTopic(
                 UpdateTopicRequest.newBuilder()
                     .setTopic(
@@ -122,7 +124,7 @@ class RecordIdTest {
       TestCluster cluster, int broker, ProduceRequest.Builder request) {
     ProduceResponse response =
         ProducerServiceGrpc.newBlockingStub(cluster.channel(broker))
-            .withDeadlineAfter(20, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .produce(request.build());
     return response.getResultsList();
   }
@@ -190,7 +192,7 @@ class RecordIdTest {
       int killed = leader(cluster, "ids");
       cluster.kill(killed);
       // What was just sent to it would have an unknown outcome.
-      await().until(() -> !Set.of(0, killed).contains(leader(cluster, "ids")));
+      cluster.awaitSettled();
       int other = cluster.running().get(0);
       assertOne(produce(cluster, other, request("ids", "b")), DUPLICATE, 1, 1);
       assertOne(produce(cluster, other, request("ids", "d")), APPLIED, 5, 1);
@@ -265,7 +267,7 @@ class RecordIdTest {
         }
         List<String> heard = new ArrayList<>();
         for (int i = 0; i < 9; i++) {
-          List<String> each = answers.get(i).get(30, TimeUnit.SECONDS);
+          List<String> each = answers.get(i).get(HANG_MS, TimeUnit.MILLISECONDS);
           heard.add("a " + each.get(i % 2 == 0 ? 0 : 1));
           heard.add("b " + each.get(i % 2 == 0 ? 1 : 0));
         }
@@ -354,7 +356,7 @@ class RecordIdTest {
   private static List<PartitionResult> nextAck(BlockingQueue<Object> heard, long batchId)
       throws InterruptedException {
     while (true) {
-      Object next = heard.poll(30, TimeUnit.SECONDS);
+      Object next = heard.poll(HANG_MS, TimeUnit.MILLISECONDS);
       assertThat(next).isInstanceOf(ProduceStreamResponse.class);
       ProduceStreamResponse response = (ProduceStreamResponse) next;
       if (response.hasAck()) {
@@ -368,7 +370,7 @@ class RecordIdTest {
       TestCluster cluster, int broker, BlockingQueue<Object> heard) {
     StreamObserver<ProduceStreamRequest> stream =
         ProducerServiceGrpc.newStub(cluster.channel(broker))
-            .withDeadlineAfter(60, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .produceStream(
                 new StreamObserver<>() {
                   @Override
@@ -427,16 +429,13 @@ class RecordIdTest {
       // The shortest one there is: what is older than it is new again.
       alter(cluster, "ids", 1000);
       awaitSeen(cluster, "ids", 1000);
-      await()
-          .atMost(TestCluster.PATIENCE)
-          .until(() -> produce(cluster, 1, request("ids", "a")).get(0).getOutcome() == APPLIED);
+      await().until(() -> produce(cluster, 1, request("ids", "a")).get(0).getOutcome() == APPLIED);
     }
   }
 
   private static void awaitSeen(TestCluster cluster, String topic, long windowMs) {
     for (int broker : cluster.running()) {
       await()
-          .atMost(TestCluster.PATIENCE)
           .until(
               () ->
                   TopicServiceGrpc.newBlockingStub(cluster.channel(broker))

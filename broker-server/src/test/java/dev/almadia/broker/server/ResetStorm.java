@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -25,14 +27,13 @@ final class ResetStorm {
   private static final int GOAWAY = 7;
   private static final int ACK = 1;
   private static final int END_HEADERS = 4;
-  private static final int PATIENCE_MS = 20_000;
 
   private ResetStorm() {}
 
   /** Whether the connection still answers a ping after so many resets. */
   static boolean survives(int port, int resets) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      socket.setSoTimeout(PATIENCE_MS);
+      socket.setSoTimeout(HANG_MS);
       try {
         DataOutputStream out = new DataOutputStream(socket.getOutputStream());
         out.write(requests(resets));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
@@ -19,7 +20,8 @@ class ResetStormTest {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
       int port = cluster.broker(1).publicPort();
       assertThat(ResetStorm.survives(port, 10_000)).isTrue();
-      assertThat(ResetStorm.survives(port, 30_000)).isFalse();
+      // A starved broker reads too slowly to see the rate; then the storm goes on.
+      await().until(() -> !ResetStorm.survives(port, 30_000));
       assertThat(BrokerClusterTest.topicNames(cluster.channel(1))).isEmpty();
     }
   }

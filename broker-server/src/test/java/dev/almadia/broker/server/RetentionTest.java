@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.FieldMask;
@@ -31,7 +32,6 @@ import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.UpdateTopicResponse;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -56,8 +56,7 @@ class RetentionTest {
   }
 
   private TopicServiceGrpc.TopicServiceBlockingStub topics(int broker) {
-    return TopicServiceGrpc.newBlockingStub(cluster.channel(broker))
-        .withDeadlineAfter(15, TimeUnit.SECONDS);
+    return TopicServiceGrpc.newBlockingStub(cluster.channel(broker)).withDeadlineAfter(HANG);
   }
 
   private void create(String topic, TopicConfig.Builder config) {
@@ -67,6 +66,7 @@ class RetentionTest {
                 CreateTopicRequest.newBuilder()
                     .setTopic(Topic.newBuilder().setTopic(topic).setPartitions(1).setConfig(config))
                     .build());
+    cluster.awaitSettled();
   }
 
   /** Batches of ten records each; returns the offset after them. */
@@ -80,7 +80,7 @@ class RetentionTest {
       next =
           BATCH_RECORDS
               + ProducerServiceGrpc.newBlockingStub(cluster.channel(1 + i % 3))
-                  .withDeadlineAfter(15, TimeUnit.SECONDS)
+                  .withDeadlineAfter(HANG)
                   .produce(
                       ProduceRequest.newBuilder()
                           .setTopic(topic)
@@ -98,9 +98,7 @@ class RetentionTest {
   }
 
   private void awaitStart(String topic, long offset) {
-    await()
-        .atMost(TestCluster.PATIENCE)
-        .untilAsserted(() -> assertThat(partition(topic).getLogStartOffset()).isEqualTo(offset));
+    await().untilAsserted(() -> assertThat(partition(topic).getLogStartOffset()).isEqualTo(offset));
   }
 
   private static UpdateTopicRequest update(String topic, TopicConfig.Builder config, String path) {
@@ -174,7 +172,6 @@ class RetentionTest {
     // More than the bound: the group is not waited for any longer.
     assertThat(write("awaited", 12, 10_000)).isEqualTo(220);
     await()
-        .atMost(TestCluster.PATIENCE)
         .untilAsserted(
             () -> assertThat(partition("awaited").getLogStartOffset()).isBetween(51L, 120L));
   }
@@ -182,7 +179,7 @@ class RetentionTest {
   private void commit(String topic, long offset) {
     var unused =
         GroupServiceGrpc.newBlockingStub(cluster.channel(3))
-            .withDeadlineAfter(15, TimeUnit.SECONDS)
+            .withDeadlineAfter(HANG)
             .commitOffsets(
                 CommitOffsetsRequest.newBuilder()
                     .setGroup("slow")
@@ -218,7 +215,6 @@ class RetentionTest {
     assertThat(topics(3).updateTopic(request).hasRetentionImpact()).isFalse();
     awaitStart("altered", 90);
     await()
-        .atMost(TestCluster.PATIENCE)
         .untilAsserted(
             () -> assertThat(partition("altered").getLogBytes()).isBetween(1_100_000L, 1_110_000L));
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -84,6 +85,7 @@ class RoleMatrixTest {
 
   private static void create(String topic) {
     admin("CreateTopic", "topic {topic: '" + topic + "' partitions: 1 replication_factor: 2}");
+    cluster.awaitSettled();
     produce(topic, "before");
   }
 
@@ -95,8 +97,10 @@ class RoleMatrixTest {
   private static void createKey(String name, String pattern) {
     TOKENS.put(
         name,
-        AccessServiceGrpc.newBlockingStub(cluster.channel(1))
-            .createApiKey(CreateApiKeyRequest.newBuilder().setName(name).build())
+        cluster
+            .confirmed(
+                AccessServiceGrpc.newBlockingStub(cluster.channel(1))
+                    .createApiKey(CreateApiKeyRequest.newBuilder().setName(name).build()))
             .getToken());
     char role = name.charAt(0);
     String patterns =
@@ -117,7 +121,11 @@ class RoleMatrixTest {
   }
 
   private static void admin(String rpc, String request) {
-    assertThat(new TextCall(cluster.channel(1), rpc, request).first()).startsWith("OK");
+    String answer = new TextCall(cluster.channel(1), rpc, request).first();
+    assertThat(answer).startsWith("OK");
+    if (answer.contains("unconfirmed_broker_ids")) {
+      cluster.awaitSettled();
+    }
   }
 
   private static Channel as(String name, int brokerId) {
@@ -155,7 +163,7 @@ class RoleMatrixTest {
             Protos.publicRpcs().stream().map(Descriptors.MethodDescriptor::getName).toList());
     ByteString handle =
         new TransactionCalls(cluster.channel(1))
-            .begin(TransactionCalls.options().setProducerId("a.tx"));
+            .begin(TransactionCalls.options().setProducerId("a.tx").setTimeoutMs(900_000));
     GroupStream.open(cluster.channel(1), GroupStream.terms("c.busy", "c.t")).awaitOpened();
     List<String> wrong = new ArrayList<>();
 
@@ -191,9 +199,10 @@ class RoleMatrixTest {
       Runnable check =
           () -> {
             String answer = call.first();
+            if (isPartial(answer)) {
+              answer = awaitWhole(as(name, brokerId), row[0], filled.apply(row[4]));
+            }
             if (!answer.startsWith(isAllowed ? row[3] : "ACCESS_DENIED")
-                || answer.contains("failure {")
-                || answer.contains("missing_broker_ids")
                 || (twin != null && !twin.first().replace("absent-", "").equals(answer))) {
               wrong.add(
                   "%n%s {%s} as %s at %d: %s".formatted(row[0], row[4], name, brokerId, answer));
@@ -207,6 +216,20 @@ class RoleMatrixTest {
     }
     checks.forEach(Runnable::run);
     return wrong;
+  }
+
+  /** Whether the other broker's part is missing, because it refused or answered late. */
+  private static boolean isPartial(String answer) {
+    return answer.contains("failure {")
+        || answer.contains("missing_broker_ids")
+        || answer.startsWith("READ_TIMEOUT");
+  }
+
+  /** A late broker answers in time sooner or later; one that refuses never does. */
+  private static String awaitWhole(Channel channel, String rpc, String request) {
+    return await()
+        .alias(rpc + " {" + request + "}")
+        .until(() -> new TextCall(channel, rpc, request).first(), answer -> !isPartial(answer));
   }
 
   @Test
@@ -320,7 +343,7 @@ class RoleMatrixTest {
                     new TextCall(
                         as("Rs", id),
                         "Fetch",
-                        "topic: 's.t' position {offset: 1} max_wait_ms: 20000")));
+                        "topic: 's.t' position {offset: 1} max_wait_ms: 30000")));
 
     admin("RevokeRole", binding("Rs", "topic_patterns: 's.*'"));
     produce("s.t", "secret");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -25,7 +26,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,8 +68,7 @@ class RoutedStreamTest {
   }
 
   private static ProducerServiceGrpc.ProducerServiceBlockingStub stub(TestCluster cluster) {
-    return ProducerServiceGrpc.newBlockingStub(cluster.channel(1))
-        .withDeadlineAfter(20, TimeUnit.SECONDS);
+    return ProducerServiceGrpc.newBlockingStub(cluster.channel(1)).withDeadlineAfter(HANG);
   }
 
   private static List<WriteOutcome> outcomes(List<PartitionResult> results) {
@@ -79,7 +78,7 @@ class RoutedStreamTest {
   @Test
   void ofBatchesThatArePartlyThereTheRestIsAppendedAlsoWhereLaterOnesAre() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", PARTITIONS);
+      cluster.createTopic("orders", PARTITIONS);
       NamedStream first = NamedStream.open(cluster, 1, "p");
       first.awaitAck(first.send(batch(1, 0, 1, 1)));
       var unused =
@@ -120,7 +119,7 @@ class RoutedStreamTest {
   @Test
   void whatWasOvertakenIsNeverSaidToBeThereHoweverLongAgo() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", PARTITIONS);
+      cluster.createTopic("orders", PARTITIONS);
       assertThat(unary(cluster, 0, 6, 5)).isEqualTo(APPLIED);
       StatusRuntimeException thrown =
           catchThrowableOfType(StatusRuntimeException.class, () -> unary(cluster, 0, 1, 5));
@@ -157,7 +156,7 @@ class RoutedStreamTest {
   @Test
   void sequencesGoOnOverTheWholeStream() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", PARTITIONS);
+      cluster.createTopic("orders", PARTITIONS);
       NamedStream.open(cluster, 1, "p").send(batch(2, 0));
       NamedStream ahead = NamedStream.open(cluster, 1, "p");
       ahead.send(batch(2, 0));
@@ -190,7 +189,7 @@ class RoutedStreamTest {
   @Test
   void resendsOfManyBatchesUnderWayAreThereOnceAndInOrderThroughBreaksAndDeaths() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      BrokerClusterTest.createTopic(cluster.channel(1), "orders", PARTITIONS);
+      cluster.createTopic("orders", PARTITIONS);
       Resender resender = new Resender(cluster, new Random(5));
       for (int round = 0; round < 14; round++) {
         resender.round(round);
@@ -254,9 +253,10 @@ class RoutedStreamTest {
       assertFailure(stream);
       note(stream, from);
       if (dies) {
+        cluster.awaitSettled();
         finish(ackedBatches);
         var unused = cluster.start(dead);
-        cluster.awaitReady();
+        cluster.awaitSettled();
       }
     }
 

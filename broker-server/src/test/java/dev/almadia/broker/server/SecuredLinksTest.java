@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
-import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.security.tls.TestCertificates;
 import dev.almadia.internal.v1.AskClusterRequest;
@@ -42,7 +42,7 @@ class SecuredLinksTest {
   @BeforeAll
   static void start() throws Exception {
     cluster = new TestCluster(folder, 1).secured().startAll();
-    createTopic(cluster.channel(1), "orders", 1);
+    cluster.createTopic("orders", 1);
   }
 
   @AfterAll
@@ -84,7 +84,7 @@ class SecuredLinksTest {
   void aBrokerJoinsRenewsAndIsDecommissioned() throws Exception {
 
     cluster.join(4, Map.of());
-    cluster.awaitReady();
+    cluster.awaitSettled();
     assertThat(produce(cluster.channel(4), "orders", 0, "a")).isZero();
 
     cluster.certificates().requestBroker(4).write(cluster.certsOf(4));
@@ -110,7 +110,6 @@ class SecuredLinksTest {
 
   private static void awaitRefusal(int brokerId, String message) {
     await()
-        .atMost(TestCluster.PATIENCE)
         .untilAsserted(
             () ->
                 assertThatThrownBy(() -> BrokerClusterTest.topicNames(cluster.channel(brokerId)))
@@ -127,9 +126,7 @@ class SecuredLinksTest {
     ManagedChannel channel =
         cluster.channel(1, cluster.certificates().credentials(old.requestClient("admin").write()));
     var stream =
-        ProducerServiceGrpc.newBlockingV2Stub(channel)
-            .withDeadlineAfter(TestCluster.PATIENCE)
-            .produceStream();
+        ProducerServiceGrpc.newBlockingV2Stub(channel).withDeadlineAfter(HANG).produceStream();
     ProduceStreamRequest.Builder open = ProduceStreamRequest.newBuilder();
     open.getOpenBuilder().setTopic("orders");
     stream.write(open.build());

@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.Message;
 import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.security.tls.TestCertificates;
+import dev.almadia.raft.core.Role;
+import dev.almadia.raft.shard.GroupView;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -15,7 +21,6 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -28,7 +33,6 @@ import java.util.stream.Stream;
 
 /** Brokers in this process, on loopback, each with its own directory. */
 public final class TestCluster implements AutoCloseable {
-  static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private final Path folder;
   private final Map<Integer, Integer> internalPorts = new TreeMap<>();
@@ -154,12 +158,69 @@ public final class TestCluster implements AutoCloseable {
     for (int id : internalPorts.keySet()) {
       start(id);
     }
-    awaitReady();
+    awaitSettled();
     return this;
   }
 
   public void awaitReady() {
-    await().atMost(PATIENCE).until(() -> brokers.values().stream().allMatch(Broker::isReady));
+    await().until(() -> brokers.values().stream().allMatch(Broker::isReady));
+  }
+
+  /**
+   * Waits until the running brokers are ready and agree on links, metadata and leaders. A broker
+   * waits for these only briefly within a call, so call this after a start, a kill or a change.
+   */
+  public void awaitSettled() {
+    await().untilAsserted(() -> brokers.values().forEach(one -> assertSettled(one.running())));
+  }
+
+  private void assertSettled(RunningBroker one) {
+    assertThat(one.isReady()).as("broker %d is ready", one.brokerId()).isTrue();
+    assertThat(one.isCutOff()).as("broker %d is cut off", one.brokerId()).isFalse();
+    MetadataImage image = one.image();
+    for (int id : image.brokers().keySet()) {
+      boolean isRunning = brokers.containsKey(id);
+      assertThat(one.isReachable(id)).as("%d reaches %d", one.brokerId(), id).isEqualTo(isRunning);
+    }
+    for (Broker other : brokers.values()) {
+      assertThat(image.revision()).as("revision").isEqualTo(other.running().image().revision());
+    }
+    assertLed(one, MetadataImage.METADATA_GROUP);
+    for (MetadataImage.PartitionOfTopic placed : image.partitionsByGroup().values()) {
+      List<Integer> holders = PartitionImage.brokersOf(placed.partition().replicas());
+      if (holders.stream().filter(brokers::containsKey).count() > holders.size() / 2) {
+        assertLed(one, placed.partition().groupId());
+      }
+    }
+  }
+
+  private void assertLed(RunningBroker asked, long groupId) {
+    Broker leader = brokers.get(asked.router().leaderOf(groupId).brokerId());
+    GroupView view = leader == null ? null : leader.running().groups().view(groupId);
+    assertThat(view != null && view.role() == Role.LEADER && view.confirmed())
+        .as("broker %d knows the leader of group %d", asked.brokerId(), groupId)
+        .isTrue();
+  }
+
+  /** Returns the response to a change of rights when all brokers have the change. */
+  public <R extends Message> R confirmed(R response) {
+    var unconfirmed = response.getDescriptorForType().findFieldByName("unconfirmed_broker_ids");
+    if (response.getRepeatedFieldCount(unconfirmed) > 0) {
+      awaitSettled();
+    }
+    return response;
+  }
+
+  /** Creates a topic, and waits until every broker knows it and its leaders. */
+  public void createTopic(String name, int partitions) {
+    awaitSettled();
+    BrokerClusterTest.createTopic(channel(running().get(0)), name, partitions);
+    awaitSettled();
+  }
+
+  /** A stop hands over all leaderships, however long that takes. */
+  public TestCluster withCompleteHandOvers() {
+    return with("stop-ms", String.valueOf(HANG_MS));
   }
 
   public Broker broker(int id) {

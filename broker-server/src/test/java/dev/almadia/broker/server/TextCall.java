@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.Descriptors;
 import com.google.protobuf.DynamicMessage;
@@ -20,7 +22,6 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 
 /** A call of any RPC, whose messages are in protobuf's text format. */
 final class TextCall extends ClientCall.Listener<Message> {
@@ -46,7 +47,7 @@ final class TextCall extends ClientCall.Listener<Message> {
                 .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
                 .setFullMethodName(rpc.getService().getFullName() + "/" + rpc.getName())
                 .build(),
-            CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS));
+            CallOptions.DEFAULT.withDeadlineAfter(HANG));
     call.start(this, new Metadata());
     call.request(Integer.MAX_VALUE);
     send(request);

@@ -41,6 +41,7 @@ class TopicSettingsTest {
               StatusRuntimeException.class,
               () -> create(cluster, "large", Topic.newBuilder().setConfig(max(1501))));
 
+      cluster.awaitSettled();
       assertThat(usual.getReplicationFactor()).isEqualTo(2);
       assertThat(BrokerClusterTest.partition(cluster.channel(2), "usual", 0).getReplicasList())
           .hasSize(2);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -31,20 +32,19 @@ import dev.almadia.v1.TransactionServiceGrpc;
 import io.grpc.Channel;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** The calls of the tests of transactions, through generated stubs. */
 record TransactionCalls(Channel channel) {
   TransactionServiceGrpc.TransactionServiceBlockingStub stub() {
-    return TransactionServiceGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
+    return TransactionServiceGrpc.newBlockingStub(channel).withDeadlineAfter(HANG);
   }
 
   TopicServiceGrpc.TopicServiceBlockingStub topics() {
-    return TopicServiceGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
+    return TopicServiceGrpc.newBlockingStub(channel).withDeadlineAfter(HANG);
   }
 
   ConsumerServiceGrpc.ConsumerServiceBlockingStub consumer() {
-    return ConsumerServiceGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
+    return ConsumerServiceGrpc.newBlockingStub(channel).withDeadlineAfter(HANG);
   }
 
   void create(String topic, int partitions) {
@@ -89,7 +89,7 @@ record TransactionCalls(Channel channel) {
   PartitionResult produce(
       ByteString transaction, String topic, int partition, RecordBatch.Builder batch) {
     return ProducerServiceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(30, TimeUnit.SECONDS)
+        .withDeadlineAfter(HANG)
         .produce(
             ProduceRequest.newBuilder()
                 .setTopic(topic)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.server.TransactionCalls.commitOf;
 import static dev.almadia.broker.server.TransactionCalls.first;
 import static dev.almadia.broker.server.TransactionCalls.options;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.v1.CommitTransactionRequest;
@@ -27,6 +27,7 @@ class TransactionFailoverTest {
       TransactionCalls first = new TransactionCalls(cluster.channel(1));
       first.create("safe", 1);
       first.create(Topic.newBuilder().setTopic("single").setPartitions(1).setReplicationFactor(1));
+      cluster.awaitSettled();
       ByteString tx = first.begin(options().setTimeoutMs(600_000));
       CommitTransactionRequest.Builder commit =
           commitOf(tx, first.stage(tx, "safe", 0, "a"), first.stage(tx, "single", 0, "b"));
@@ -34,6 +35,7 @@ class TransactionFailoverTest {
       ByteString staged = first.stage(open, "safe", 0, "c");
       int down = BrokerClusterTest.partition(first.channel(), "single", 0).getLeaderBrokerId();
       cluster.kill(down);
+      cluster.awaitSettled();
 
       TransactionCalls survivor = new TransactionCalls(cluster.channel(down % 3 + 1));
       assertThat(survivor.commit(commit).getPendingList()).containsExactly(first("single"));
@@ -45,10 +47,7 @@ class TransactionFailoverTest {
       cluster.running().forEach(cluster::kill);
       TransactionCalls later = new TransactionCalls(cluster.startAll().channel(1));
 
-      await()
-          .atMost(TestCluster.PATIENCE)
-          .ignoreExceptions()
-          .until(() -> later.read("single", 0).equals(List.of("b")));
+      await().ignoreExceptions().until(() -> later.read("single", 0).equals(List.of("b")));
       assertThat(later.commit(commit).getPendingList()).isEmpty();
       later.commit(open, staged);
       assertThat(later.read("safe", 0)).containsExactly("a", "c");

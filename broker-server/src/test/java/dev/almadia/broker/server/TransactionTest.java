@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.server.TransactionCalls.assertRefused;
 import static dev.almadia.broker.server.TransactionCalls.batch;
 import static dev.almadia.broker.server.TransactionCalls.commitOf;
 import static dev.almadia.broker.server.TransactionCalls.first;
 import static dev.almadia.broker.server.TransactionCalls.options;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.transaction.Receipt;
@@ -76,7 +76,7 @@ class TransactionTest {
 
   @Test
   void recordsAppearAtTheCommitInTheOrderOfTheirReceipts() {
-    calls.create("order", 3);
+    cluster.createTopic("order", 3);
     BeginTransactionResponse begun = calls.stub().beginTransaction(options().build());
     ByteString tx = begun.getTransaction();
     ByteString second = calls.stage(tx, "order", 0, "c");
@@ -123,7 +123,7 @@ class TransactionTest {
   @ValueSource(booleans = {false, true})
   void onlyTheSameCommitCanBeRepeated(boolean isOnly) {
     String topic = "twice-" + isOnly;
-    calls.create(topic, 1);
+    cluster.createTopic(topic, 1);
     ByteString tx = calls.begin(isOnly ? options().setOnly(first(topic)) : options());
     ByteString a = calls.stage(tx, topic, 0, "a");
     ByteString b = calls.stage(tx, topic, 0, "b");
@@ -147,18 +147,16 @@ class TransactionTest {
 
   @Test
   void abandonedTransactionsAreDroppedAndCannotCommit() {
-    calls.create("late", 1);
+    cluster.createTopic("late", 1);
     List<ByteString> both =
         List.of(
             calls.begin(options().setTimeoutMs(1)),
             calls.begin(options().setTimeoutMs(1).setOnly(first("late"))));
     List<ByteString> receipts = both.stream().map(tx -> calls.stage(tx, "late", 0, "a")).toList();
-    ByteString open = calls.begin();
+    ByteString open = calls.begin(options().setTimeoutMs(600_000));
     ByteString kept = calls.stage(open, "late", 0, "kept");
 
-    await()
-        .atMost(TestCluster.PATIENCE)
-        .until(() -> both.stream().allMatch(tx -> calls.get(tx).getStagedCount() == 0));
+    await().until(() -> both.stream().allMatch(tx -> calls.get(tx).getStagedCount() == 0));
 
     for (ByteString tx : both) {
       assertRefused(
@@ -172,7 +170,7 @@ class TransactionTest {
 
   @Test
   void aTakeoverFencesTheEarlierInstanceAndReturnsItsLastNote() {
-    calls.create("source", 1);
+    cluster.createTopic("source", 1);
     ByteString tx = calls.begin(options().setProducerId("importer"));
     ByteString next =
         calls
@@ -195,7 +193,7 @@ class TransactionTest {
 
   @Test
   void offsetsCommitOnlyFromWhereTheGroupStands() {
-    calls.create("copy", 2);
+    cluster.createTopic("copy", 2);
     calls.plain("copy", "a", "b");
 
     copy("A", -1, 1);
@@ -224,7 +222,7 @@ class TransactionTest {
 
   @Test
   void produceAtomicWithAHandleWritesOnceAndNeverInPart() {
-    calls.create("atomic", 1);
+    cluster.createTopic("atomic", 1);
     ProduceAtomicRequest request =
         ProduceAtomicRequest.newBuilder()
             .setTransaction(calls.begin())
@@ -250,7 +248,7 @@ class TransactionTest {
 
   @Test
   void aTransactionOfOnePartitionStaysThereAndMayExpectAnOffset() {
-    calls.create("only", 2);
+    cluster.createTopic("only", 2);
     ByteString tx = calls.begin(options().setOnly(first("only")));
     assertRefused("INVALID_ARGUMENT", "only partition", () -> calls.stage(tx, "only", 1, "a"));
     CommitTransactionRequest.Builder early =
@@ -270,7 +268,7 @@ class TransactionTest {
   @ValueSource(booleans = {false, true})
   void aChainedCommitFollowsTheOneBeforeItOrFailsWithIt(boolean isOnly) {
     String topic = "chain-" + isOnly;
-    calls.create(topic, 1);
+    cluster.createTopic(topic, 1);
     ByteString a = calls.begin(isOnly ? options().setOnly(first(topic)) : options());
     ByteString b = calls.begin(options().setLike(a));
     CommitTransactionRequest.Builder second =
@@ -320,8 +318,8 @@ class TransactionTest {
 
   @Test
   void aDeletedTopicAbortsOpenTransactionsAndLeavesCommittedOnes() {
-    calls.create("stays", 1);
-    calls.create("goes", 1);
+    cluster.createTopic("stays", 1);
+    cluster.createTopic("goes", 1);
     List<CommitTransactionRequest.Builder> commits =
         Stream.of(calls.begin(), calls.begin())
             .map(
@@ -331,6 +329,7 @@ class TransactionTest {
     calls.commit(commits.get(0));
 
     calls.topics().deleteTopic(DeleteTopicRequest.newBuilder().setTopic("goes").build());
+    cluster.awaitSettled();
 
     calls.commit(commits.get(0));
     assertRefused("TOPIC_NOT_FOUND", "was deleted", () -> calls.commit(commits.get(1)));
@@ -339,7 +338,7 @@ class TransactionTest {
 
   @Test
   void aTrimKeepsWhatIsStagedBeforeItAndFreesItLater() {
-    calls.create("trimmed", 1);
+    cluster.createTopic("trimmed", 1);
     calls.plain("trimmed", "old");
     ByteString tx = calls.begin();
     ByteString receipt = calls.stage(tx, "trimmed", 0, "staged");
@@ -348,10 +347,7 @@ class TransactionTest {
     trim(2);
     assertThat(calls.read("trimmed", 0)).isEmpty();
     long stagedIndex = Receipt.decode(receipt).value().range().getIndex();
-    await()
-        .atMost(TestCluster.PATIENCE)
-        .ignoreExceptions()
-        .until(() -> firstIndex() == stagedIndex);
+    await().ignoreExceptions().until(() -> firstIndex() == stagedIndex);
     calls.commit(tx, receipt);
 
     assertThat(calls.read("trimmed", 0)).containsExactly("staged");
@@ -364,7 +360,7 @@ class TransactionTest {
                     .setTopic("trimmed")
                     .setPosition(Position.newBuilder().setOffset(1))));
     trim(3);
-    await().atMost(TestCluster.PATIENCE).ignoreExceptions().until(() -> firstIndex() > stagedIndex);
+    await().ignoreExceptions().until(() -> firstIndex() > stagedIndex);
   }
 
   private void trim(long offset) {
@@ -389,6 +385,7 @@ class TransactionTest {
             .setTopic("ids")
             .setPartitions(1)
             .setConfig(TopicConfig.newBuilder().setDedupWindowMs(600_000)));
+    cluster.awaitSettled();
     ByteString tx = calls.begin();
     calls.stage(tx, "ids", 0, "left out");
     calls.commit(tx, calls.stage(tx, "ids", 0, "a"), calls.stage(tx, "ids", 0, "b", "c"));
@@ -400,7 +397,7 @@ class TransactionTest {
 
   @Test
   void theListHasEachTransactionOnceWithAllItsPartitions() {
-    calls.create("listed", 3);
+    cluster.createTopic("listed", 3);
     List<String> ids = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       ByteString tx = calls.begin();
@@ -426,8 +423,8 @@ class TransactionTest {
 
   @Test
   void aRefusedCommitEndsTheSessionAndNoLaterOneCounts() {
-    calls.create("in", 1);
-    calls.create("out", 1);
+    cluster.createTopic("in", 1);
+    cluster.createTopic("out", 1);
     calls.plain("in", "a", "b", "c");
     ConsumeOpen.Builder open =
         GroupStream.terms("workers", "in")
@@ -475,7 +472,7 @@ class TransactionTest {
   /** Values are the records' timestamps. */
   @Test
   void everyWayToReadAgreesWithAListOfWhatWasCommitted() {
-    calls.create("model", 1);
+    cluster.createTopic("model", 1);
     Random random = new Random(7);
     List<String> log = new ArrayList<>();
     for (int round = 0; round < 6; round++) {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.server.BrokerClusterTest.awaitEqual;
 import static dev.almadia.broker.server.BrokerClusterTest.awaitHealthy;
-import static dev.almadia.broker.server.BrokerClusterTest.createTopic;
 import static dev.almadia.broker.server.BrokerClusterTest.fetch;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -16,15 +16,14 @@ import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ForcedLine;
 import dev.almadia.v1.GetClusterRequest;
-import dev.almadia.v1.GetOperationRequest;
 import dev.almadia.v1.OperationState;
 import dev.almadia.v1.RecoverPlan;
 import dev.almadia.v1.UnsafeRecoverRequest;
 import dev.almadia.v1.UnsafeRecoverResponse;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +35,7 @@ class UnsafeRecoveryTest {
   @Test
   void theLastBrokerOfThreeGoesOnAndTheOthersJoinAnewWithEmptyDisks() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      createTopic(cluster.channel(1), "orders", 2);
+      cluster.createTopic("orders", 2);
       for (int i = 0; i < 20; i++) {
         assertThat(produce(cluster.channel(1), "orders", i % 2, "v" + i)).isEqualTo(i / 2);
       }
@@ -63,20 +62,12 @@ class UnsafeRecoveryTest {
       UnsafeRecoverResponse done = recover(left, plan.getConfirm(), 1, 2);
 
       assertThat(done.getPartitionsList()).noneMatch(one -> one.getLoss().startsWith("not forced"));
-      assertThat(
-              stub(left)
-                  .getOperation(
-                      GetOperationRequest.newBuilder()
-                          .setName(done.getOperation().getName())
-                          .setWaitMs(20_000)
-                          .build())
-                  .getState())
+      assertThat(BrokerClusterTest.awaitEnd(left, done.getOperation()).getState())
           .isEqualTo(OperationState.OPERATION_STATE_DONE);
       assertThat(done.getOperation().getKind()).isEqualTo("recover");
       assertThat(produce(left, "orders", 0, "alone")).isEqualTo(10);
       assertThat(fetch(left, "orders", 1)).hasSize(10).contains("v1", "v19");
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () ->
                   assertThat(
@@ -89,7 +80,6 @@ class UnsafeRecoveryTest {
 
       cluster.start(1);
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () ->
                   assertRefused(
@@ -110,7 +100,7 @@ class UnsafeRecoveryTest {
   @Test
   void whereTheMetadataHaveAQuorumOnlyThePartitionsWithoutOneAreForced() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 5).startAll()) {
-      createTopic(cluster.channel(1), "orders", 10);
+      cluster.createTopic("orders", 10);
       for (int partition = 0; partition < 10; partition++) {
         assertThat(produce(cluster.channel(1), "orders", partition, "v")).isZero();
         awaitEqual(cluster.channel(1), "orders", partition, 1);
@@ -123,6 +113,7 @@ class UnsafeRecoveryTest {
       assertThat(lost).isBetween(1L, 9L);
       cluster.kill(4);
       cluster.kill(5);
+      cluster.awaitSettled();
 
       UnsafeRecoverResponse plan = awaitPlan(cluster.channel(2), 4, 5);
       assertThat(plan.getPartitionsList())
@@ -147,7 +138,6 @@ class UnsafeRecoveryTest {
       cluster.kill(2);
       cluster.kill(3);
       await()
-          .atMost(TestCluster.PATIENCE)
           .untilAsserted(
               () -> {
                 BrokerError error = errorOf(() -> plan(cluster.channel(1), 2));
@@ -158,10 +148,9 @@ class UnsafeRecoveryTest {
 
   /** When the broker that is asked has noticed that the others are gone. */
   private static UnsafeRecoverResponse awaitPlan(ManagedChannel channel, int... lost) {
-    await()
-        .atMost(TestCluster.PATIENCE)
-        .until(() -> catchThrowable(() -> plan(channel, lost)) == null);
-    return plan(channel, lost);
+    return await()
+        .ignoreException(StatusRuntimeException.class)
+        .until(() -> plan(channel, lost), plan -> true);
   }
 
   private static UnsafeRecoverResponse plan(ManagedChannel channel, int... lost) {
@@ -196,6 +185,6 @@ class UnsafeRecoveryTest {
   }
 
   private static ClusterServiceGrpc.ClusterServiceBlockingStub stub(ManagedChannel channel) {
-    return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(40, TimeUnit.SECONDS);
+    return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(HANG);
   }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.admin;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
@@ -16,7 +16,6 @@ import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.TransferLeadershipRequest;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +69,7 @@ class AdminClientTest {
   static void start(@TempDir Path folder) throws Exception {
     cluster = new KafkaCluster(folder, 3).with("zone", "a");
     cluster.brokers().with(2, "kafka-auto-create-partitions", "4");
+    cluster.brokers().withCompleteHandOvers();
     admin = cluster.startAll().admin();
     await().until(() -> admin.describeCluster().nodes().get().size() == 3);
   }
@@ -211,7 +211,6 @@ class AdminClientTest {
   private static void awaitLeader(String topic, int leader) {
     for (int broker : List.of(1, 2, 3)) {
       await()
-          .pollDelay(Duration.ZERO)
           .until(
               () ->
                   metadata(broker, topic, 12).topics().find(topic).partitions().get(0).leaderId()
@@ -414,6 +413,7 @@ class AdminClientTest {
                               && partition.offlineReplicas().equals(List.of(3)));
             });
 
+    cluster.brokers().awaitSettled();
     assertMovesAreCancelledTogether();
     assertFails(
         elect(ElectionType.PREFERRED, new TopicPartition("moved", 0)),
@@ -423,7 +423,7 @@ class AdminClientTest {
     assertFails(admin.unregisterBroker(9).all(), Errors.BROKER_ID_NOT_REGISTERED);
 
     cluster.brokers().with(3, "kafka-route", "proxy").start(3);
-    cluster.brokers().awaitReady();
+    cluster.brokers().awaitSettled();
     MetadataResponseData proxied = metadata(3, "moved", 12);
     assertThat(proxied.brokers())
         .singleElement()

@@ -9,6 +9,7 @@ import dev.almadia.kafka.api.KeyedRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -58,6 +59,9 @@ class CollidingKeysTest {
   private static final List<String> NAMES =
       IntStream.range(0, COUNT).mapToObj(CollidingKeysTest::nameOf).toList();
 
+  /** Too short for so many probes, and far more than a sound handler needs. */
+  private static final Duration ANSWER_WAIT = Duration.ofMinutes(1);
+
   private static KafkaCluster cluster;
 
   @BeforeAll
@@ -84,7 +88,7 @@ class CollidingKeysTest {
 
   /** Reads the response by its schema, because Kafka's generated readers have the same fault. */
   private static Struct call(ApiMessage request, int version) throws IOException {
-    try (RawClient client = cluster.raw(1)) {
+    try (RawClient client = cluster.raw(1).waitingAtMost(ANSWER_WAIT)) {
       ApiKeys api = client.send(request, version).apiKey();
       ByteBuffer frame = client.receiveFrame();
       ResponseHeader.parse(frame, api.responseHeaderVersion((short) version));

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.kafka.data.TestTopic.batches;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.FieldMask;
@@ -46,12 +47,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterAll;
@@ -248,10 +247,7 @@ class BothFormsTest {
 
   @Test
   void consumeReadsAllAndItsGroupHasALag() throws Exception {
-    var call =
-        ConsumerServiceGrpc.newBlockingV2Stub(channel)
-            .withDeadlineAfter(30, TimeUnit.SECONDS)
-            .consume();
+    var call = ConsumerServiceGrpc.newBlockingV2Stub(channel).withDeadlineAfter(HANG).consume();
     call.write(
         ConsumeRequest.newBuilder()
             .setOpen(ConsumeOpen.newBuilder().setGroup("readers").addTopics("mixed"))
@@ -320,7 +316,7 @@ class BothFormsTest {
             .setUpdateMask(FieldMask.newBuilder().addPaths("config.retention_records"))
             .build());
 
-    await().atMost(Duration.ofSeconds(20)).until(() -> aging.offsetAt(client, -2).offset() == 70);
+    await().until(() -> aging.offsetAt(client, -2).offset() == 70);
     assertThat(aging.readAll(client, 70, 1 << 20)).isEqualTo(Twins.simple(from(70)));
   }
 

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import static dev.almadia.broker.Waits.BEFORE_LONG_POLL_ENDS;
+import static dev.almadia.broker.Waits.LONG_POLL_MS;
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.kafka.data.TestTopic.batches;
 import static dev.almadia.kafka.data.TestTopic.numbered;
 import static dev.almadia.kafka.data.TestTopic.only;
 import static dev.almadia.kafka.data.TestTopic.partitions;
 import static dev.almadia.kafka.data.TestTopic.values;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
@@ -46,7 +48,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The data APIs on one broker, request by request. */
 class DataApisTest {
   private static final int MIB = 1 << 20;
-  private static final int LONG_WAIT_MS = 60_000;
 
   private static KafkaCluster cluster;
   private RawClient client;
@@ -246,14 +247,15 @@ class DataApisTest {
   void fetchWaitsForItsMinimumOverAllPartitions() throws Exception {
     int bytes = numbered(1, 0, 0, 1).sizeInBytes();
     RequestHeader waiting =
-        client.send(topic.fetch(MIB, 0, 0).setMinBytes(3 * bytes).setMaxWaitMs(LONG_WAIT_MS), 18);
+        client.send(topic.fetch(MIB, 0, 0).setMinBytes(3 * bytes).setMaxWaitMs(LONG_POLL_MS), 18);
     try (RawClient writer = cluster.raw(1)) {
       for (int i = 0; i < 3; i++) {
         writer.call(topic.produce(i % 2, numbered(1, 0, i / 2, 1)));
       }
     }
 
-    assertThat(counts(client.receive(waiting))).containsExactly("0:2", "1:1");
+    assertThat(counts(client.waitingAtMost(BEFORE_LONG_POLL_ENDS).receive(waiting)))
+        .containsExactly("0:2", "1:1");
     assertThat(counts(client.call(topic.fetch(MIB, 1, 1).setMinBytes(MIB).setMaxWaitMs(10))))
         .containsExactly("0:1", "1:0");
   }

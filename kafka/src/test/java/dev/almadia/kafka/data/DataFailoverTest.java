@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import static dev.almadia.broker.Waits.BEFORE_LONG_POLL_ENDS;
+import static dev.almadia.broker.Waits.LONG_POLL_MS;
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.kafka.data.TestTopic.batches;
 import static dev.almadia.kafka.data.TestTopic.numbered;
 import static dev.almadia.kafka.data.TestTopic.only;
 import static dev.almadia.kafka.data.TestTopic.partitions;
 import static dev.almadia.kafka.data.TestTopic.values;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Iterators;
 import dev.almadia.broker.server.TestCluster;
@@ -24,7 +26,6 @@ import dev.almadia.v1.TransferLeadershipRequest;
 import dev.almadia.v1.TrimPartitionRequest;
 import dev.almadia.v1.UnsafeRecoverRequest;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +58,7 @@ class DataFailoverTest {
       brokers = cluster.brokers();
       topic = TestTopic.create(brokers.channel(1), "orders", PARTITIONS, Map.of());
 
+      brokers.awaitSettled();
       resendIsKnownToTheNextLeader();
       producerOutlivesItsRecordsAndARestart();
       proxyWaitsForAllLeaders();
@@ -78,6 +80,7 @@ class DataFailoverTest {
       assertThat(topic.fetchOnce(follower, 0, MIB).currentLeader().leaderId()).isEqualTo(first);
     }
     brokers.kill(first);
+    brokers.awaitSettled();
 
     writeAtLeader(numbered(7, 0, 0, 2), 0);
     writeAtLeader(numbered(7, 0, 2, 2), 2);
@@ -115,15 +118,16 @@ class DataFailoverTest {
           () ->
               ClusterServiceGrpc.newBlockingStub(brokers.channel(1)).transferLeadership(transfer));
     }
+    brokers.awaitSettled();
     long[] ends = {6, 0, 0};
-    try (RawClient reader = cluster.raw(1);
+    try (RawClient reader = cluster.raw(1).waitingAtMost(BEFORE_LONG_POLL_ENDS);
         RawClient writer = cluster.raw(2)) {
       eventually(
           () ->
               assertThat(partitions(reader.call(topic.fetch(MIB, ends))))
                   .allMatch(one -> one.errorCode() == 0));
       for (int partition = 0; partition < PARTITIONS; partition++) {
-        RequestHeader waiting = reader.send(topic.fetch(MIB, ends).setMaxWaitMs(60_000), 18);
+        RequestHeader waiting = reader.send(topic.fetch(MIB, ends).setMaxWaitMs(LONG_POLL_MS), 18);
         assertThat(only(writer.call(topic.produce(partition, numbered(9, 0, 0, 1)))).baseOffset())
             .isEqualTo(ends[partition]++);
         assertThat(Twins.read(batches(partitions(reader.receive(waiting)).get(partition))))
@@ -189,9 +193,6 @@ class DataFailoverTest {
   }
 
   private static ConditionFactory patiently() {
-    return await()
-        .atMost(Duration.ofSeconds(20))
-        .pollInterval(Duration.ofMillis(10))
-        .ignoreExceptions();
+    return await().ignoreExceptions();
   }
 }

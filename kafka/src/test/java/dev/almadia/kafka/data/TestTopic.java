@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import static dev.almadia.broker.Waits.HANG_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.kafka.RawClient;
@@ -111,7 +112,7 @@ public record TestTopic(String name, Uuid id) {
   }
 
   ProduceRequestData produce(int partition, MemoryRecords batch) {
-    var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
+    var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(HANG_MS);
     request
         .topicData()
         .add(

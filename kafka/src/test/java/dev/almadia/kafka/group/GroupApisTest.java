@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.group;
 
+import static dev.almadia.broker.Waits.HANG_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.kafka.KafkaCluster;
@@ -315,8 +316,8 @@ class GroupApisTest {
         new JoinGroupRequestData()
             .setGroupId(group)
             .setProtocolType("consumer")
-            .setSessionTimeoutMs(60_000)
-            .setRebalanceTimeoutMs(60_000);
+            .setSessionTimeoutMs(HANG_MS)
+            .setRebalanceTimeoutMs(HANG_MS);
     join.protocols()
         .add(
             new JoinGroupRequestProtocol()

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.group;
 
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.v1.ConsumeOpen;
@@ -68,6 +70,7 @@ class KafkaGroupsTest {
   static void start(@TempDir Path folder) throws Exception {
     cluster = new KafkaCluster(folder, 3).startAll();
     cluster.admin().createTopics(List.of(new NewTopic("orders", 4, (short) 3))).all().get();
+    cluster.brokers().awaitSettled();
   }
 
   @AfterAll
@@ -145,7 +148,7 @@ class KafkaGroupsTest {
     assertThatThrownBy(() -> pollUntil(() -> false, first))
         .isInstanceOf(FencedInstanceIdException.class);
     cluster.brokers().start(coordinator);
-    cluster.brokers().awaitReady();
+    cluster.brokers().awaitSettled();
   }
 
   @Test
@@ -162,7 +165,7 @@ class KafkaGroupsTest {
     assertThat(describe("moving").members())
         .singleElement()
         .matches(member -> member.assignment().topicPartitions().size() == 4);
-    assertThatThrownBy(() -> subscribe("moving", Map.of()).poll(Duration.ofSeconds(30)))
+    assertThatThrownBy(() -> subscribe("moving", Map.of()).poll(HANG))
         .isInstanceOf(InconsistentGroupProtocolException.class);
     assertThatThrownBy(
             cluster
@@ -185,9 +188,7 @@ class KafkaGroupsTest {
     for (String expected : List.of("a", "b")) {
       try (var consumer =
           subscribe("reading", Map.of("auto.offset.reset", "earliest", "max.poll.records", 1))) {
-        assertThat(consumer.poll(Duration.ofSeconds(60)))
-            .extracting(ConsumerRecord::value)
-            .containsExactly(expected);
+        assertThat(consumer.poll(HANG)).extracting(ConsumerRecord::value).containsExactly(expected);
         consumer.commitSync();
       }
     }
@@ -231,7 +232,7 @@ class KafkaGroupsTest {
   private static void restart(int id, String route) throws Exception {
     cluster.brokers().stop(id);
     cluster.brokers().with(id, "kafka-route", route).start(id);
-    cluster.brokers().awaitReady();
+    cluster.brokers().awaitSettled();
   }
 
   private KafkaConsumer<String, String> subscribe(String group, Map<String, Object> more) {
@@ -258,8 +259,6 @@ class KafkaGroupsTest {
   private static void pollUntil(BooleanSupplier holds, KafkaConsumer<?, ?>... polling) {
     await()
         .pollInSameThread()
-        .pollInterval(Duration.ofMillis(1))
-        .atMost(Duration.ofSeconds(60))
         .until(
             () -> {
               Arrays.stream(polling).forEach(consumer -> consumer.poll(Duration.ofMillis(10)));
@@ -277,7 +276,7 @@ class KafkaGroupsTest {
             .build());
     ConsumeResponse response;
     do {
-      response = session.read(30, TimeUnit.SECONDS);
+      response = session.read(HANG_MS, TimeUnit.MILLISECONDS);
     } while (!response.hasAssigned());
     return session;
   }
@@ -291,8 +290,15 @@ class KafkaGroupsTest {
   }
 
   private static Group get(String group) {
-    return groups()
-        .getGroup(GetGroupRequest.newBuilder().setGroup(group).setIncludeLag(true).build())
-        .getGroup();
+    // A broker leaves out the lag of a leader that answers late.
+    return await()
+        .until(
+            () ->
+                groups()
+                    .getGroup(
+                        GetGroupRequest.newBuilder().setGroup(group).setIncludeLag(true).build())
+                    .getGroup(),
+            found ->
+                found.getPartitionsList().stream().noneMatch(one -> one.getLag().hasFailure()));
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.port;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -18,7 +20,6 @@ import dev.almadia.v1.Permission;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -51,7 +52,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -127,10 +127,7 @@ class KafkaPortTest {
   }
 
   private static void until(Callable<Boolean> condition) {
-    Awaitility.await()
-        .pollInterval(Duration.ofMillis(2))
-        .atMost(Duration.ofSeconds(30))
-        .until(condition);
+    await().until(condition);
   }
 
   private RawClient connect() throws IOException {
@@ -140,7 +137,7 @@ class KafkaPortTest {
   }
 
   private CompletableFuture<ProduceResponseData> nextWrite() throws InterruptedException {
-    return writes.poll(30, TimeUnit.SECONDS);
+    return writes.poll(HANG_MS, TimeUnit.MILLISECONDS);
   }
 
   private static ProduceRequestData produce(int acks, int bytes) {
@@ -354,7 +351,7 @@ class KafkaPortTest {
 
   @Test
   void requestsThatTogetherExceedTheMemoryAllFinish() throws Exception {
-    start(new PortLimits(100, 0, 4 * MIB, 60_000, 600));
+    start(new PortLimits(100, 0, 4 * MIB, HANG_MS, 600));
     byte[] frame =
         RawClient.encode(new RequestHeader(ApiKeys.PRODUCE, (short) 9, "", 1), produce(1, MIB / 2));
     int most = frame.length - 10;

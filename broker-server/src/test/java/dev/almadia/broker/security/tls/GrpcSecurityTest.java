@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.security.tls;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.ConfigException;
@@ -44,7 +45,6 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,13 +56,11 @@ import javax.net.ssl.SSLSession;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Real connections to the gRPC ports. It also pins the internal types of grpc-netty that they use.
  */
-@Timeout(60)
 class GrpcSecurityTest {
   private static final BrokerNames NAMES = new BrokerNames(SecurityConfig.NONE.brokerNames());
   private static final ChannelCredentials PLAIN = InsecureChannelCredentials.create();
@@ -106,7 +104,7 @@ class GrpcSecurityTest {
   }
 
   private Server serve(ServerCredentials credentials) throws IOException {
-    return serve(credentials, 0, 20_000);
+    return serve(credentials, 0, HANG_MS);
   }
 
   private Server serve(ServerCredentials credentials, int port, long handshakeMs)
@@ -159,9 +157,7 @@ class GrpcSecurityTest {
   }
 
   private static void awaitClosed(ManagedChannel channel) {
-    await()
-        .pollInterval(Duration.ofMillis(5))
-        .until(() -> channel.getState(false) != ConnectivityState.READY);
+    await().until(() -> channel.getState(false) != ConnectivityState.READY);
   }
 
   @Test
@@ -181,7 +177,7 @@ class GrpcSecurityTest {
   void theInternalPortAnnouncesLargeFrames() throws Exception {
     Server server = serve(security(ca.requestBroker(1).write()).internalPort());
     try (Socket socket = new Socket("127.0.0.1", server.getPort())) {
-      socket.setSoTimeout(30_000);
+      socket.setSoTimeout(HANG_MS);
       socket
           .getOutputStream()
           .write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -273,12 +269,12 @@ class GrpcSecurityTest {
     Path certs = ca.requestBroker(1).write();
     GrpcSecurity security = security(certs);
     int port = FreePorts.choose(1).get(0);
-    Server before = serve(InsecureServerCredentials.create(), port, 20_000);
+    Server before = serve(InsecureServerCredentials.create(), port, HANG_MS);
     ManagedChannel channel = connect(before, security.toBrokers());
     assertThat(call(channel)).isEqualTo("OK");
 
     before.shutdown().awaitTermination();
-    serve(security.internalPort(), port, 20_000);
+    serve(security.internalPort(), port, HANG_MS);
     assertThat(call(channel)).isEqualTo("OK");
     assertThat(accepted).containsExactly("plain", "spiffe://almadia/broker/1");
 
@@ -317,7 +313,7 @@ class GrpcSecurityTest {
         Socket slow = new Socket("127.0.0.1", server.getPort())) {
       slow.getOutputStream().write(new byte[] {0x16, 3, 1, 2, 0, 1});
       for (Socket socket : List.of(silent, slow)) {
-        socket.setSoTimeout(20_000);
+        socket.setSoTimeout(HANG_MS);
         socket.getInputStream().transferTo(OutputStream.nullOutputStream());
       }
     }

@@ -1,39 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
+import static dev.almadia.broker.Waits.HANG_MS;
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.GetServerInfoRequest;
 import dev.almadia.v1.GetServerInfoResponse;
-import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A call counts once, as what its client heard. */
-@Timeout(30)
 class CallMetricsInterceptorTest {
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final BlockingQueue<StreamObserver<GetServerInfoResponse>> asked =
       new LinkedBlockingQueue<>();
+  private final List<StreamObserver<GetServerInfoResponse>> cancelled =
+      new CopyOnWriteArrayList<>();
   private Server server;
   private ManagedChannel channel;
 
@@ -46,6 +49,8 @@ class CallMetricsInterceptorTest {
                   @Override
                   public void getServerInfo(
                       GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> out) {
+                    ((ServerCallStreamObserver<GetServerInfoResponse>) out)
+                        .setOnCancelHandler(() -> cancelled.add(out));
                     asked.add(out);
                   }
                 })
@@ -53,8 +58,6 @@ class CallMetricsInterceptorTest {
             .build()
             .start();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();
-    // A call whose deadline passes before there is a connection never gets here.
-    await().until(() -> channel.getState(true) == ConnectivityState.READY);
   }
 
   @AfterEach
@@ -65,17 +68,16 @@ class CallMetricsInterceptorTest {
 
   @Test
   void aCallWhoseDeadlinePassedIsNoSuccessThoughItIsAnsweredLater() throws Exception {
-    // On a busy machine one may get here too late to be answered, or look as if its client gave up.
-    boolean isAnsweredLate = false;
-    for (int ended = 1; !isAnsweredLate; ended++) {
-      callUntilItsDeadline();
-      long all = ended;
-      await().until(() -> calls("DEADLINE_EXCEEDED") + calls("CANCELLED") == all);
-      isAnsweredLate = !asked.isEmpty() && calls("DEADLINE_EXCEEDED") > 0;
-      if (!asked.isEmpty()) {
-        answer();
-      }
-    }
+    // On a busy machine a call may never arrive, or look as if its client gave up.
+    await()
+        .until(
+            () -> {
+              callUntilItsDeadline();
+              return calls("DEADLINE_EXCEEDED") > 0 && !cancelled.isEmpty();
+            });
+
+    cancelled.forEach(CallMetricsInterceptorTest::answer);
+
     assertThat(calls("OK")).isZero();
   }
 
@@ -83,8 +85,8 @@ class CallMetricsInterceptorTest {
   void aCallThatItsClientGaveUpIsCancelledAndOneThatWasAnsweredIsOk() throws Exception {
     var stub = ClusterServiceGrpc.newFutureStub(channel);
     var answered = stub.getServerInfo(GetServerInfoRequest.getDefaultInstance());
-    answer();
-    assertThat(answered.get(10, TimeUnit.SECONDS)).isNotNull();
+    answer(asked.take());
+    assertThat(answered.get(HANG_MS, TimeUnit.MILLISECONDS)).isNotNull();
     var givenUp = stub.getServerInfo(GetServerInfoRequest.getDefaultInstance());
     assertThat(asked.take()).isNotNull();
     assertThat(givenUp.cancel(true)).isTrue();
@@ -104,14 +106,9 @@ class CallMetricsInterceptorTest {
             e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED));
   }
 
-  private void answer() throws InterruptedException {
-    StreamObserver<GetServerInfoResponse> out = asked.take();
-    try {
-      out.onNext(GetServerInfoResponse.getDefaultInstance());
-      out.onCompleted();
-    } catch (StatusRuntimeException e) {
-      // Nobody hears it any more.
-    }
+  private static void answer(StreamObserver<GetServerInfoResponse> out) {
+    out.onNext(GetServerInfoResponse.getDefaultInstance());
+    out.onCompleted();
   }
 
   private long calls(String status) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
+import static dev.almadia.broker.Waits.HANG_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -135,7 +136,7 @@ class DamagedMessagesTest {
             BrokerServiceGrpc.getAskClusterMethod(),
             REQUEST,
             effect,
-            Deadline.after(10, TimeUnit.SECONDS))
+            Deadline.after(HANG_MS, TimeUnit.MILLISECONDS))
         .join();
   }
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.http;
 
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.transport.http.RawHttp.JSON;
 import static dev.almadia.broker.transport.http.TestFront.FETCH;
 import static dev.almadia.broker.transport.http.TestFront.PRODUCE;
 import static dev.almadia.broker.transport.http.TestFront.SUBSCRIBE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
@@ -16,10 +16,8 @@ import dev.almadia.broker.transport.http.RawHttp.Response;
 import dev.almadia.codec.Codecs;
 import dev.almadia.v1.Codec;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -37,10 +35,6 @@ class HttpFrontTest {
 
   private void open(HttpLimits.Bytes bytes, HttpLimits.Times times) throws Exception {
     port = new TestFront(new HttpLimits(30, 8, 3, bytes, times), Map.of());
-  }
-
-  private static void eventually(Callable<Boolean> condition) {
-    await().pollInterval(Duration.ofMillis(5)).atMost(Duration.ofSeconds(30)).until(condition);
   }
 
   @AfterEach
@@ -99,7 +93,7 @@ class HttpFrontTest {
     port.rendering.lock();
     try {
       scrape = port.connect().send("GET /metrics HTTP/1.1\r\n\r\n");
-      eventually(port.rendering::hasQueuedThreads);
+      await().until(port.rendering::hasQueuedThreads);
       RawHttp oldest = port.connect().send(HEALTH);
       oldest.response();
       // Each of the two event loops must close some, whichever is first.
@@ -213,7 +207,7 @@ class HttpFrontTest {
     assertThat(port.call(PRODUCE, " ".repeat(600), JSON).status()).isEqualTo(429);
     port.assertMonitored();
     holder.close();
-    eventually(() -> port.call(PRODUCE, " ".repeat(1_000), JSON).status() == 200);
+    await().until(() -> port.call(PRODUCE, " ".repeat(1_000), JSON).status() == 200);
   }
 
   @Test
@@ -282,14 +276,15 @@ class HttpFrontTest {
     open(ROOMY, new HttpLimits.Times(LONG_MS, LONG_MS, LONG_MS, 300, LONG_MS, LONG_MS));
     port.begin(SUBSCRIBE, "endless");
 
-    eventually(
-        () -> {
-          port.assertMonitored();
-          return port.cancelled.get() == 1;
-        });
+    await()
+        .until(
+            () -> {
+              port.assertMonitored();
+              return port.cancelled.get() == 1;
+            });
 
     assertThat(port.streamedBytes).as("only what the sockets hold").hasValueLessThan(16 << 20);
-    eventually(port.front::isIdle);
+    await().until(port.front::isIdle);
   }
 
   @Test
@@ -297,15 +292,16 @@ class HttpFrontTest {
     open(new HttpLimits.Bytes(1_000, 100_000, 150_000), PATIENT);
     port.begin(SUBSCRIBE, "endless");
 
-    eventually(
-        () -> {
-          try {
-            port.call(FETCH, "{\"maxBytes\":100000}", JSON);
-          } catch (IOException e) {
-            return false;
-          }
-          return port.cancelled.get() == 1;
-        });
+    await()
+        .until(
+            () -> {
+              try {
+                port.call(FETCH, "{\"maxBytes\":100000}", JSON);
+              } catch (IOException e) {
+                return false;
+              }
+              return port.cancelled.get() == 1;
+            });
 
     assertThat(port.call(FETCH, "{\"maxBytes\":100000}", JSON).status()).isEqualTo(200);
     assertThat(port.call(FETCH, "{\"maxBytes\":150000}", JSON).status()).isEqualTo(429);
@@ -316,12 +312,12 @@ class HttpFrontTest {
     open(ROOMY, new HttpLimits.Times(LONG_MS, LONG_MS, LONG_MS, LONG_MS, LONG_MS, LONG_MS));
     RawHttp quiet = port.begin(SUBSCRIBE, "silent");
     RawHttp busy = port.begin(SUBSCRIBE, "endless");
-    eventually(() -> port.started.get() == 2);
+    await().until(() -> port.started.get() == 2);
 
     quiet.close();
     busy.close();
 
-    eventually(() -> port.cancelled.get() == 2 && port.front.isIdle());
+    await().until(() -> port.cancelled.get() == 2 && port.front.isIdle());
   }
 
   @Test
@@ -333,18 +329,19 @@ class HttpFrontTest {
     for (int i = 0; i < 4; i++) {
       port.begin(FETCH, "silent");
     }
-    eventually(() -> port.started.get() == 7);
+    await().until(() -> port.started.get() == 7);
 
     Response refused = port.call(SUBSCRIBE, "", JSON);
     assertThat(refused.status()).isEqualTo(429);
     assertThat(refused.headers()).containsEntry("retry-after", "1");
     assertThat(refused.text()).contains("HTTP streams");
 
-    eventually(
-        () -> {
-          port.begin(FETCH, "silent");
-          return port.started.get() == 8;
-        });
+    await()
+        .until(
+            () -> {
+              port.begin(FETCH, "silent");
+              return port.started.get() == 8;
+            });
     assertThat(port.call(FETCH, "", JSON).text()).contains("THROTTLED", "HTTP calls");
   }
 
@@ -356,7 +353,7 @@ class HttpFrontTest {
     assertThat(
             port.call(SUBSCRIBE, "{\"topic\":\"silent\"}", JSON, "connect-timeout-ms: 50").text())
         .contains("deadline_exceeded");
-    assertThat(port.cancelled).hasValue(port.started.get());
+    await().until(() -> port.cancelled.get() == port.started.get());
   }
 
   @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.http;
 
+import static dev.almadia.broker.Waits.HANG_MS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -50,7 +51,7 @@ public final class RawHttp implements Closeable {
   public RawHttp(Socket socket, int port) throws IOException {
     this.socket = socket;
     socket.setReceiveBufferSize(64 << 10);
-    socket.setSoTimeout(30_000);
+    socket.setSoTimeout(HANG_MS);
     socket.setTcpNoDelay(true);
     socket.connect(new InetSocketAddress("127.0.0.1", port));
     in = new BufferedInputStream(socket.getInputStream());
