@@ -379,11 +379,11 @@
             <argLine>@{argLine} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Xshare:auto -Xms${test.heap} -Xmx${test.heap} -XX:NewRatio=1 -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Djava.util.concurrent.ForkJoinPool.common.parallelism=1</argLine>
             <trimStackTrace>false</trimStackTrace>
             <properties>
-              <!-- Classes run beside each other, the methods of one class one after the other. Two kinds of tests are marked
-                   @Isolated and run alone: those that measure time and would fail on a busy machine, and those whose threads
-                   die of exceptions, because Awaitility fails whatever test waits at that moment. The longest are marked
-                   @Order(1) and begin first, so that none is left alone at the end. -->
+              <!-- Classes run beside each other, the methods of one class one after the other. Tests that observe the whole JVM
+                   are marked @Isolated and run alone. The longest are marked @Order(1) and begin first, so that none is left
+                   alone at the end. The timeout ends a test that hangs; a slow machine must not reach it. -->
               <configurationParameters>
+                junit.jupiter.execution.timeout.default = 15 m
                 junit.jupiter.execution.parallel.enabled = true
                 junit.jupiter.execution.parallel.mode.default = same_thread
                 junit.jupiter.execution.parallel.mode.classes.default = concurrent

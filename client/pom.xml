@@ -14,7 +14,7 @@
   <description>Java client: producer, consumer and admin on the public API.</description>
 
   <properties>
-    <test.classes.at.once>8</test.classes.at.once>
+    <test.classes.at.once>4</test.classes.at.once>
   </properties>
 
   <dependencies>

@@ -31,10 +31,10 @@ public final class AlmadiaClient implements AutoCloseable {
   private final ScheduledThreadPoolExecutor timer;
   private final TransactionCalls transactionCalls;
 
-  private AlmadiaClient(ClientOptions options) {
+  AlmadiaClient(ClientOptions options, TimeoutClock clock) {
     this.options = options;
-    this.brokers = new BrokerConnections(options);
-    this.leaders = new LeaderLocator(brokers, System::nanoTime);
+    this.brokers = new BrokerConnections(options, clock);
+    this.leaders = new LeaderLocator(brokers);
     this.calls = new UnaryCalls(brokers);
     this.timeout = options.timeout();
     this.tracer = new SafeTracer(options.tracer());
@@ -59,7 +59,7 @@ public final class AlmadiaClient implements AutoCloseable {
    *     unencrypted
    */
   public static AlmadiaClient connect(ClientOptions options) {
-    return new AlmadiaClient(options);
+    return new AlmadiaClient(options, TimeoutClock.SYSTEM);
   }
 
   /**

@@ -28,6 +28,7 @@ final class BatchLimits {
 
   private final String topic;
   private final int chosenBytes;
+  private final TimeoutClock clock;
 
   /**
    * How long the topic's limit is trusted. Brokers do not announce a raised limit, so after this
@@ -51,9 +52,10 @@ final class BatchLimits {
    *
    * @param chosenBytes the configured batch size
    */
-  BatchLimits(String topic, int chosenBytes) {
+  BatchLimits(String topic, int chosenBytes, TimeoutClock clock) {
     this.topic = topic;
     this.chosenBytes = chosenBytes;
+    this.clock = clock;
   }
 
   /** The size at which a batch is full. */
@@ -149,8 +151,7 @@ final class BatchLimits {
     if (size > recordBytes) {
       return tooLarge(size, recordBytes, RECORD_SETTING, "the brokers' limit is ");
     }
-    boolean isTrusted = System.nanoTime() - batchBytesNanos < TRUSTED_NANOS;
-    return setSize > batchBytes && isTrusted
+    return setSize > batchBytes && clock.nanosSince(batchBytesNanos) < TRUSTED_NANOS
         ? tooLarge(setSize, batchBytes, TOPIC_SETTING, TOPIC_SETTING + " of the topic is ")
         : null;
   }

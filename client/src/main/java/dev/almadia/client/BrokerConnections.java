@@ -33,6 +33,7 @@ final class BrokerConnections implements AutoCloseable {
   private static final int NAMED_MAX = 1_000;
 
   private final ChannelFactory channels;
+  private final TimeoutClock clock;
   private final List<Target> targets;
 
   /** Brokers learned from routing hints, by address. Also guards {@code closed}. */
@@ -50,15 +51,18 @@ final class BrokerConnections implements AutoCloseable {
     private final String address;
     private final ManagedChannel channel;
     private final StreamConnections streams;
-    private final SilenceDetector silence = new SilenceDetector();
+    private final TimeoutClock clock;
+    private final SilenceDetector silence;
 
     /** Cached GetServerInfo response; null if unknown or possibly outdated. */
     private volatile @Nullable GetServerInfoResponse info;
 
-    private Target(int number, String address, ChannelFactory channels) {
+    private Target(int number, String address, ChannelFactory channels, TimeoutClock clock) {
       HostAndPort at = HostAndPort.parse(address);
       this.number = number;
       this.address = address;
+      this.clock = clock;
+      this.silence = new SilenceDetector(clock);
       this.channel = channels.open(at);
       this.streams =
           new StreamConnections(channel.authority(), () -> channels.open(at), this::callsMax);
@@ -89,6 +93,10 @@ final class BrokerConnections implements AutoCloseable {
       return streams;
     }
 
+    TimeoutClock clock() {
+      return clock;
+    }
+
     /** Tracks whether the broker responds to writes. */
     SilenceDetector silence() {
       return silence;
@@ -113,13 +121,18 @@ final class BrokerConnections implements AutoCloseable {
     }
   }
 
-  BrokerConnections(ClientOptions options) {
+  BrokerConnections(ClientOptions options, TimeoutClock clock) {
+    this.clock = clock;
     this.channels = new ChannelFactory(options);
     List<Target> made = new ArrayList<>();
     for (HostAndPort address : options.servers()) {
-      made.add(new Target(made.size(), address.toString(), channels));
+      made.add(new Target(made.size(), address.toString(), channels, clock));
     }
     targets = List.copyOf(made);
+  }
+
+  TimeoutClock clock() {
+    return clock;
   }
 
   /** Number of addresses, at least 1. */
@@ -164,7 +177,7 @@ final class BrokerConnections implements AutoCloseable {
 
   private @Nullable Target newTarget(String endpoint) {
     try {
-      Target made = new Target(NOT_BOOTSTRAP, endpoint, channels);
+      Target made = new Target(NOT_BOOTSTRAP, endpoint, channels, clock);
       named.put(endpoint, made);
       return made;
     } catch (IllegalArgumentException e) {
@@ -225,7 +238,7 @@ final class BrokerConnections implements AutoCloseable {
 
   private boolean isLeft(int number) {
     Long asked = askedNanos.get(number);
-    return asked != null && System.nanoTime() - asked < LEAVING_NANOS;
+    return asked != null && clock.nanosSince(asked) < LEAVING_NANOS;
   }
 
   /** Closes all connections; calls under way fail. Waits at most two seconds. */

@@ -45,10 +45,10 @@ final class EarlyRecords {
     return all;
   }
 
-  /** Takes those out that came before a time; System.nanoTime. */
-  List<Early> takeOlder(long nanos) {
+  /** Takes those out that have waited longer than the timeout. */
+  List<Early> takeExpired(TimeoutClock clock, long timeoutNanos) {
     List<Early> old = new ArrayList<>();
-    while (!waiting.isEmpty() && waiting.element().sinceNanos() - nanos < 0) {
+    while (!waiting.isEmpty() && clock.nanosSince(waiting.element().sinceNanos()) > timeoutNanos) {
       old.add(waiting.remove());
     }
     return old;

@@ -338,9 +338,9 @@ final class GroupMembership implements ConsumeConnection.Listener {
   private void tick() {
     locked(
         held -> {
-          long now = System.nanoTime();
+          TimeoutClock clock = brokers.clock();
           ConsumeConnection present = connection;
-          if (present != null && now - present.heardNanos() > silenceNanos) {
+          if (present != null && clock.nanosSince(present.heardNanos()) > silenceNanos) {
             present.cancel("no message from the broker");
             broke(
                 present,
@@ -353,11 +353,12 @@ final class GroupMembership implements ConsumeConnection.Listener {
                     "Consume",
                     present.target().address()));
           }
-          if (awaySinceNanos != null && now - awaySinceNanos > resumeWindowNanos + RETURN_NANOS) {
+          if (awaySinceNanos != null
+              && clock.nanosSince(awaySinceNanos) > resumeWindowNanos + RETURN_NANOS) {
             awaySinceNanos = null;
             held.loseStale();
           }
-          held.tick(now);
+          held.tick(System.nanoTime());
         });
   }
 

@@ -19,7 +19,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,9 +42,6 @@ final class LeaderLocator {
   /** Timeout of each of the three calls. A lookup ends before the next one may start. */
   private static final Duration ANSWER = Duration.ofSeconds(3);
 
-  /** A dead broker can delay {@link #findAll}; the reader then starts with what is known. */
-  private static final long FIND_ALL_MS_MAX = 500;
-
   /** The largest page of ListPartitions. */
   private static final int PAGE_MAX = 10_000;
 
@@ -58,17 +54,11 @@ final class LeaderLocator {
   private record Way(BrokerConnections.@Nullable Target target, long sinceNanos) {}
 
   private final BrokerConnections brokers;
-  private final LongSupplier nanoTime;
+
   private final Map<Integer, Way> ways = new HashMap<>();
 
-  /**
-   * None known yet.
-   *
-   * @param nanoTime as System.nanoTime
-   */
-  LeaderLocator(BrokerConnections brokers, LongSupplier nanoTime) {
+  LeaderLocator(BrokerConnections brokers) {
     this.brokers = brokers;
-    this.nanoTime = nanoTime;
   }
 
   /**
@@ -93,9 +83,11 @@ final class LeaderLocator {
   /**
    * Looks up the leaders of a topic's first partitions, and connects to them.
    *
+   * @param waitMax after this time the future completes with the leaders that are known
    * @return broker ids by partition. The future never fails; a late answer still fills the map
    */
-  CompletableFuture<Map<Integer, Integer>> findAll(String topic, int partitionCount) {
+  CompletableFuture<Map<Integer, Integer>> findAll(
+      String topic, int partitionCount, Duration waitMax) {
     Map<Integer, Integer> leaders = new ConcurrentHashMap<>();
     ListPartitionsRequest request =
         ListPartitionsRequest.newBuilder()
@@ -117,7 +109,7 @@ final class LeaderLocator {
             })
         // A stage that has timed out skips its function, so only a copy may time out.
         .copy()
-        .orTimeout(FIND_ALL_MS_MAX, TimeUnit.MILLISECONDS)
+        .orTimeout(waitMax.toMillis(), TimeUnit.MILLISECONDS)
         .handle((found, error) -> leaders);
   }
 
@@ -125,12 +117,11 @@ final class LeaderLocator {
   private synchronized CompletableFuture<Void> maybeSeek(
       int brokerId, String topic, int partition) {
     Way known = ways.get(brokerId);
-    long now = nanoTime.getAsLong();
-    boolean isRecent = known != null && now - known.sinceNanos < PAUSE_NANOS;
+    boolean isRecent = known != null && brokers.clock().nanosSince(known.sinceNanos) < PAUSE_NANOS;
     if (brokerId <= 0 || isRecent || connectedTo(brokerId) != null) {
       return CompletableFuture.completedFuture(null);
     }
-    ways.put(brokerId, new Way(null, now));
+    ways.put(brokerId, new Way(null, System.nanoTime()));
     return seek(brokerId, topic, partition);
   }
 
@@ -140,12 +131,12 @@ final class LeaderLocator {
 
   /** Notes that a broker failed, or wants to be left: there is no way to it for a while. */
   synchronized void avoid(BrokerConnections.Target target) {
-    Way none = new Way(null, nanoTime.getAsLong());
+    Way none = new Way(null, System.nanoTime());
     ways.replaceAll((id, way) -> target.equals(way.target) ? none : way);
   }
 
   private synchronized void found(int brokerId, BrokerConnections.Target target) {
-    ways.put(brokerId, new Way(target, nanoTime.getAsLong()));
+    ways.put(brokerId, new Way(target, System.nanoTime()));
   }
 
   private CompletableFuture<Void> seek(int brokerId, String topic, int partition) {

@@ -73,6 +73,7 @@ public final class Producer implements AutoCloseable {
   private @Nullable AlmadiaException openingRefusal;
 
   private boolean closed;
+  private final TimeoutClock clock;
   private final Future<?> ticker;
 
   private Producer(ProducerContext context, SafeTracer tracer) {
@@ -80,13 +81,15 @@ public final class Producer implements AutoCloseable {
     this.topic = context.topic();
     this.options = context.options();
     this.listener = new SafeListener(topic, options.listener());
-    this.limits = new BatchLimits(topic, options.batchBytes());
+    this.clock = context.brokers().clock();
+    this.limits = new BatchLimits(topic, options.batchBytes(), clock);
     this.session = context.session();
     Lanes lanes = new Lanes();
     this.opening = session == null ? null : new ProducerOpener(context, session, lanes);
     BrokerConnections brokers = context.brokers();
     this.routes =
         new ProducerRoutes(
+            clock,
             new ProducerLane(context, lanes, null),
             endpoint -> {
               BrokerConnections.Target target = brokers.at(endpoint);
@@ -498,9 +501,9 @@ public final class Producer implements AutoCloseable {
     locked(
         () -> {
           AlmadiaException last = session == null ? null : session.lastFailure();
-          long oldestNanos = System.nanoTime() - options.deliveryTimeout().toNanos();
+
           early
-              .takeOlder(oldestNanos)
+              .takeExpired(clock, options.deliveryTimeout().toNanos())
               .forEach(
                   given -> fail(given, ProducerErrors.expired(options.deliveryTimeout(), last)));
           routes.tick(
@@ -551,7 +554,13 @@ public final class Producer implements AutoCloseable {
     }
   }
 
-  private void locked(Runnable step) {
+  void locked(Runnable step) {
+    if (lock.isHeldByCurrentThread()) {
+      // An answer came before its callback was attached, so the callback runs in the middle of the
+      // step that made the call. That step must finish first: a lane may be about to send a batch.
+      completions.add(() -> locked(step));
+      return;
+    }
     lock.lock();
     try {
       step.run();

@@ -68,6 +68,7 @@ final class ProducerLane {
 
   private final Owner owner;
   private final BrokerConnections brokers;
+  private final TimeoutClock clock;
   private final ScheduledExecutorService timer;
   private final String topic;
   private final ProducerOptions options;
@@ -120,6 +121,7 @@ final class ProducerLane {
   ProducerLane(ProducerContext context, Owner owner, BrokerConnections.@Nullable Target direct) {
     this.owner = owner;
     this.brokers = context.brokers();
+    this.clock = brokers.clock();
     this.timer = context.timer();
     this.topic = context.topic();
     this.options = context.options();
@@ -420,7 +422,7 @@ final class ProducerLane {
     failuresInRow = 0;
     lastFailure = null;
     ackedNanos = System.nanoTime();
-    deadlines.acknowledged(ackedNanos - head.sentNanos);
+    deadlines.acknowledged(clock.nanosSince(head.sentNanos));
     owner.acknowledged(head, ack, from.where());
     move();
   }
@@ -553,22 +555,24 @@ final class ProducerLane {
   /** The timeout that the stream has exceeded, in nanoseconds; 0 if none. */
   private long silenceMax(ProduceConnection open) {
     PendingBatch head = inFlight.oldest();
-    long now = System.nanoTime();
     if (head == null) {
       boolean opens = open.window() == null && (direct != null || !ready.isEmpty());
-      return opens && now - open.openedNanos() > deadlines.nanos() ? deadlines.nanos() : 0;
+      return opens && clock.nanosSince(open.openedNanos()) > deadlines.nanos()
+          ? deadlines.nanos()
+          : 0;
     }
-    if (now - head.sentNanos > options.ackTimeout().toNanos()) {
+    long waitedNanos = clock.nanosSince(head.sentNanos);
+    if (waitedNanos > options.ackTimeout().toNanos()) {
       return options.ackTimeout().toNanos();
     }
     // Only idempotent and staged batches fail over early: other resends may create duplicates.
     boolean isHasty =
-        (session != null || head.transaction != null) && now - head.sentNanos > deadlines.nanos();
-    return isHasty && now - ackedNanos > deadlines.nanos() ? deadlines.nanos() : 0;
+        (session != null || head.transaction != null) && waitedNanos > deadlines.nanos();
+    return isHasty && clock.nanosSince(ackedNanos) > deadlines.nanos() ? deadlines.nanos() : 0;
   }
 
   private boolean isExpired(PendingBatch batch) {
-    return System.nanoTime() - batch.createdNanos > options.deliveryTimeout().toNanos();
+    return clock.nanosSince(batch.createdNanos) > options.deliveryTimeout().toNanos();
   }
 
   /** Ends the stream; what is left here fails. */

@@ -71,6 +71,7 @@ final class ProducerRoutes {
     }
   }
 
+  private final TimeoutClock clock;
   private final ProducerLane home;
   private final Function<String, @Nullable ProducerLane> opener;
   private final Map<Integer, Route> routes = new HashMap<>();
@@ -88,7 +89,9 @@ final class ProducerRoutes {
    *
    * @param opener makes a lane to an address; null if that cannot be
    */
-  ProducerRoutes(ProducerLane home, Function<String, @Nullable ProducerLane> opener) {
+  ProducerRoutes(
+      TimeoutClock clock, ProducerLane home, Function<String, @Nullable ProducerLane> opener) {
+    this.clock = clock;
     this.home = home;
     this.opener = opener;
   }
@@ -226,7 +229,7 @@ final class ProducerRoutes {
   private void tryLane(String endpoint) {
     Long failedNanos = avoidedNanos.get(endpoint);
     if (direct.size() >= LANES_MAX
-        || (failedNanos != null && System.nanoTime() - failedNanos < AVOIDED_NANOS)) {
+        || (failedNanos != null && clock.nanosSince(failedNanos) < AVOIDED_NANOS)) {
       return;
     }
     avoidedNanos.remove(endpoint);
@@ -334,7 +337,7 @@ final class ProducerRoutes {
     for (Direct each : new ArrayList<>(direct.values())) {
       if (isUsed(each.lane)) {
         each.usedNanos = nowNanos;
-      } else if (each.isLeft || nowNanos - each.usedNanos > UNUSED_NANOS) {
+      } else if (each.isLeft || clock.nanosSince(each.usedNanos) > UNUSED_NANOS) {
         direct.remove(each.lane.where());
         each.lane.close(unused);
       }

@@ -6,10 +6,15 @@ package dev.almadia.client;
  * broker keeps its connections for many seconds, and calls on them hang. Thread-safe.
  */
 final class SilenceDetector {
+  private final TimeoutClock clock;
   private int underWay;
 
   /** Time of the last response, or of the first call after an idle period; System.nanoTime. */
   private long sinceNanos;
+
+  SilenceDetector(TimeoutClock clock) {
+    this.clock = clock;
+  }
 
   /** Records the start of a call. */
   synchronized void asked() {
@@ -32,6 +37,6 @@ final class SilenceDetector {
 
   /** Whether calls wait, and none was answered for some time. */
   synchronized boolean isSilent() {
-    return underWay > 0 && System.nanoTime() - sinceNanos > AckDeadlines.MIN_NANOS;
+    return underWay > 0 && clock.nanosSince(sinceNanos) > AckDeadlines.MIN_NANOS;
   }
 }

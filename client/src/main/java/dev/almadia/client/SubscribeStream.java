@@ -180,7 +180,8 @@ final class SubscribeStream {
   /** Whether even progress messages have stopped. Time with a buffered message does not count. */
   boolean isSilent() {
     long asked = askedNanos.get();
-    return asked != 0 && System.nanoTime() - asked > TimeUnit.MILLISECONDS.toNanos(silenceMsMax());
+    return asked != 0
+        && target.clock().nanosSince(asked) > TimeUnit.MILLISECONDS.toNanos(silenceMsMax());
   }
 
   /** The silence timeout, in milliseconds. */

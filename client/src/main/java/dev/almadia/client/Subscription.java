@@ -62,6 +62,9 @@ public final class Subscription implements AutoCloseable {
   private static final int PROGRESS_INTERVAL_MS = 1_000;
   private static final long SORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** A dead broker can delay the lookup of leaders; reading then starts with what is known. */
+  private static final Duration FIND_LEADERS_MAX = Duration.ofMillis(500);
+
   private static final int PROGRESS_INTERVAL_MS_MAX = 10_000;
 
   /** Up to this many partitions report progress every second. With more, the interval grows. */
@@ -153,7 +156,8 @@ public final class Subscription implements AutoCloseable {
   /** A placeholder stream holds the partitions. The end of the lookup reopens them. */
   private void findLeaders(List<SubscribedPartition> partitions) {
     SubscribeStream waiting = start(brokers.current(), false, partitions);
-    firstLeaders = context.leaders().findAll(context.topic(), nextPartition);
+    Duration waitMax = brokers.clock().realTime(FIND_LEADERS_MAX);
+    firstLeaders = context.leaders().findAll(context.topic(), nextPartition, waitMax);
     firstStream = waiting;
     var unused =
         firstLeaders.thenRun(() -> queue.add(new SubscribeStream.Event(waiting, null, null)));

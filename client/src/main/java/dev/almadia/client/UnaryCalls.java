@@ -95,6 +95,7 @@ final class UnaryCalls {
     boolean isWrite = effect != Effect.READ;
     boolean isInDoubt = false;
     long endNanos = System.nanoTime() + deadline.toNanos();
+    long attemptNanos = brokers.clock().realTime(attempt).toNanos();
     for (int tries = 1; ; tries++) {
       long leftNanos = Math.max(1, endNanos - System.nanoTime());
       BrokerConnections.Target target = brokers.current();
@@ -115,7 +116,7 @@ final class UnaryCalls {
       try {
         CallOptions options =
             CallOptions.DEFAULT
-                .withDeadlineAfter(Math.min(leftNanos, attempt.toNanos()), TimeUnit.NANOSECONDS)
+                .withDeadlineAfter(Math.min(leftNanos, attemptNanos), TimeUnit.NANOSECONDS)
                 .withStreamTracerFactory(sent);
         // A fetch may wait for records, and must not keep others waiting.
         Channel channel = method == OpaqueMethods.FETCH ? target.streams() : target.channel();
@@ -227,7 +228,7 @@ final class UnaryCalls {
     RequestSentTracer sent = new RequestSentTracer();
     CallOptions options =
         CallOptions.DEFAULT
-            .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS)
+            .withDeadlineAfter(target.clock().realTime(deadline).toNanos(), TimeUnit.NANOSECONDS)
             .withStreamTracerFactory(sent);
     CompletableFuture<R> result = new CompletableFuture<>();
     target.silence().asked();

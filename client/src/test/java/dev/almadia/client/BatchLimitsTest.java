@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG;
+import static dev.almadia.client.Hang.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,24 +23,19 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What is too large for a topic or a broker is sent in smaller pieces, or refused by name. */
-@Timeout(30)
 class BatchLimitsTest {
   private static final ProducerOptions GATHERING =
       ProducerOptions.defaults().withLinger(Duration.ofMillis(20));
 
+  private final ManualClock clock = new ManualClock();
   private final NamedCluster cluster = new NamedCluster(2);
   private final List<String> sent = new ArrayList<>();
   private final List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
 
   private static Record record(String value) {
     return Record.newBuilder().setValue(ByteString.copyFromUtf8(value)).build();
-  }
-
-  private static AlmadiaClient client(ScriptedServer server) {
-    return AlmadiaClient.connect(List.of(server.address()), Duration.ofSeconds(10));
   }
 
   private void send(Producer producer, int count) {
@@ -50,7 +47,7 @@ class BatchLimitsTest {
 
   private static AlmadiaException failureOf(CompletableFuture<?> future) {
     try {
-      future.orTimeout(10, TimeUnit.SECONDS).join();
+      future.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join();
       throw new AssertionError("did not fail");
     } catch (CompletionException e) {
       return (AlmadiaException) e.getCause();
@@ -61,13 +58,13 @@ class BatchLimitsTest {
   void smallRecordsArriveWhateverTheTopicsLimitIsAndBecomes() throws Exception {
     cluster.batchBytesMax.set(500);
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", GATHERING)) {
       send(producer, 200);
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       cluster.batchBytesMax.set(100);
       send(producer, 200);
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
     }
     assertThat(cluster.log(1)).isEqualTo(sent);
     for (int i = 0; i < sent.size(); i++) {
@@ -88,10 +85,10 @@ class BatchLimitsTest {
           return Fate.TAKE_AND_BREAK;
         });
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", GATHERING)) {
       send(producer, 100);
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
     }
     assertThat(cluster.log(1)).isEqualTo(sent);
     assertThat(futures.get(99).join().offset()).isEqualTo(99);
@@ -102,7 +99,7 @@ class BatchLimitsTest {
   void aRecordThatIsAloneTooLargeFailsAloneAndIsNamed() throws Exception {
     cluster.batchBytesMax.set(500);
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", GATHERING)) {
       send(producer, 5);
       var large = producer.send(record("x".repeat(600)), 1);
@@ -116,7 +113,7 @@ class BatchLimitsTest {
           .containsEntry("limit", "500")
           .containsEntry("setting", "max.batch.bytes");
       assertThat(failure).hasMessageContaining("606 bytes");
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       // By now the limit is known.
       assertThat(producer.send(record("x".repeat(600)), 1)).isCompletedExceptionally();
     }
@@ -145,7 +142,7 @@ class BatchLimitsTest {
     ProduceRequest request =
         ProduceRequest.newBuilder().setTopic("t").setBatch(Batches.of(List.of(large))).build();
     try (var server = new ScriptedServer(broker, identity);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", GATHERING)) {
       AlmadiaException failure = failureOf(producer.send(large, 1));
       assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.codec.Codecs;
@@ -38,20 +38,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-@Timeout(30)
 class ClientTest {
-  private static AlmadiaClient client(ScriptedServer server, Duration timeout) {
-    return AlmadiaClient.connect(List.of(server.address()), timeout);
-  }
+  private final ManualClock clock = new ManualClock();
 
   private static StoredBatch stored(long firstOffset, String... values) {
     List<Record> records = new ArrayList<>();
@@ -86,7 +81,7 @@ class ClientTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server, Duration.ofSeconds(10))) {
+        var client = clock.client(server)) {
       assertThat(client.admin().getTopic("x")).isNotNull();
       assertThat(tries).hasValue(4);
     }
@@ -102,7 +97,7 @@ class ClientTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server, Duration.ofMillis(300))) {
+        var client = AlmadiaClient.connect(List.of(server.address()), Duration.ofMillis(300))) {
       assertThatThrownBy(() -> client.admin().getTopic("x"))
           .isInstanceOfSatisfying(
               AlmadiaException.class,
@@ -127,7 +122,7 @@ class ClientTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server, Duration.ofSeconds(10))) {
+        var client = clock.client(server)) {
       assertThatThrownBy(() -> client.admin().createTopic(CreateTopicRequest.getDefaultInstance()))
           .isInstanceOfSatisfying(
               AlmadiaException.class,
@@ -187,7 +182,7 @@ class ClientTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server, Duration.ofSeconds(10))) {
+        var client = clock.client(server)) {
       failure(() -> client.admin().getTopic("x"), readTries > 1);
       AlmadiaException failed =
           failure(
@@ -222,7 +217,7 @@ class ClientTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server, Duration.ofSeconds(10))) {
+        var client = clock.client(server)) {
       assertThatThrownBy(() -> client.admin().getTopic("ordesr"))
           .isInstanceOfSatisfying(
               AlmadiaException.class,
@@ -252,7 +247,7 @@ class ClientTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server, Duration.ofSeconds(10))) {
+        var client = clock.client(server)) {
       FetchRequest request =
           FetchRequest.newBuilder().setPosition(Position.newBuilder().setOffset(6)).build();
       var fetched = client.reader().fetch(request);
@@ -278,7 +273,7 @@ class ClientTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server, Duration.ofSeconds(10))) {
+        var client = clock.client(server)) {
       FetchRequest request =
           FetchRequest.newBuilder().setPosition(Position.newBuilder().setOffset(6)).build();
       StoredBatch good = compressed(codec, stored(5, "a", "b", "c"));
@@ -363,11 +358,11 @@ class ClientTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server, Duration.ofSeconds(10));
+        var client = clock.client(server);
         var subscription = client.subscribe("t", List.of(new Stretch(0, 0, 7)))) {
       List<Long> offsets = new ArrayList<>();
       while (!subscription.isDone()) {
-        var chunk = subscription.poll(Duration.ofSeconds(5));
+        var chunk = subscription.poll(HANG);
         if (chunk != null) {
           chunk.records().forEach(record -> offsets.add(record.offset()));
         }
@@ -400,13 +395,11 @@ class ClientTest {
             }
           };
       try (var leftServer = new ScriptedServer(left);
-          var client =
-              AlmadiaClient.connect(
-                  List.of(leftServer.address(), nextServer.address()), Duration.ofSeconds(10));
+          var client = clock.client(leftServer, nextServer);
           var subscription = client.subscribe("t", List.of(new Stretch(0, 5, 8)))) {
         List<Long> offsets = new ArrayList<>();
         while (!subscription.isDone()) {
-          var chunk = subscription.poll(Duration.ofSeconds(5));
+          var chunk = subscription.poll(HANG);
           assertThat(chunk).isNotNull();
           chunk.records().forEach(record -> offsets.add(record.offset()));
         }
@@ -435,12 +428,11 @@ class ClientTest {
         };
     try (var first = new ScriptedServer(silent);
         var second = new ScriptedServer(sound);
-        var client =
-            AlmadiaClient.connect(
-                List.of(first.address(), second.address()), Duration.ofSeconds(10));
+        var client = clock.client(first, second);
         var subscription = client.subscribe("t", List.of(new Stretch(0, 0, 2)))) {
-      assertThat(subscription.poll(Duration.ofSeconds(5)).nextOffset()).isEqualTo(1);
-      assertThat(subscription.poll(Duration.ofSeconds(10)).nextOffset()).isEqualTo(2);
+      assertThat(subscription.poll(HANG).nextOffset()).isEqualTo(1);
+      clock.pass(Duration.ofSeconds(3));
+      assertThat(subscription.poll(HANG).nextOffset()).isEqualTo(2);
     }
   }
 
@@ -456,20 +448,11 @@ class ClientTest {
     var sound = new ScriptedProducerService(1, 1, (stream, batch) -> null);
     try (var first = new ScriptedServer(silent);
         var second = new ScriptedServer(sound);
-        var client =
-            AlmadiaClient.connect(
-                List.of(first.address(), second.address()), Duration.ofSeconds(20))) {
-      Duration deadline = Duration.ofSeconds(20);
-      var waits = client.produceOnce(ProduceRequest.getDefaultInstance(), deadline);
-      await()
-          .atMost(Duration.ofSeconds(10))
-          .until(
-              () ->
-                  client
-                      .produceOnce(ProduceRequest.getDefaultInstance(), deadline)
-                      .completeOnTimeout(null, 100, TimeUnit.MILLISECONDS)
-                      .join(),
-              answer -> answer != null);
+        var client = clock.client(first, second)) {
+      var waits = client.produceOnce(ProduceRequest.getDefaultInstance(), HANG);
+      clock.advance(Duration.ofSeconds(2));
+      assertThat(client.produceOnce(ProduceRequest.getDefaultInstance(), HANG))
+          .succeedsWithin(HANG);
       assertThat(waits).isNotDone();
     }
   }
@@ -497,9 +480,9 @@ class ClientTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server, Duration.ofSeconds(10));
+        var client = clock.client(server);
         var subscription = client.subscribe("t", List.of(new Stretch(0, 0, Stretch.NO_END)))) {
-      assertThatThrownBy(() -> subscription.poll(Duration.ofSeconds(5)))
+      assertThatThrownBy(() -> subscription.poll(HANG))
           .isInstanceOfSatisfying(
               AlmadiaException.class,
               e -> assertThat(e.metadata()).containsEntry("lost_records", "10"));
@@ -523,15 +506,15 @@ class ClientTest {
                     Map.of("log_start_offset", String.valueOf(start + 10))));
           }
         };
-    Duration wait = Duration.ofSeconds(10);
+
     try (var server = new ScriptedServer(service);
-        var client = client(server, wait);
+        var client = clock.client(server);
         var subscription =
             client.subscribe("t", List.of(new Stretch(0, 0, Stretch.NO_END))).followLogStart()) {
-      assertThat(subscription.poll(wait).lostRecords()).isEqualTo(10);
-      assertThat(subscription.poll(wait).lostRecords()).isEqualTo(10);
-      assertThat(subscription.poll(wait).nextOffset()).isEqualTo(21);
-      assertThatThrownBy(() -> subscription.poll(wait)).hasMessageContaining("below the log start");
+      assertThat(subscription.poll(HANG).lostRecords()).isEqualTo(10);
+      assertThat(subscription.poll(HANG).lostRecords()).isEqualTo(10);
+      assertThat(subscription.poll(HANG).nextOffset()).isEqualTo(21);
+      assertThatThrownBy(() -> subscription.poll(HANG)).hasMessageContaining("below the log start");
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,18 +24,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Calls about brokers, operations and what happens in the cluster. */
-@Timeout(30)
 class ClusterCallsTest {
-  private static AlmadiaClient client(ScriptedServer... servers) {
-    List<HostAndPort> addresses = new ArrayList<>();
-    for (ScriptedServer server : servers) {
-      addresses.add(server.address());
-    }
-    return AlmadiaClient.connect(addresses, Duration.ofSeconds(5));
-  }
+  private final ManualClock clock = new ManualClock();
 
   private static Operation operation(OperationState state, int done) {
     return Operation.newBuilder()
@@ -62,7 +55,7 @@ class ClusterCallsTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server)) {
+        var client = clock.client(server)) {
       assertThat(client.admin().drainBroker(2, true)).isNotNull();
       assertThat(tries).hasValue(2);
 
@@ -86,7 +79,7 @@ class ClusterCallsTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server)) {
+        var client = clock.client(server)) {
       assertThatThrownBy(
               () ->
                   client
@@ -125,7 +118,7 @@ class ClusterCallsTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server)) {
+        var client = clock.client(server)) {
       List<Integer> seen = new ArrayList<>();
       Operation ended =
           client
@@ -149,7 +142,7 @@ class ClusterCallsTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = client(server)) {
+        var client = clock.client(server)) {
       Operation last = client.admin().waitOperation("operations/7", Duration.ofMillis(50), o -> {});
       assertThat(last.getState()).isEqualTo(OperationState.OPERATION_STATE_RUNNING);
       assertThat(waits.get(0)).as("the first look does not wait").isZero();
@@ -179,7 +172,7 @@ class ClusterCallsTest {
   }
 
   private static ClusterEvent next(ClusterWatch watch) {
-    ClusterEvent event = watch.poll(Duration.ofSeconds(10));
+    ClusterEvent event = watch.poll(HANG);
     assertThat(event).isNotNull();
     return event;
   }
@@ -190,7 +183,7 @@ class ClusterCallsTest {
     Watched second = new Watched("two", false);
     try (var one = new ScriptedServer(first);
         var two = new ScriptedServer(second);
-        var client = client(one, two);
+        var client = clock.client(one, two);
         var watch = client.admin().watchCluster(true)) {
       assertThat(next(watch).getText()).isEqualTo("one");
       ClusterEvent gap = next(watch);
@@ -208,9 +201,9 @@ class ClusterCallsTest {
   @Test
   void aWatchThatNoBrokerServesEndsWithTheReason() throws Exception {
     try (var server = new ScriptedServer(new ClusterServiceImplBase() {});
-        var client = client(server);
+        var client = clock.client(server);
         var watch = client.admin().watchCluster(false)) {
-      assertThatThrownBy(() -> watch.poll(Duration.ofSeconds(20)))
+      assertThatThrownBy(() -> watch.poll(HANG))
           .isInstanceOfSatisfying(
               AlmadiaException.class,
               e -> assertThat(e.code()).isEqualTo(Status.Code.UNIMPLEMENTED));

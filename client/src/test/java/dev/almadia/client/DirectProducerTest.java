@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG;
+import static dev.almadia.client.Hang.HANG_SECONDS;
+import static dev.almadia.client.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.v1.PartitionLeader;
 import dev.almadia.v1.Record;
 import io.grpc.Status;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,16 +20,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A producer that goes straight to the leaders; the home is the broker that it was told of. */
-@Timeout(30)
 class DirectProducerTest {
+
   private static final ProducerOptions DIRECT =
       ProducerOptions.defaults().withoutIdempotence().withLinger(Duration.ZERO).withDirect(true);
 
+  private final ManualClock clock = new ManualClock();
   private final ScriptedProducerService home = service((stream, batch) -> null);
   private final List<String> sent = new ArrayList<>();
 
@@ -37,11 +38,11 @@ class DirectProducerTest {
     var leader = service((stream, batch) -> null);
     try (var homeServer = new ScriptedServer(home);
         var leaderServer = new ScriptedServer(leader);
-        var client = client(homeServer);
+        var client = clock.client(homeServer);
         var producer = client.producer("t", DIRECT)) {
       home.leader = leaderServer.address().toString();
       sendUntil(producer, () -> leader.logCopy().size() > 20);
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
 
       List<String> stored = new ArrayList<>(home.logCopy());
       stored.addAll(leader.logCopy());
@@ -57,7 +58,7 @@ class DirectProducerTest {
     leader.partitions = 3;
     try (var homeServer = new ScriptedServer(home);
         var leaderServer = new ScriptedServer(leader);
-        var client = client(homeServer);
+        var client = clock.client(homeServer);
         var producer = client.producer("t", DIRECT)) {
       home.leader = leaderServer.address().toString();
       home.leaders =
@@ -65,7 +66,7 @@ class DirectProducerTest {
       sendUntil(producer, () -> !leader.logCopy().isEmpty());
       producer.send(record("named"), 1);
       producer.send(record("not named"), 2);
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
 
       assertThat(leader.logCopy()).contains("named");
       assertThat(home.logCopy()).contains("not named");
@@ -77,12 +78,12 @@ class DirectProducerTest {
     var stranger = service((stream, batch) -> null);
     try (var homeServer = new ScriptedServer(home);
         var strangeServer = new ScriptedServer(stranger, ScriptedServer.identity("another"));
-        var client = client(homeServer);
+        var client = clock.client(homeServer);
         var producer = client.producer("t", DIRECT)) {
       home.leader = strangeServer.address().toString();
       sendUntil(producer, () -> strangeServer.connectionCount() > 0);
       for (int i = 0; i < 100; i++) {
-        assertThat(producer.send(record("v"), 0)).succeedsWithin(Duration.ofSeconds(10));
+        assertThat(producer.send(record("v"), 0)).succeedsWithin(HANG);
       }
     }
     assertThat(stranger.streams).hasValue(0);
@@ -99,10 +100,10 @@ class DirectProducerTest {
             });
     try (var homeServer = new ScriptedServer(home);
         var leaderServer = new ScriptedServer(leader);
-        var client = client(homeServer);
+        var client = clock.client(homeServer);
         var producer = client.producer("t", DIRECT)) {
       home.leader = leaderServer.address().toString();
-      producer.send(record("a"), 0).get(10, TimeUnit.SECONDS);
+      producer.send(record("a"), 0).get(HANG_SECONDS, TimeUnit.SECONDS);
       home.holdAcks = true;
       var second = producer.send(record("b"), 0);
       await().until(() -> home.heldCount() == 1);
@@ -114,8 +115,8 @@ class DirectProducerTest {
       await().during(Duration.ofMillis(200)).until(() -> leader.logCopy().isEmpty());
       home.release();
 
-      assertThat(second).succeedsWithin(Duration.ofSeconds(10));
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(second).succeedsWithin(HANG);
+      assertThat(producer.flush(HANG)).isTrue();
       List<String> stored = new ArrayList<>(home.logCopy());
       stored.addAll(leader.logCopy());
       assertThat(stored).startsWith("a", "b").endsWith("z");
@@ -125,17 +126,15 @@ class DirectProducerTest {
 
   @Test
   void aLeaderThatCannotBeReachedHoldsNothingUp() throws Exception {
-    int nobody;
-    try (ServerSocket socket = new ServerSocket(0)) {
-      nobody = socket.getLocalPort();
-    }
-    for (String endpoint : List.of("127.0.0.1:" + nobody, "no address", "x:0")) {
-      try (var homeServer = new ScriptedServer(home);
-          var client = client(homeServer);
-          var producer = client.producer("t", DIRECT)) {
-        home.leader = endpoint;
-        for (int i = 0; i < 200; i++) {
-          assertThat(producer.send(record("v"), i % 3)).succeedsWithin(Duration.ofSeconds(10));
+    try (var nobody = ScriptedServer.stopped()) {
+      for (String endpoint : List.of(nobody.address().toString(), "no address", "x:0")) {
+        try (var homeServer = new ScriptedServer(home);
+            var client = clock.client(homeServer);
+            var producer = client.producer("t", DIRECT)) {
+          home.leader = endpoint;
+          for (int i = 0; i < 200; i++) {
+            assertThat(producer.send(record("v"), i % 3)).succeedsWithin(HANG);
+          }
         }
       }
     }
@@ -147,11 +146,11 @@ class DirectProducerTest {
     var leader = service((stream, batch) -> null);
     try (var homeServer = new ScriptedServer(home);
         var leaderServer = new ScriptedServer(leader);
-        var client = client(homeServer);
+        var client = clock.client(homeServer);
         var producer = client.producer("t", DIRECT.withResend(true))) {
       home.leader = leaderServer.address().toString();
       sendUntil(producer, () -> leader.logCopy().size() > 20);
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       int before = home.logCopy().size();
       leader.holdAcks = true;
       List<CompletableFuture<Acknowledged>> open = new ArrayList<>();
@@ -161,7 +160,7 @@ class DirectProducerTest {
       await().until(() -> leader.heldCount() > 0);
       leaderServer.stop();
 
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       assertThat(open).allSatisfy(future -> assertThat(future).isCompleted());
       List<String> late = home.logCopy().subList(before, home.logCopy().size());
       assertThat(late).hasSize(30).startsWith("late0", "late1").endsWith("late28", "late29");
@@ -173,21 +172,21 @@ class DirectProducerTest {
     var leader = service((stream, batch) -> null);
     try (var homeServer = new ScriptedServer(home);
         var leaderServer = new ScriptedServer(leader);
-        var client = client(homeServer);
+        var client = clock.client(homeServer);
         var producer = client.producer("t", DIRECT)) {
       home.leader = leaderServer.address().toString();
       sendUntil(producer, () -> leader.logCopy().size() > 20);
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       leader.holdAcks = true;
       var open = producer.send(record("open"), 0);
       await().until(() -> leader.heldCount() > 0);
       leaderServer.stop();
 
-      assertThatThrownBy(() -> open.get(10, TimeUnit.SECONDS))
+      assertThatThrownBy(() -> open.get(HANG_SECONDS, TimeUnit.SECONDS))
           .cause()
           .isInstanceOfSatisfying(
               AlmadiaException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.UNKNOWN));
-      assertThat(producer.send(record("next"), 0)).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("next"), 0)).succeedsWithin(HANG);
       assertThat(home.logCopy()).endsWith("next").doesNotContain("open");
     }
   }
@@ -197,14 +196,14 @@ class DirectProducerTest {
     var leader = service((stream, batch) -> null);
     try (var homeServer = new ScriptedServer(home);
         var leaderServer = new ScriptedServer(leader);
-        var client = client(homeServer);
+        var client = clock.client(homeServer);
         var producer = client.producer("t", DIRECT)) {
       home.leader = leaderServer.address().toString();
       sendUntil(producer, () -> leader.logCopy().size() > 20);
       int before = home.logCopy().size();
       leader.goAway();
       sendUntil(producer, () -> home.logCopy().size() > before + 20);
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
 
       List<String> stored = new ArrayList<>(home.logCopy().subList(0, before));
       stored.addAll(leader.logCopy());
@@ -217,13 +216,13 @@ class DirectProducerTest {
   void keysAreHashedHereAsSoonAsThePartitionsAreKnown() throws Exception {
     home.partitions = 5;
     try (var homeServer = new ScriptedServer(home);
-        var client = client(homeServer);
+        var client = clock.client(homeServer);
         var producer = client.producer("t", DIRECT)) {
       for (String key : List.of("first", "a", "b", "customer-0042", "")) {
         Record keyed = record(key).toBuilder().setKey(ByteString.copyFromUtf8(key)).build();
-        assertThat(producer.send(keyed)).succeedsWithin(Duration.ofSeconds(10));
+        assertThat(producer.send(keyed)).succeedsWithin(HANG);
       }
-      assertThat(producer.send(record("no key"))).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("no key"))).succeedsWithin(HANG);
     }
     assertThat(home.named.subList(0, 5))
         .containsExactly(
@@ -237,17 +236,16 @@ class DirectProducerTest {
     int room = 2 * (record("v0").getSerializedSize() + Producer.SET_FRAME_BYTES) + 1;
     ProducerOptions twoByTwo = DIRECT.withBatchBytes(room).withLinger(Duration.ofMinutes(1));
     try (var homeServer = new ScriptedServer(home);
-        var client = client(homeServer);
+        var client = clock.client(homeServer);
         var producer = client.producer("t", twoByTwo)) {
       producer.send(record("v0"));
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       List<CompletableFuture<Acknowledged>> given = new ArrayList<>();
       for (int i = 1; i <= 9; i++) {
         given.add(producer.send(record("v" + i)));
       }
 
-      assertThat(given.subList(0, 8))
-          .allSatisfy(future -> assertThat(future).succeedsWithin(Duration.ofSeconds(10)));
+      assertThat(given.subList(0, 8)).allSatisfy(future -> assertThat(future).succeedsWithin(HANG));
       assertThat(given.get(8)).isNotDone();
     }
     assertThat(home.named).hasSize(6);
@@ -276,9 +274,9 @@ class DirectProducerTest {
             });
     service.partitions = 5;
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", DIRECT)) {
-      assertThat(producer.send(record("a"))).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("a"))).succeedsWithin(HANG);
       service.partitions = 7;
       breaks.set(true);
       var unanswered = producer.send(record("b"));
@@ -286,13 +284,13 @@ class DirectProducerTest {
       var waiting = producer.send(record("c"));
       bothSent.countDown();
 
-      assertThat(unanswered).failsWithin(Duration.ofSeconds(10));
-      assertThatThrownBy(() -> waiting.get(10, TimeUnit.SECONDS))
+      assertThat(unanswered).failsWithin(HANG);
+      assertThatThrownBy(() -> waiting.get(HANG_SECONDS, TimeUnit.SECONDS))
           .cause()
           .hasMessageContaining("it had 5 partitions and has 7")
           .isInstanceOfSatisfying(
               AlmadiaException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
-      assertThat(producer.send(record("d"))).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("d"))).succeedsWithin(HANG);
     }
   }
 
@@ -316,14 +314,14 @@ class DirectProducerTest {
       sent.add(value);
       CompletableFuture<Acknowledged> future = producer.send(record(value), 0);
       if (sent.size() % 50 == 0) {
-        assertThat(future).succeedsWithin(Duration.ofSeconds(10));
+        assertThat(future).succeedsWithin(HANG);
       }
     } while (!isDone.getAsBoolean());
   }
 
   private static void awaitOpen(CountDownLatch latch) {
     try {
-      boolean unused = latch.await(10, TimeUnit.SECONDS);
+      boolean unused = latch.await(HANG_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -331,10 +329,6 @@ class DirectProducerTest {
 
   private static ScriptedProducerService service(ScriptedProducerService.Script script) {
     return new ScriptedProducerService(100, 1 << 20, script);
-  }
-
-  private static AlmadiaClient client(ScriptedServer server) {
-    return AlmadiaClient.connect(List.of(server.address()), Duration.ofSeconds(5));
   }
 
   private static Record record(String value) {
@@ -347,16 +341,16 @@ class DirectProducerTest {
     var slow = service((stream, batch) -> mayOpen.join());
     List<String> values = List.of("a".repeat(100), "waits in an open batch", "c".repeat(100));
     try (var server = new ScriptedServer(slow);
-        var client = client(server);
+        var client = clock.client(server);
         var producer =
-            client.producer("t", DIRECT.withBatchBytes(100).withLinger(Duration.ofSeconds(10)))) {
+            client.producer("t", DIRECT.withBatchBytes(100).withLinger(Duration.ofMinutes(1)))) {
       var first = producer.send("key", values.get(0));
       producer.send("key", values.get(1));
       mayOpen.complete(null);
       first.join();
       producer.send("key", values.get(2));
 
-      assertThat(producer.flush(Duration.ofSeconds(20))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       assertThat(slow.logCopy()).isEqualTo(values);
     }
   }

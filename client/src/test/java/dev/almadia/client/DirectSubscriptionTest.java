@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG;
+import static dev.almadia.client.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Partitions that are read straight at their leaders; no record twice, none left out. */
-@Timeout(30)
 class DirectSubscriptionTest {
   /** So many records more mean that a partition goes on. */
   private static final int MORE = 300;
+
+  private final ManualClock clock = new ManualClock();
 
   @Test
   void everyPartitionGoesOnAtItsLeader() throws Exception {
@@ -38,9 +36,9 @@ class DirectSubscriptionTest {
     try (var cluster = new ReadCluster(2, 2);
         var client = client(cluster, 1);
         var subscription = client.subscribe("t", List.of(new Stretch(1, 0, Stretch.NO_END)))) {
-      assertThat(subscription.poll(Duration.ofSeconds(10))).isNotNull();
+      assertThat(subscription.poll(HANG)).isNotNull();
       assertThat(cluster.node(1).calls).containsExactly("Subscribe");
-      assertThat(subscription.poll(Duration.ofSeconds(10))).isNotNull();
+      assertThat(subscription.poll(HANG)).isNotNull();
       await().until(() -> cluster.node(1).calls.contains("Fetch"));
     }
   }
@@ -50,21 +48,18 @@ class DirectSubscriptionTest {
     try (var cluster = new ReadCluster(2, 12);
         var client = client(cluster, 1)) {
       cluster.node(1).listing = ReadCluster.Listing.ANSWERED;
-      // Connects to both leaders, so that the lookup below is one call on a slow machine too.
-      try (var earlier = new Reading(client, 2, ReadOptions.defaults())) {
-        earlier.until(() -> cluster.node(2).subscribed.contains(1));
-      }
+
       try (var reading = new Reading(client, 12, ReadOptions.defaults())) {
         reading.more(1);
       }
-      assertThat(cluster.node(1).subscribed).doesNotContain(3, 5, 7, 9, 11);
+      assertThat(cluster.node(1).subscribed).containsExactlyInAnyOrder(0, 2, 4, 6, 8, 10);
     }
   }
 
   @Test
   void aLookupWithoutAnAnswerDoesNotStopTheStart() throws Exception {
     try (var cluster = new ReadCluster(2, 12);
-        var client = client(cluster, 1)) {
+        var client = AlmadiaClient.connect(ManualClock.options(cluster.node(1).server).build())) {
       cluster.node(1).listing = ReadCluster.Listing.HELD;
       try (var reading = new Reading(client, 12, ReadOptions.defaults())) {
         reading.until(cluster::isReadAtLeaders);
@@ -76,11 +71,9 @@ class DirectSubscriptionTest {
   @Test
   void aLookupThatEndsLateStillNamesTheLeaders() throws Exception {
     try (var cluster = new ReadCluster(2, 3);
-        var brokers =
-            new BrokerConnections(
-                ClientOptions.to(List.of(cluster.node(1).server.address())).build())) {
+        var brokers = clock.connections(cluster.node(1).server)) {
       cluster.node(1).listing = ReadCluster.Listing.HELD;
-      var leaders = new LeaderLocator(brokers, System::nanoTime).findAll("t", 3).join();
+      var leaders = new LeaderLocator(brokers).findAll("t", 3, Duration.ZERO).join();
       assertThat(leaders).isEmpty();
 
       cluster.node(1).heldAnswer.join().run();
@@ -169,18 +162,16 @@ class DirectSubscriptionTest {
 
   @Test
   void aLeaderThatCannotBeReachedHoldsNothingUp() throws Exception {
-    int nobody;
-    try (ServerSocket socket = new ServerSocket(0)) {
-      nobody = socket.getLocalPort();
-    }
-    for (String endpoint : List.of("127.0.0.1:" + nobody, "no address", "x:0", "")) {
-      try (var cluster = new ReadCluster(2, 2);
-          var client = client(cluster, 1);
-          var reading = new Reading(client, 2, ReadOptions.defaults())) {
-        cluster.node(2).endpoint = endpoint;
-        reading.until(() -> cluster.node(1).calls.contains("Fetch"));
-        reading.more();
-        assertThat(cluster.node(1).streams).hasSize(2);
+    try (var nobody = ScriptedServer.stopped()) {
+      for (String endpoint : List.of(nobody.address().toString(), "no address", "x:0", "")) {
+        try (var cluster = new ReadCluster(2, 2);
+            var client = client(cluster, 1);
+            var reading = new Reading(client, 2, ReadOptions.defaults())) {
+          cluster.node(2).endpoint = endpoint;
+          reading.until(() -> cluster.node(1).calls.contains("Fetch"));
+          reading.more();
+          assertThat(cluster.node(1).streams).hasSize(2);
+        }
       }
     }
   }
@@ -263,30 +254,27 @@ class DirectSubscriptionTest {
 
   @Test
   void aBrokerThatFailedIsTriedAgainAfterAWhile() throws Exception {
-    var nanos = new AtomicLong();
+
     try (var cluster = new ReadCluster(2, 2);
-        var brokers =
-            new BrokerConnections(
-                ClientOptions.to(List.of(cluster.node(1).server.address())).build())) {
-      var leaders = new LeaderLocator(brokers, nanos::get);
+        var brokers = clock.connections(cluster.node(1).server)) {
+      var leaders = new LeaderLocator(brokers);
       await().until(() -> leaders.find(2, "t", 1) != null);
       BrokerConnections.Target target = leaders.find(2, "t", 1);
       assertThat(target).isNotNull();
       leaders.avoid(target);
-      nanos.addAndGet(TimeUnit.SECONDS.toNanos(9));
+      clock.advance(Duration.ofSeconds(9));
       int before = cluster.node(1).calls.size();
       assertThat(leaders.find(2, "t", 1)).isNull();
       assertThat(cluster.node(1).calls).hasSize(before);
 
-      nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+      clock.advance(Duration.ofSeconds(1));
       await().until(() -> target.equals(leaders.find(2, "t", 1)));
     }
   }
 
-  private static AlmadiaClient client(ReadCluster cluster, int... known) {
-    return AlmadiaClient.connect(
-        IntStream.of(known).mapToObj(id -> cluster.node(id).server.address()).toList(),
-        Duration.ofSeconds(5));
+  private AlmadiaClient client(ReadCluster cluster, int... known) {
+    return clock.client(
+        IntStream.of(known).mapToObj(id -> cluster.node(id).server).toArray(ScriptedServer[]::new));
   }
 
   /** Reads all partitions, and checks that every record comes once and in order. */
@@ -305,7 +293,7 @@ class DirectSubscriptionTest {
 
     void until(BooleanSupplier isDone) {
       while (!isDone.getAsBoolean()) {
-        Subscription.Chunk chunk = subscription.poll(Duration.ofSeconds(10));
+        Subscription.Chunk chunk = subscription.poll(HANG);
         assertThat(chunk).isNotNull();
         for (ReadRecord record : chunk.records()) {
           long expected = nextOffsets[chunk.partition()]++;

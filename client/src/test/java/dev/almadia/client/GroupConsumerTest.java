@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG;
+import static dev.almadia.client.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Position;
@@ -26,7 +27,6 @@ import org.junit.jupiter.api.Test;
 
 /** A member of a group, with a handler or by polling, against a group that counts and checks. */
 class GroupConsumerTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
   private static final int RECORD_BYTES = 1_000;
 
   private final Map<Integer, List<Long>> handled = new ConcurrentHashMap<>();
@@ -38,7 +38,7 @@ class GroupConsumerTest {
   private void start(int partitions, long records) throws IOException {
     group = new FakeGroup(partitions, records, RECORD_BYTES);
     server = new ScriptedServer(group);
-    client = AlmadiaClient.connect(List.of(server.address()), Duration.ofSeconds(5));
+    client = new ManualClock().client(server);
   }
 
   @AfterEach
@@ -95,9 +95,7 @@ class GroupConsumerTest {
   void aHandlerGetsEachPartitionInOrderAndWhatItDidIsCommitted() throws Exception {
     start(6, 200);
     try (GroupConsumer consumer = client.consumer(options(), this::note)) {
-      await()
-          .atMost(PATIENCE)
-          .until(() -> LongStream.range(0, 6).allMatch(p -> group.committed((int) p) == 200));
+      await().until(() -> LongStream.range(0, 6).allMatch(p -> group.committed((int) p) == 200));
       assertThat(consumer.assignment()).hasSize(6);
       assertThat(consumer.lagRecords()).isZero();
     }
@@ -114,19 +112,20 @@ class GroupConsumerTest {
       assertThat(poll(consumer)).hasSize(5);
       assertThat(group.committed(0)).isZero();
       assertThat(poll(consumer)).extracting(ConsumedRecord::offset).startsWith(5L);
-      await().atMost(PATIENCE).until(() -> group.committed(0) == 5);
+      await().until(() -> group.committed(0) == 5);
     }
     assertThat(group.committed(0)).isEqualTo(5);
   }
 
   private static List<ConsumedRecord> poll(GroupConsumer consumer) {
-    return consumer.poll(PATIENCE);
+    return consumer.poll(HANG);
   }
 
   @Test
   void commitIsDurableWhenItReturns() throws Exception {
     start(1, 20);
-    try (GroupConsumer consumer = client.consumer(options().withManualCommits())) {
+    try (GroupConsumer consumer =
+        client.consumer(options().withManualCommits().withPollRecords(5))) {
       List<ConsumedRecord> first = poll(consumer);
       consumer.commit(first.subList(0, 3));
       assertThat(group.committed(0)).isEqualTo(3);
@@ -155,10 +154,12 @@ class GroupConsumerTest {
             })) {
       atWork.await();
       group.revoke(0);
-      await().atMost(PATIENCE).until(() -> handledOf(1).size() == 100);
+      // This record follows the revocation on the stream.
+      group.append(1, 1);
+      await().until(() -> handledOf(1).size() == 101);
       assertThat(group.released()).as("it is still at work").isEmpty();
       goOn.countDown();
-      await().atMost(PATIENCE).until(() -> events.contains("revoked 0"));
+      await().until(() -> events.contains("revoked 0"));
       assertThat(handledOf(0)).isEqualTo(upTo(8));
       assertThat(group.committed(0)).isEqualTo(8);
       assertThat(consumer.assignment()).containsExactly(FakeGroup.at(1));
@@ -175,7 +176,7 @@ class GroupConsumerTest {
       assertThat(consumer.poll(Duration.ofMillis(1))).isEmpty();
       group.revoke(0);
 
-      await().atMost(PATIENCE).until(() -> events.contains("revoked 0"));
+      await().until(() -> events.contains("revoked 0"));
       assertThat(group.committed(0)).isEqualTo(5);
     }
   }
@@ -184,15 +185,17 @@ class GroupConsumerTest {
   void aBrokenStreamIsResumedWithoutGapAndWithoutRepeat() throws Exception {
     start(3, 2_000);
     try (GroupConsumer consumer = client.consumer(options(), this::note)) {
+      int handledAtBreak = 0;
       for (int i = 1; i <= 5; i++) {
-        int before = handledOf(0).size();
-        await().atMost(PATIENCE).until(() -> handledOf(0).size() > before);
-        await().atMost(PATIENCE).until(group::isOpen);
+        int before = handledAtBreak;
+        await().until(() -> handledOf(0).size() > before);
+        await().until(group::isOpen);
         group.breakStream(Status.UNAVAILABLE.asRuntimeException(), null);
+        handledAtBreak = handledOf(0).size();
         group.append(0, 500);
       }
-      await().atMost(PATIENCE).until(() -> group.committed(0) == 4_500);
-      await().atMost(PATIENCE).until(() -> group.committed(2) == 2_000);
+      await().until(() -> group.committed(0) == 4_500);
+      await().until(() -> group.committed(2) == 2_000);
       assertThat(handledOf(0)).isEqualTo(upTo(4_500));
       assertThat(handledOf(2)).isEqualTo(upTo(2_000));
       assertThat(events).noneMatch(event -> event.startsWith("lost"));
@@ -215,7 +218,7 @@ class GroupConsumerTest {
           catchThrowableOfType(CompletionException.class, () -> consumer.ended().join());
       assertThat(ended).hasCauseInstanceOf(AlmadiaException.class);
       assertThat(group.streams()).isEqualTo(1);
-      await().atMost(PATIENCE).until(() -> events.contains("lost 0"));
+      await().until(() -> events.contains("lost 0"));
     }
   }
 
@@ -223,13 +226,13 @@ class GroupConsumerTest {
   void aMembershipThatExpiredIsBegunAnew() throws Exception {
     start(1, 10);
     try (GroupConsumer consumer = client.consumer(options(), this::note)) {
-      await().atMost(PATIENCE).until(() -> group.committed(0) == 10);
+      await().until(() -> group.committed(0) == 10);
       group.breakStream(
           ScriptedServer.error(
               ErrorReason.ERROR_REASON_MEMBER_FENCED, "away", Map.of("cause", "expired")),
           null);
       group.append(0, 10);
-      await().atMost(PATIENCE).until(() -> group.committed(0) == 20);
+      await().until(() -> group.committed(0) == 20);
       assertThat(events).contains("lost 0");
       assertThat(consumer.assignment()).hasSize(1);
     }
@@ -248,11 +251,11 @@ class GroupConsumerTest {
               }
               note(record);
             })) {
-      await().atMost(PATIENCE).until(() -> events.contains("stopped 0 at 20"));
-      await().atMost(PATIENCE).until(() -> group.committed(1) == 50);
-      await().atMost(PATIENCE).until(() -> group.committed(0) == 20);
+      await().until(() -> events.contains("stopped 0 at 20"));
+      await().until(() -> group.committed(1) == 50);
+      await().until(() -> group.committed(0) == 20);
       consumer.seek(FakeGroup.at(0), Position.newBuilder().setOffset(21).build());
-      await().atMost(PATIENCE).until(() -> group.committed(0) == 50);
+      await().until(() -> group.committed(0) == 50);
       assertThat(handledOf(0)).hasSize(49).doesNotContain(20L);
     }
   }
@@ -271,7 +274,7 @@ class GroupConsumerTest {
               }
               note(record);
             })) {
-      await().atMost(PATIENCE).until(() -> group.committed(0) == 30);
+      await().until(() -> group.committed(0) == 30);
       assertThat(handledOf(0)).isEqualTo(upTo(30));
       assertThat(events).contains("retried 3 after 1", "retried 3 after 2");
       assertThat(consumer.assignment()).hasSize(1);
@@ -292,10 +295,10 @@ class GroupConsumerTest {
               }
               note(record);
             })) {
-      await().atMost(PATIENCE).until(() -> group.committed(3) == 1_000);
+      await().until(() -> group.committed(3) == 1_000);
       assertThat(handledOf(2)).isNotEmpty();
       goOn.countDown();
-      await().atMost(PATIENCE).until(() -> group.committed(0) == 1_000);
+      await().until(() -> group.committed(0) == 1_000);
       assertThat(consumer.assignment()).hasSize(4);
     }
   }
@@ -340,7 +343,7 @@ class GroupConsumerTest {
     try (GroupConsumer consumer = client.consumer(options().withManualCommits())) {
       List<ConsumedRecord> records = poll(consumer);
       group.take(0);
-      await().atMost(PATIENCE).until(() -> events.contains("lost 0"));
+      await().until(() -> events.contains("lost 0"));
       AlmadiaException failure =
           catchThrowableOfType(AlmadiaException.class, () -> consumer.commit(records));
       assertThat(failure.reason()).isEqualTo("COMMIT_STALE");
@@ -366,11 +369,11 @@ class GroupConsumerTest {
     try (GroupConsumer consumer =
         client.consumer(options().withPollRecords(1).withBufferBytes(1 << 16))) {
       for (int round = 1; round <= 30; round++) {
-        assertThat(consumer.poll(PATIENCE)).as("round %d", round).isNotEmpty();
+        assertThat(consumer.poll(HANG)).as("round %d", round).isNotEmpty();
         assertThat(group.streams()).as("a stream that stands still is opened anew").isEqualTo(1);
         int losses = round;
         group.take(0);
-        await().atMost(PATIENCE).until(() -> events.size() == losses);
+        await().until(() -> events.size() == losses);
         group.give(0);
       }
     }
@@ -380,7 +383,7 @@ class GroupConsumerTest {
   void thePositionCountsOnlyWhatTheApplicationGot() throws Exception {
     start(1, 12);
     try (GroupConsumer consumer = client.consumer(options().withPollRecords(3))) {
-      assertThat(consumer.poll(PATIENCE)).hasSize(3);
+      assertThat(consumer.poll(HANG)).hasSize(3);
       assertThat(consumer.positions()).isEqualTo(Map.of(FakeGroup.at(0), 3L));
     }
   }

@@ -14,7 +14,6 @@ import dev.almadia.v1.ResetOffsetsResponse;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -27,6 +26,7 @@ class GroupResetTest {
   private static final ResetOffsetsRequest BACK =
       ResetOffsetsRequest.newBuilder().setGroup("billing").setShift(-5).build();
 
+  private final ManualClock clock = new ManualClock();
   private final List<ResetOffsetsRequest> requests = new CopyOnWriteArrayList<>();
 
   /** A broker that fails with these errors, one after the other, and then answers. */
@@ -56,14 +56,10 @@ class GroupResetTest {
         });
   }
 
-  private static AlmadiaClient client(ScriptedServer server) {
-    return AlmadiaClient.connect(List.of(server.address()), Duration.ofSeconds(10));
-  }
-
   @Test
   void aShiftWhoseAnswerWasLostIsTriedAgainWithTheSameIdWhereTheClusterKnowsIt() throws Exception {
     try (var server = broker(List.of("reset-request-ids"), LOST);
-        var client = client(server)) {
+        var client = clock.client(server)) {
       assertThat(client.admin().groups().reset(BACK).getDoneBefore()).isTrue();
     }
     assertThat(requests).hasSize(2);
@@ -76,7 +72,7 @@ class GroupResetTest {
     StatusRuntimeException refused =
         ScriptedServer.error(ErrorReason.ERROR_REASON_GROUP_NOT_FOUND, "none", Map.of());
     try (var server = broker(List.of("reset-request-ids"), LOST, refused);
-        var client = client(server)) {
+        var client = clock.client(server)) {
       AlmadiaException failed =
           catchThrowableOfType(AlmadiaException.class, () -> client.admin().groups().reset(BACK));
       assertThat(failed.reason()).isEqualTo("GROUP_NOT_FOUND");
@@ -87,7 +83,7 @@ class GroupResetTest {
   @Test
   void whereTheClusterDoesNotKnowIdsNothingIsRepeatedAndAnIdIsRefused() throws Exception {
     try (var server = broker(List.of("produce"), LOST);
-        var client = client(server)) {
+        var client = clock.client(server)) {
       AlmadiaException lost =
           catchThrowableOfType(AlmadiaException.class, () -> client.admin().groups().reset(BACK));
       assertThat(lost.outcome()).isEqualTo(Outcome.UNKNOWN);

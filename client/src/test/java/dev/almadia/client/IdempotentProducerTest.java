@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG;
+import static dev.almadia.client.Hang.HANG_SECONDS;
+import static dev.almadia.client.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.client.NamedCluster.Fate;
@@ -23,12 +25,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Timeout(60)
 class IdempotentProducerTest {
   private static final ProducerOptions EACH_ALONE =
       ProducerOptions.defaults()
@@ -38,6 +38,7 @@ class IdempotentProducerTest {
   private static final ProducerOptions HASTY =
       EACH_ALONE.withTimeouts(Duration.ofMillis(200), Duration.ofSeconds(2));
 
+  private final ManualClock clock = new ManualClock();
   private final NamedCluster cluster = new NamedCluster(3);
 
   private static Record record(String value) {
@@ -50,19 +51,11 @@ class IdempotentProducerTest {
 
   private static AlmadiaException failureOf(CompletableFuture<?> future) {
     try {
-      future.orTimeout(20, TimeUnit.SECONDS).join();
+      future.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join();
       throw new AssertionError("did not fail");
     } catch (CompletionException e) {
       return (AlmadiaException) e.getCause();
     }
-  }
-
-  private static AlmadiaClient client(ScriptedServer... servers) {
-    List<HostAndPort> addresses = new ArrayList<>();
-    for (ScriptedServer server : servers) {
-      addresses.add(server.address());
-    }
-    return AlmadiaClient.connect(addresses, Duration.ofSeconds(5));
   }
 
   @ParameterizedTest
@@ -71,25 +64,29 @@ class IdempotentProducerTest {
       names = {"TAKE_AND_BREAK", "LOSE", "TAKE_IN_SILENCE"})
   void whatHadNoAnswerIsThereOnceAndItsOffsetIsKnown(Fate fate) throws Exception {
     var count = new AtomicInteger();
-    cluster.script.set(batch -> count.incrementAndGet() % 7 == 3 ? fate : Fate.TAKE);
     ProducerOptions options =
-        EACH_ALONE.withTimeouts(Duration.ofMillis(300), Duration.ofSeconds(20));
+        EACH_ALONE.withTimeouts(Duration.ofMillis(300), Duration.ofMinutes(1));
+    cluster.script.set(
+        batch -> {
+          if (count.incrementAndGet() % 7 != 3) {
+            return Fate.TAKE;
+          }
+          if (fate == Fate.TAKE_IN_SILENCE) {
+            clock.pass(options.ackTimeout());
+          }
+          return fate;
+        });
     List<String> sent = new ArrayList<>();
-    List<String> openedFirst = List.of();
+
     List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", options)) {
       for (int i = 0; i < 30; i++) {
         sent.add("v" + i);
         futures.add(producer.send(record("v" + i), 1));
-        if (i == 0) {
-          // In a cold JVM the first call may time out, and is repeated with another name.
-          assertThat(futures.get(0)).succeedsWithin(Duration.ofSeconds(20));
-          openedFirst = List.copyOf(cluster.opened);
-        }
       }
-      assertThat(producer.flush(Duration.ofSeconds(20))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
     }
     assertThat(cluster.log(1)).isEqualTo(sent);
     for (int i = 0; i < 30; i++) {
@@ -101,11 +98,7 @@ class IdempotentProducerTest {
     } else {
       assertThat(cluster.duplicates).hasPositiveValue();
     }
-    assertThat(cluster.opened)
-        .isEqualTo(openedFirst)
-        .last()
-        .asString()
-        .matches("~[A-Za-z0-9_-]{22}");
+    assertThat(cluster.opened).singleElement().asString().matches("~[A-Za-z0-9_-]{22}");
   }
 
   /**
@@ -120,9 +113,12 @@ class IdempotentProducerTest {
         EACH_ALONE.withTimeouts(Duration.ofSeconds(30), Duration.ofSeconds(60));
     try (var first = new ScriptedServer(silent);
         var second = new ScriptedServer(sound);
-        var client = client(first, second);
+        var client = clock.client(first, second);
         var producer = client.producer("t", patient)) {
-      assertThat(producer.send(record("a"), 1)).succeedsWithin(Duration.ofSeconds(10));
+      var sent = producer.send(record("a"), 1);
+      await().until(() -> cluster.log(1).size() == 1);
+      clock.advance(Duration.ofSeconds(2));
+      assertThat(sent).succeedsWithin(HANG);
     }
     assertThat(silent.batches).hasPositiveValue();
     assertThat(cluster.log(1)).containsExactly("a");
@@ -140,16 +136,16 @@ class IdempotentProducerTest {
                     Map.of("batch_id", String.valueOf(batch.getBatchId())))
                 : Fate.TAKE);
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
       var first = producer.send(record("a"), 0);
       var second = producer.send(record("b"), 0);
-      assertThat(producer.send(record("c"), 1)).succeedsWithin(Duration.ofSeconds(10));
-      assertThat(producer.send(record("d"), 2)).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("c"), 1)).succeedsWithin(HANG);
+      assertThat(producer.send(record("d"), 2)).succeedsWithin(HANG);
       assertThat(first).isNotDone();
 
       hasLeader.set(true);
-      assertThat(second).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(second).succeedsWithin(HANG);
     }
     assertThat(cluster.log(0)).containsExactly("a", "b");
   }
@@ -165,7 +161,7 @@ class IdempotentProducerTest {
     var two = cluster.broker();
     try (var first = new ScriptedServer(one);
         var second = new ScriptedServer(two);
-        var client = client(first, second);
+        var client = clock.client(first, second);
         var producer = client.producer("t", EACH_ALONE)) {
       List<String> addresses = List.of(first.address().toString(), second.address().toString());
       cluster.script.set(
@@ -181,10 +177,10 @@ class IdempotentProducerTest {
             .computeIfAbsent(partition, p -> new ArrayList<>())
             .add(producer.send(record("v" + i), partition));
         if (i % 100 == 99) {
-          assertThat(producer.flush(Duration.ofSeconds(20))).isTrue();
+          assertThat(producer.flush(HANG)).isTrue();
         }
       }
-      assertThat(producer.flush(Duration.ofSeconds(30))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
     }
     for (int partition = 0; partition < 3; partition++) {
       assertThat(cluster.log(partition)).isEqualTo(sent.get(partition));
@@ -200,15 +196,15 @@ class IdempotentProducerTest {
   @Test
   void keysGoWhereTheyBelongAlsoThoseThatCameBeforeTheOpening() throws Exception {
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE.withBatchBytes(1 << 10))) {
       for (String key : List.of("a", "b", "customer-0042", "d")) {
         ByteString bytes = ByteString.copyFromUtf8(key);
         Record keyed = record("v").toBuilder().setKey(bytes).build();
-        assertThat(producer.send(keyed).get(10, TimeUnit.SECONDS).partition())
+        assertThat(producer.send(keyed).get(HANG_SECONDS, TimeUnit.SECONDS).partition())
             .isEqualTo(KeyHash.partition(bytes, 3));
       }
-      assertThat(producer.send(record("no key"))).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("no key"))).succeedsWithin(HANG);
     }
   }
 
@@ -217,9 +213,9 @@ class IdempotentProducerTest {
     cluster.nextOpening.set(
         ScriptedServer.error(ErrorReason.ERROR_REASON_NO_LEADER, "none", Map.of()));
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", NAMED)) {
-      assertThat(producer.send(record("a"), 0)).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("a"), 0)).succeedsWithin(HANG);
     }
   }
 
@@ -227,9 +223,9 @@ class IdempotentProducerTest {
   void anOpeningWithoutAnswerIsRepeatedAsTheSame() throws Exception {
     cluster.nextOpening.set(Status.UNAVAILABLE.withDescription("gone").asRuntimeException());
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", NAMED)) {
-      assertThat(producer.send(record("a"), 0)).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("a"), 0)).succeedsWithin(HANG);
     }
     assertThat(cluster.openingIds).hasSize(2).doesNotContain(0L);
     assertThat(cluster.openingIds.get(1)).isEqualTo(cluster.openingIds.get(0));
@@ -240,9 +236,9 @@ class IdempotentProducerTest {
   void aTransientProducerTakesAnotherNameAfterAnOpeningWithoutAnswer() throws Exception {
     cluster.nextOpening.set(Status.UNAVAILABLE.withDescription("gone").asRuntimeException());
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
-      assertThat(producer.send(record("a"), 0)).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("a"), 0)).succeedsWithin(HANG);
     }
     assertThat(cluster.asked).hasSize(2).doesNotHaveDuplicates();
     assertThat(cluster.opened).containsExactly(cluster.asked.get(1));
@@ -253,21 +249,21 @@ class IdempotentProducerTest {
     cluster.nextOpening.set(
         ScriptedServer.error(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND, "no topic", Map.of()));
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
       AlmadiaException failure = failureOf(producer.send(record("a")));
       assertThat(failure.reason()).isEqualTo("TOPIC_NOT_FOUND");
       assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-      assertThat(producer.send(record("b"))).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("b"))).succeedsWithin(HANG);
     }
   }
 
   @Test
   void anotherInstanceEndsANamedProducer() throws Exception {
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", NAMED)) {
-      assertThat(producer.send(record("a"), 0)).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("a"), 0)).succeedsWithin(HANG);
       cluster.fence("orders-writer");
       AlmadiaException failure = failureOf(producer.send(record("b"), 0));
       assertThat(failure.reason()).isEqualTo("PRODUCER_FENCED");
@@ -291,9 +287,9 @@ class IdempotentProducerTest {
           return Fate.TAKE;
         });
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", NAMED)) {
-      assertThat(producer.send(record("a"), 0)).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("a"), 0)).succeedsWithin(HANG);
       var doubtful = producer.send(record("b"), 0);
       assertThat(failureOf(doubtful).outcome()).isEqualTo(Outcome.UNKNOWN);
       assertThat(failureOf(doubtful).reason()).isEqualTo("PRODUCER_FENCED");
@@ -311,9 +307,9 @@ class IdempotentProducerTest {
           return Fate.TAKE;
         });
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
-      assertThat(producer.send(record("a"), 0)).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("a"), 0)).succeedsWithin(HANG);
       AlmadiaException failure = failureOf(producer.send(record("b"), 0));
       assertThat(failure.reason()).isEqualTo("UNKNOWN_PRODUCER_EPOCH");
       assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
@@ -324,9 +320,9 @@ class IdempotentProducerTest {
   @Test
   void aTopicThatWasMadeAnewEndsTheProducer() throws Exception {
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
-      assertThat(producer.send(record("a"), 0)).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("a"), 0)).succeedsWithin(HANG);
       cluster.script.set(
           batch -> {
             cluster.forget(8);
@@ -344,18 +340,18 @@ class IdempotentProducerTest {
   void aRecordThatIsRefusedDoesNotHinderTheOthersOfATransientProducer() throws Exception {
     cluster.script.set(IdempotentProducerTest::refuseLong);
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
       List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
       for (int i = 0; i < 40; i++) {
         futures.add(producer.send(record(i % 10 == 5 ? "much too long" : "v" + i), i % 2));
       }
-      assertThat(producer.flush(Duration.ofSeconds(20))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       for (int i = 0; i < 40; i++) {
         if (i % 10 == 5) {
           assertThat(failureOf(futures.get(i)).reason()).isEqualTo("RECORD_TOO_LARGE");
         } else {
-          assertThat(futures.get(i)).succeedsWithin(Duration.ofSeconds(1));
+          assertThat(futures.get(i)).succeedsWithin(HANG);
         }
       }
     }
@@ -377,15 +373,15 @@ class IdempotentProducerTest {
   void aNamedProducerLeavesNoRecordOut() throws Exception {
     cluster.script.set(IdempotentProducerTest::refuseLong);
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer =
-            client.producer("t", NAMED.withBatchBytes(1 << 10).withLinger(Duration.ofSeconds(2)))) {
+            client.producer("t", NAMED.withBatchBytes(1 << 10).withLinger(Duration.ofMinutes(1)))) {
       assertThat(producer.positions()).hasSize(3);
       var good = producer.send(record("a"), 0);
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       var bad = producer.send(record("much too long"), 0);
       var elsewhere = producer.send(record("b"), 1);
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
 
       assertThat(good).isCompleted();
       assertThat(failureOf(bad).reason()).isEqualTo("RECORD_TOO_LARGE");
@@ -400,15 +396,15 @@ class IdempotentProducerTest {
   @Test
   void aNamedProducerGoesOnWhereItsEarlierInstanceStood() throws Exception {
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server)) {
+        var client = clock.client(server)) {
       try (var producer = client.producer("t", NAMED)) {
         assertThat(producer.positions()).extracting("lastSequence").containsExactly(0L, 0L, 0L);
-        assertThat(producer.send(record("a"), 2)).succeedsWithin(Duration.ofSeconds(10));
-        assertThat(producer.send(record("b"), 2)).succeedsWithin(Duration.ofSeconds(10));
+        assertThat(producer.send(record("a"), 2)).succeedsWithin(HANG);
+        assertThat(producer.send(record("b"), 2)).succeedsWithin(HANG);
       }
       try (var producer = client.producer("t", NAMED)) {
         assertThat(producer.positions()).extracting("lastSequence").containsExactly(0L, 0L, 2L);
-        assertThat(producer.send(record("c"), 2)).succeedsWithin(Duration.ofSeconds(10));
+        assertThat(producer.send(record("c"), 2)).succeedsWithin(HANG);
       }
     }
     assertThat(cluster.log(2)).containsExactly("a", "b", "c");
@@ -419,31 +415,34 @@ class IdempotentProducerTest {
     cluster.script.set(batch -> valueOf(batch).equals("a") ? Fate.TAKE_IN_SILENCE : Fate.TAKE);
     var broker = cluster.broker();
     try (var server = new ScriptedServer(broker);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", HASTY)) {
       // The duplicate of the second sending would be answered, so nobody is there any more.
       var doubtful = producer.send(record("a"), 0);
       await().until(() -> broker.batches.get() == 1);
       server.stop();
+      clock.pass(HASTY.deliveryTimeout());
       AlmadiaException failure = failureOf(doubtful);
       assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
-      assertThat(failureOf(producer.send(record("b"), 0)).outcome()).isEqualTo(Outcome.NOT_APPLIED);
+      var unsent = producer.send(record("b"), 0);
+      clock.pass(HASTY.deliveryTimeout());
+      assertThat(failureOf(unsent).outcome()).isEqualTo(Outcome.NOT_APPLIED);
     }
   }
 
   @Test
   void afterRecordsWereGivenUpTheNextGetNumbersThatFollow() throws Exception {
-    var loses = new AtomicInteger(1);
-    cluster.script.set(batch -> loses.get() > 0 ? Fate.LOSE : Fate.TAKE);
-    // The same limit holds for the records that are to get in, also where the machine is busy.
-    ProducerOptions brief = EACH_ALONE.withTimeouts(Duration.ofMillis(500), Duration.ofSeconds(3));
-    try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
-        var producer = client.producer("t", brief)) {
-      assertThat(failureOf(producer.send(record("a"), 0)).outcome()).isEqualTo(Outcome.UNKNOWN);
-      loses.set(0);
-      assertThat(producer.send(record("b"), 0)).succeedsWithin(Duration.ofSeconds(10));
-      assertThat(producer.send(record("c"), 0)).succeedsWithin(Duration.ofSeconds(10));
+    cluster.script.set(batch -> valueOf(batch).equals("a") ? Fate.LOSE : Fate.TAKE);
+    var broker = cluster.broker();
+    try (var server = new ScriptedServer(broker);
+        var client = clock.client(server);
+        var producer = client.producer("t", HASTY)) {
+      var lost = producer.send(record("a"), 0);
+      await().until(() -> broker.batches.get() > 0);
+      clock.pass(HASTY.deliveryTimeout());
+      assertThat(failureOf(lost).outcome()).isEqualTo(Outcome.UNKNOWN);
+      assertThat(producer.send(record("b"), 0)).succeedsWithin(HANG);
+      assertThat(producer.send(record("c"), 0)).succeedsWithin(HANG);
     }
     assertThat(cluster.log(0)).containsExactly("b", "c");
     assertThat(cluster.opened).hasSize(2);
@@ -452,11 +451,11 @@ class IdempotentProducerTest {
   @Test
   void aPartitionThatIsNotThereIsRefusedHere() throws Exception {
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
       AlmadiaException failure = failureOf(producer.send(record("a"), 3));
       assertThat(failure.reason()).isEqualTo("PARTITION_NOT_FOUND");
-      assertThat(producer.send(record("b"), 2)).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("b"), 2)).succeedsWithin(HANG);
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -18,11 +19,10 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What a producer tells its listener, and what metrics make of it. */
-@Timeout(30)
 class ProducerListenerTest {
+  private final ManualClock clock = new ManualClock();
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final List<BatchReport> reports = new CopyOnWriteArrayList<>();
 
@@ -66,13 +66,13 @@ class ProducerListenerTest {
             .withCompression(Codec.CODEC_ZSTD);
     double buffered;
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", compressed)) {
       var sent = producer.send(record("a".repeat(10_000)));
       var more = producer.send(record("b"));
       buffered = meter("buffered.bytes");
 
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
 
       assertThat(sent).isCompleted();
       assertThat(more).isCompleted();
@@ -94,13 +94,13 @@ class ProducerListenerTest {
   void countsOutcomesAndResends() throws Exception {
     var service = new ScriptedProducerService(10, 1 << 20, ProducerListenerTest::brokenOrTooLarge);
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var unsure = client.producer("t", eachAlone);
         var stubborn = client.producer("t", eachAlone.withResend(true))) {
-      assertThat(unsure.send(record("good"))).succeedsWithin(Duration.ofSeconds(10));
-      assertThat(unsure.send(record("broken"))).failsWithin(Duration.ofSeconds(10));
-      assertThat(unsure.send(record("large"))).failsWithin(Duration.ofSeconds(10));
-      assertThat(stubborn.send(record("broken once"))).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(unsure.send(record("good"))).succeedsWithin(HANG);
+      assertThat(unsure.send(record("broken"))).failsWithin(HANG);
+      assertThat(unsure.send(record("large"))).failsWithin(HANG);
+      assertThat(stubborn.send(record("broken once"))).succeedsWithin(HANG);
     }
 
     assertThat(records("applied")).isEqualTo(2);
@@ -124,10 +124,10 @@ class ProducerListenerTest {
         };
     var service = new ScriptedProducerService(10, 1 << 20, (stream, batch) -> null);
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", eachAlone.withListener(broken))) {
-      assertThat(producer.send(record("a"))).succeedsWithin(Duration.ofSeconds(10));
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.send(record("a"))).succeedsWithin(HANG);
+      assertThat(producer.flush(HANG)).isTrue();
     }
   }
 
@@ -155,10 +155,10 @@ class ProducerListenerTest {
     cluster.batchBytesMax.set(100);
     var options = ProducerOptions.defaults().withListener(new ProducerMetrics(registry));
     try (var server = new ScriptedServer(cluster.broker());
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", options)) {
       for (int i = 0; i < 3; i++) {
-        assertThat(producer.send(record("x".repeat(200)))).failsWithin(Duration.ofSeconds(10));
+        assertThat(producer.send(record("x".repeat(200)))).failsWithin(HANG);
       }
     }
     assertThat(records("not_applied")).isEqualTo(3);
@@ -182,10 +182,6 @@ class ProducerListenerTest {
         .iterator()
         .next()
         .getValue();
-  }
-
-  private static AlmadiaClient client(ScriptedServer server) {
-    return AlmadiaClient.connect(List.of(server.address()), Duration.ofSeconds(5));
   }
 
   private static Record record(String value) {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG;
+import static dev.almadia.client.Hang.HANG_SECONDS;
+import static dev.almadia.client.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.v1.Codec;
@@ -11,7 +13,6 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GoingAway;
 import dev.almadia.v1.Record;
 import io.grpc.Status;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,9 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class ProducerTest {
   private static final ProducerOptions EACH_ALONE =
       ProducerOptions.defaults()
@@ -38,32 +37,26 @@ class ProducerTest {
   private static final ProducerOptions NO_LINGER =
       ProducerOptions.defaults().withoutIdempotence().withLinger(Duration.ZERO);
 
+  private final ManualClock clock = new ManualClock();
+
   private static Record record(String value) {
     return Record.newBuilder().setValue(ByteString.copyFromUtf8(value)).build();
   }
 
   private static AlmadiaException failureOf(CompletableFuture<?> future) {
     try {
-      future.orTimeout(20, TimeUnit.SECONDS).join();
+      future.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join();
       throw new AssertionError("did not fail");
     } catch (CompletionException e) {
       return (AlmadiaException) e.getCause();
     }
   }
 
-  private static AlmadiaClient client(ScriptedServer... servers) {
-    List<HostAndPort> addresses = new ArrayList<>();
-    for (ScriptedServer server : servers) {
-      addresses.add(server.address());
-    }
-    return AlmadiaClient.connect(addresses, Duration.ofSeconds(5));
-  }
-
   @Test
   void gathersRecordsAndNamesEachOnesPlace() throws Exception {
     var service = new ScriptedProducerService(10, 1 << 20, (stream, batch) -> null);
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer =
             client.producer(
                 "t",
@@ -74,7 +67,7 @@ class ProducerTest {
       for (int i = 0; i < 100; i++) {
         futures.add(producer.send(record("v" + i)));
       }
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       for (int i = 0; i < 100; i++) {
         assertThat(futures.get(i).join().offset()).isEqualTo(i);
       }
@@ -94,7 +87,7 @@ class ProducerTest {
             .withCompression(Codec.CODEC_GZIP);
     int each = 3_000;
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", options)) {
       List<Thread> threads = new ArrayList<>();
       for (int t = 0; t < 4; t++) {
@@ -112,7 +105,7 @@ class ProducerTest {
       for (Thread thread : threads) {
         thread.join();
       }
-      assertThat(producer.flush(Duration.ofSeconds(20))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       assertThat(producer.bufferedBytes()).isZero();
     }
     for (int t = 0; t < 4; t++) {
@@ -123,11 +116,26 @@ class ProducerTest {
   }
 
   @Test
+  void anAnswerThatComesAtOnceWaitsForTheStepThatAsked() throws Exception {
+    List<String> order = new ArrayList<>();
+    try (var server = new ScriptedServer();
+        var client = clock.client(server);
+        var producer = client.producer("t", EACH_ALONE)) {
+      producer.locked(
+          () -> {
+            producer.locked(() -> order.add("answer"));
+            order.add("rest of the step");
+          });
+    }
+    assertThat(order).containsExactly("rest of the step", "answer");
+  }
+
+  @Test
   void keepsToTheWindowOfTheServer() throws Exception {
     var service = new ScriptedProducerService(3, 1 << 20, (stream, batch) -> null);
     service.holdAcks = true;
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
       List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
       for (int i = 0; i < 10; i++) {
@@ -136,7 +144,7 @@ class ProducerTest {
       await().until(() -> service.heldCount() == 3);
       await().during(Duration.ofMillis(200)).until(() -> service.heldCount() == 3);
       service.release();
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       assertThat(futures).allSatisfy(future -> assertThat(future).isCompleted());
     }
   }
@@ -146,19 +154,18 @@ class ProducerTest {
     var service = new ScriptedProducerService(20, 1 << 20, (stream, batch) -> null);
     var timer = new ScheduledThreadPoolExecutor(1);
     try (var server = new ScriptedServer(service);
-        var brokers = new BrokerConnections(ClientOptions.to(List.of(server.address())).build());
+        var brokers = clock.connections(server);
         var producer =
             Producer.open(new ProducerContext(brokers, timer, "t", NO_LINGER), SafeTracer.NONE)) {
       CountDownLatch given = new CountDownLatch(1);
-      var busy = timer.submit(() -> given.await(10, TimeUnit.SECONDS));
+      var busy = timer.submit(() -> given.await(HANG_SECONDS, TimeUnit.SECONDS));
       List<CompletableFuture<Acknowledged>> together = new ArrayList<>();
       for (int i = 0; i < 10; i++) {
         together.add(producer.send(record("v" + i)));
       }
       given.countDown();
       assertThat(busy.get()).isTrue();
-      assertThat(together)
-          .allSatisfy(each -> assertThat(each).succeedsWithin(Duration.ofSeconds(10)));
+      assertThat(together).allSatisfy(each -> assertThat(each).succeedsWithin(HANG));
       assertThat(service.named).hasSize(1);
     } finally {
       timer.shutdownNow();
@@ -170,14 +177,14 @@ class ProducerTest {
     var service = new ScriptedProducerService(20, 1 << 20, (stream, batch) -> null);
     var timer = new ScheduledThreadPoolExecutor(1);
     try (var server = new ScriptedServer(service);
-        var brokers = new BrokerConnections(ClientOptions.to(List.of(server.address())).build());
+        var brokers = clock.connections(server);
         var producer =
             Producer.open(new ProducerContext(brokers, timer, "t", NO_LINGER), SafeTracer.NONE)) {
-      assertThat(producer.send(record("first"))).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(producer.send(record("first"))).succeedsWithin(HANG);
       CountDownLatch acknowledged = new CountDownLatch(1);
-      var busy = timer.submit(() -> acknowledged.await(20, TimeUnit.SECONDS));
+      var busy = timer.submit(() -> acknowledged.await(HANG_SECONDS, TimeUnit.SECONDS));
       for (int i = 0; i < 100; i++) {
-        assertThat(producer.send(record("v" + i))).succeedsWithin(Duration.ofSeconds(10));
+        assertThat(producer.send(record("v" + i))).succeedsWithin(HANG);
       }
       acknowledged.countDown();
       assertThat(busy.get()).isTrue();
@@ -191,7 +198,7 @@ class ProducerTest {
     var service = new ScriptedProducerService(20, 1 << 20, (stream, batch) -> null);
     service.holdAcks = true;
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", NO_LINGER)) {
       var first = producer.send(record("a"));
       await().until(() -> service.heldCount() == 1);
@@ -205,10 +212,9 @@ class ProducerTest {
 
       service.release();
 
-      assertThat(first).succeedsWithin(Duration.ofSeconds(10));
-      assertThat(second).succeedsWithin(Duration.ofSeconds(10));
-      assertThat(gathered)
-          .allSatisfy(each -> assertThat(each).succeedsWithin(Duration.ofSeconds(10)));
+      assertThat(first).succeedsWithin(HANG);
+      assertThat(second).succeedsWithin(HANG);
+      assertThat(gathered).allSatisfy(each -> assertThat(each).succeedsWithin(HANG));
       assertThat(service.named).hasSize(3);
     }
   }
@@ -219,7 +225,7 @@ class ProducerTest {
     service.holdAcks = true;
     Record full = record("x".repeat(1_000));
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", NO_LINGER.withBatchBytes(1_000))) {
       var unused = producer.send(full, 0);
       await().until(() -> service.heldCount() == 1);
@@ -235,7 +241,7 @@ class ProducerTest {
       await().until(() -> service.logCopy().contains("small"));
       assertThat(service.heldCount()).isEqualTo(3);
       service.release();
-      assertThat(small).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(small).succeedsWithin(HANG);
     }
   }
 
@@ -254,7 +260,7 @@ class ProducerTest {
                     : null);
     service.holdAcks = true;
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
       var first = producer.send(record("a"));
       var second = producer.send(record("b"));
@@ -265,7 +271,8 @@ class ProducerTest {
       assertThat(failureOf(first).outcome()).isEqualTo(Outcome.UNKNOWN);
       assertThat(failureOf(second).outcome()).isEqualTo(Outcome.UNKNOWN);
       service.holdAcks = false;
-      assertThat(producer.send(record("d")).get(10, TimeUnit.SECONDS).offset()).isEqualTo(2);
+      assertThat(producer.send(record("d")).get(HANG_SECONDS, TimeUnit.SECONDS).offset())
+          .isEqualTo(2);
     }
   }
 
@@ -280,7 +287,7 @@ class ProducerTest {
                     ? ScriptedServer.error(ErrorReason.ERROR_REASON_NO_LEADER, "none", Map.of())
                     : null);
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
       assertThat(failureOf(producer.send(record("a"))).outcome()).isEqualTo(Outcome.NOT_APPLIED);
     }
@@ -298,7 +305,7 @@ class ProducerTest {
                     : null);
     service.holdAcks = true;
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
       var first = producer.send(record("a"));
       var second = producer.send(record("b"));
@@ -307,7 +314,7 @@ class ProducerTest {
       assertThat(failureOf(second).outcome()).isEqualTo(Outcome.UNKNOWN);
       await().until(() -> service.logCopy().contains("c"));
       service.release();
-      assertThat(third.get(10, TimeUnit.SECONDS).partition()).isZero();
+      assertThat(third.get(HANG_SECONDS, TimeUnit.SECONDS).partition()).isZero();
     }
   }
 
@@ -322,13 +329,13 @@ class ProducerTest {
                     ? Status.UNAVAILABLE.withDescription("gone").asRuntimeException()
                     : null);
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE.withResend(true))) {
       List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
         futures.add(producer.send(record("v" + i)));
       }
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
       long previous = -1;
       for (int i = 0; i < 20; i++) {
         long offset = futures.get(i).join().offset();
@@ -353,13 +360,13 @@ class ProducerTest {
                     : null);
     service.holdAcks = true;
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE.withResend(true))) {
       var good = producer.send(record("ok"));
       await().until(() -> service.heldCount() == 1);
       service.holdAcks = false;
       var bad = producer.send(record("much too long"));
-      assertThat(good.get(10, TimeUnit.SECONDS).offset()).isEqualTo(1);
+      assertThat(good.get(HANG_SECONDS, TimeUnit.SECONDS).offset()).isEqualTo(1);
       assertThat(failureOf(bad).reason()).isEqualTo("RECORD_TOO_LARGE");
     }
   }
@@ -376,7 +383,7 @@ class ProducerTest {
                     "no topic",
                     Map.of("topic", "t", "did_you_mean", "tt")));
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
       AlmadiaException failure = failureOf(producer.send(record("a")));
       assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
@@ -390,9 +397,12 @@ class ProducerTest {
     service.holdAcks = true;
     ProducerOptions hasty = EACH_ALONE.withTimeouts(Duration.ofMillis(300), Duration.ofMillis(900));
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", hasty)) {
-      AlmadiaException failure = failureOf(producer.send(record("a")));
+      var sent = producer.send(record("a"));
+      await().until(() -> service.heldCount() == 1);
+      clock.pass(hasty.ackTimeout());
+      AlmadiaException failure = failureOf(sent);
       assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
       assertThat(failure.code()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
     }
@@ -400,29 +410,25 @@ class ProducerTest {
 
   @Test
   void nobodyListeningMeansNotApplied() throws Exception {
-    int freePort;
-    try (ServerSocket socket = new ServerSocket(0)) {
-      freePort = socket.getLocalPort();
-    }
+
     ProducerOptions hasty = EACH_ALONE.withTimeouts(Duration.ofMillis(300), Duration.ofMillis(500));
-    try (var client = AlmadiaClient.connect("127.0.0.1:" + freePort);
+    try (var nobody = ScriptedServer.stopped();
+        var client = clock.client(nobody);
         var producer = client.producer("t", hasty)) {
-      AlmadiaException failure = failureOf(producer.send(record("a")));
-      assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+      var sent = producer.send(record("a"));
+      clock.pass(hasty.deliveryTimeout());
+      assertThat(failureOf(sent).outcome()).isEqualTo(Outcome.NOT_APPLIED);
     }
   }
 
   @Test
   void goesToTheNextBrokerWhenOneIsGone() throws Exception {
     var service = new ScriptedProducerService(10, 1 << 20, (stream, batch) -> null);
-    ScriptedServer dead = new ScriptedServer();
-    HostAndPort deadAddress = dead.address();
-    dead.close();
-    try (var server = new ScriptedServer(service);
-        var client =
-            AlmadiaClient.connect(List.of(deadAddress, server.address()), Duration.ofSeconds(5));
+    try (var dead = ScriptedServer.stopped();
+        var server = new ScriptedServer(service);
+        var client = clock.client(dead, server);
         var producer = client.producer("t", EACH_ALONE)) {
-      assertThat(producer.send(record("a")).get(10, TimeUnit.SECONDS).offset()).isZero();
+      assertThat(producer.send(record("a")).get(HANG_SECONDS, TimeUnit.SECONDS).offset()).isZero();
     }
   }
 
@@ -436,7 +442,7 @@ class ProducerTest {
             .withBufferBytes(40)
             .withTimeouts(Duration.ofSeconds(5), Duration.ofMillis(300));
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", small)) {
       var first = producer.send(record("0123456789"));
       var second = producer.send(record("0123456789"));
@@ -445,8 +451,8 @@ class ProducerTest {
           .isInstanceOfSatisfying(
               AlmadiaException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
       service.release();
-      assertThat(first).succeedsWithin(Duration.ofSeconds(5));
-      assertThat(second).succeedsWithin(Duration.ofSeconds(5));
+      assertThat(first).succeedsWithin(HANG);
+      assertThat(second).succeedsWithin(HANG);
     }
   }
 
@@ -459,12 +465,15 @@ class ProducerTest {
             (stream, batch) ->
                 ScriptedServer.error(ErrorReason.ERROR_REASON_NO_LEADER, "no leader", Map.of()));
     ProducerOptions hasty =
-        EACH_ALONE.withResend(true).withTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(5));
+        EACH_ALONE.withResend(true).withTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(1));
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", hasty)) {
-      assertThat(failureOf(producer.send(record("a"))))
-          .hasMessageContaining("not acknowledged within 5000 ms")
+      var sent = producer.send(record("a"));
+      await().until(() -> service.streams.get() > 1);
+      clock.pass(hasty.deliveryTimeout());
+      assertThat(failureOf(sent))
+          .hasMessageContaining("not acknowledged within 1000 ms")
           .hasMessageContaining(server.address() + " was: no leader");
     }
   }
@@ -489,7 +498,7 @@ class ProducerTest {
             .withBatchBytes((int) (4 * each))
             .withBufferBytes(10 * each);
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", options)) {
       var sending =
           CompletableFuture.runAsync(
@@ -501,8 +510,8 @@ class ProducerTest {
       await().until(() -> producer.bufferedBytes() == 10 * each);
       await().during(Duration.ofMillis(100)).until(() -> service.heldCount() == 2);
       service.release();
-      assertThat(sending).succeedsWithin(Duration.ofSeconds(10));
-      assertThat(producer.flush(Duration.ofSeconds(10))).isTrue();
+      assertThat(sending).succeedsWithin(HANG);
+      assertThat(producer.flush(HANG)).isTrue();
     }
     assertThat(counts.stream().filter(count -> count > 0)).hasSize(10).containsOnly(4);
   }
@@ -514,9 +523,9 @@ class ProducerTest {
     try (var leftServer = new ScriptedServer(left);
         var unused = new ScriptedServer();
         var nextServer = new ScriptedServer(next);
-        var client = client(leftServer, unused, nextServer);
+        var client = clock.client(leftServer, unused, nextServer);
         var producer = client.producer("t", EACH_ALONE)) {
-      producer.send(record("a")).get(10, TimeUnit.SECONDS);
+      producer.send(record("a")).get(HANG_SECONDS, TimeUnit.SECONDS);
       left.holdAcks = true;
       var second = producer.send(record("b"));
       await().until(() -> left.heldCount() == 1);
@@ -526,8 +535,8 @@ class ProducerTest {
       await().during(Duration.ofMillis(200)).until(() -> next.logCopy().isEmpty());
       left.release();
 
-      assertThat(second.get(10, TimeUnit.SECONDS).offset()).isEqualTo(1);
-      assertThat(third.get(10, TimeUnit.SECONDS).offset()).isZero();
+      assertThat(second.get(HANG_SECONDS, TimeUnit.SECONDS).offset()).isEqualTo(1);
+      assertThat(third.get(HANG_SECONDS, TimeUnit.SECONDS).offset()).isZero();
       assertThat(left.logCopy()).containsExactly("a", "b");
       assertThat(next.logCopy()).containsExactly("c");
       await().until(() -> left.openCount() == 0);
@@ -538,11 +547,12 @@ class ProducerTest {
   void aProducerThatIsAskedToGoStaysIfItKnowsNobodyElse() throws Exception {
     var service = new ScriptedProducerService(10, 1 << 20, (stream, batch) -> null);
     try (var server = new ScriptedServer(service);
-        var client = client(server);
+        var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
-      producer.send(record("a")).get(10, TimeUnit.SECONDS);
+      producer.send(record("a")).get(HANG_SECONDS, TimeUnit.SECONDS);
       service.goAway("elsewhere:9400");
-      assertThat(producer.send(record("b")).get(10, TimeUnit.SECONDS).offset()).isEqualTo(1);
+      assertThat(producer.send(record("b")).get(HANG_SECONDS, TimeUnit.SECONDS).offset())
+          .isEqualTo(1);
       assertThat(service.streams.get()).isEqualTo(1);
     }
   }
@@ -551,13 +561,14 @@ class ProducerTest {
   void aProducerWithOneAddressOpensANewStreamBeforeItsBrokerStops() throws Exception {
     var service = new ScriptedProducerService(10, 1 << 20, (stream, batch) -> null);
     try (var balancer = new ScriptedServer(service);
-        var client = client(balancer);
+        var client = clock.client(balancer);
         var producer = client.producer("t", EACH_ALONE)) {
-      producer.send(record("a")).get(10, TimeUnit.SECONDS);
+      producer.send(record("a")).get(HANG_SECONDS, TimeUnit.SECONDS);
       service.goAway(
           GoingAway.newBuilder().setGraceMs(1000).addEndpoints("elsewhere:9400").build());
       await().until(() -> service.streams.get() == 2 && service.openCount() == 1);
-      assertThat(producer.send(record("b")).get(10, TimeUnit.SECONDS).offset()).isEqualTo(1);
+      assertThat(producer.send(record("b")).get(HANG_SECONDS, TimeUnit.SECONDS).offset())
+          .isEqualTo(1);
     }
   }
 
@@ -576,12 +587,13 @@ class ProducerTest {
             });
     try (var server = new ScriptedServer(service);
         var other = new ScriptedServer(refusing);
-        var client = client(server, other);
+        var client = clock.client(server, other);
         var producer = client.producer("t", EACH_ALONE)) {
-      producer.send(record("a")).get(10, TimeUnit.SECONDS);
+      producer.send(record("a")).get(HANG_SECONDS, TimeUnit.SECONDS);
       service.goAway();
       await().until(() -> refused.get() > 0);
-      assertThat(producer.send(record("b")).get(10, TimeUnit.SECONDS).offset()).isEqualTo(1);
+      assertThat(producer.send(record("b")).get(HANG_SECONDS, TimeUnit.SECONDS).offset())
+          .isEqualTo(1);
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,10 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What a subscription asks for, and that it keeps to it when it has to begin again. */
-@Timeout(60)
 class ReadOptionsTest {
   private static final Filter FILTER =
       Filter.newBuilder().setKeyPrefix(ByteString.copyFromUtf8("k")).build();
@@ -56,11 +55,11 @@ class ReadOptionsTest {
             .withFilter(FILTER)
             .withMaxStaleness(Duration.ofSeconds(2));
     try (var server = new ScriptedServer(service);
-        var client = AlmadiaClient.connect(List.of(server.address()), Duration.ofSeconds(10));
+        var client = new ManualClock().client(server);
         var subscription = client.subscribe("t", List.of(new Stretch(0, 2, 9)), options)) {
       List<Long> lost = new ArrayList<>();
       while (!subscription.isDone()) {
-        var chunk = subscription.poll(Duration.ofSeconds(5));
+        var chunk = subscription.poll(HANG);
         if (chunk != null && chunk.lostRecords() > 0) {
           lost.add(chunk.lostRecords());
           assertThat(chunk.nextOffset()).isEqualTo(6);
@@ -83,7 +82,7 @@ class ReadOptionsTest {
   @Test
   void patienceGrowsWhereLeavingASilentBrokerDidNotHelp() throws Exception {
     try (var server = new ScriptedServer();
-        var brokers = new BrokerConnections(ClientOptions.to(List.of(server.address())).build())) {
+        var brokers = new ManualClock().connections(server)) {
       var partition = new SubscribedPartition(new Stretch(0, 0, Stretch.NO_END));
       List<Integer> patience = new ArrayList<>();
       for (int i = 0; i < 4; i++) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import static dev.almadia.client.Hang.HANG_SECONDS;
+
 import com.google.protobuf.Any;
 import com.google.rpc.ErrorInfo;
 import dev.almadia.v1.ClusterServiceGrpc;
@@ -16,8 +18,10 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,6 +35,8 @@ final class ScriptedServer implements AutoCloseable {
   static final int CALLS_PER_CONNECTION = 100;
 
   private final Server server;
+  private final int port;
+  private final Socket portHolder = new Socket();
   private final AtomicInteger connections = new AtomicInteger();
 
   ScriptedServer(BindableService... services) throws IOException {
@@ -60,6 +66,14 @@ final class ScriptedServer implements AutoCloseable {
       builder.addService(SOME_BROKER);
     }
     server = builder.build().start();
+    port = server.getPort();
+  }
+
+  /** An address that refuses connections. */
+  static ScriptedServer stopped() throws IOException {
+    ScriptedServer made = new ScriptedServer();
+    made.stop();
+    return made;
   }
 
   /** Says of which cluster it is. */
@@ -75,7 +89,7 @@ final class ScriptedServer implements AutoCloseable {
   }
 
   HostAndPort address() {
-    return new HostAndPort("127.0.0.1", server.getPort());
+    return new HostAndPort("127.0.0.1", port);
   }
 
   /** Number of connections that came. */
@@ -109,14 +123,25 @@ final class ScriptedServer implements AutoCloseable {
 
   @Override
   public void close() {
-    stop();
+    shutDown();
+    try {
+      portHolder.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
-  /** Breaks all connections; may be called before the end. */
-  void stop() {
+  /** Breaks all connections. The port stays bound, so that no other test's server answers there. */
+  void stop() throws IOException {
+    shutDown();
+    portHolder.setReuseAddress(true);
+    portHolder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+  }
+
+  private void shutDown() {
     server.shutdownNow();
     try {
-      server.awaitTermination(5, TimeUnit.SECONDS);
+      server.awaitTermination(HANG_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

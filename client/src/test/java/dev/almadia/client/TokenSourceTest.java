@@ -118,7 +118,7 @@ class TokenSourceTest {
   }
 
   private static AlmadiaClient connect(ScriptedServer server, TokenSource source) {
-    return AlmadiaClient.connect(ClientOptions.to(List.of(server.address())).token(source).build());
+    return new AlmadiaClient(ManualClock.options(server).token(source).build(), new ManualClock());
   }
 
   private ScriptedServer server() throws IOException {

@@ -35,10 +35,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Transactions against a scripted broker. Handles are t1, t2, and so on; receipts are t1@0. */
-@Timeout(60)
 class TransactionTest {
   private record Commit(
       CommitTransactionRequest request, StreamObserver<CommitTransactionResponse> out) {
@@ -124,7 +122,7 @@ class TransactionTest {
   @BeforeEach
   void start() throws IOException {
     server = new ScriptedServer(log, new Coordinator(), new Topics());
-    client = AlmadiaClient.connect(List.of(server.address()), Duration.ofSeconds(30));
+    client = new ManualClock().client(server);
   }
 
   @AfterEach
