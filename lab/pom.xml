@@ -14,7 +14,7 @@
   <description>The commands that test Almadia: simulate, chaos, verify and bench steady.</description>
 
   <properties>
-    <test.classes.at.once>5</test.classes.at.once>
+    <test.classes.at.once>3</test.classes.at.once>
   </properties>
 
   <dependencies>

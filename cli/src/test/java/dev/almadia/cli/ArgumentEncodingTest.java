@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli;
 
+import static dev.almadia.cli.testing.Hang.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -8,12 +9,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Arguments reach the command as they were typed, also where no locale is set. */
-@Timeout(60)
 class ArgumentEncodingTest {
   private static final Path LAUNCHER = Path.of("../deploy/src/dist/bin/almadia");
 
@@ -43,7 +42,7 @@ class ArgumentEncodingTest {
     environment.put("ALMADIA_CLASS_PATH", System.getProperty("java.class.path"));
     Process process = builder.redirectErrorStream(true).start();
     String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(process.waitFor(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
     return out;
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.FakeCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -22,11 +23,9 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bad input gives one line and the right exit code, without a stack trace or a hang. */
-@Timeout(60)
 class BadInputTest {
   @TempDir Path folder;
   private FakeCluster cluster;
@@ -67,7 +66,7 @@ class BadInputTest {
             false,
             false,
             false);
-    int exitCode = Main.run(console, args.toArray(String[]::new));
+    int exitCode = Cli.call(console, args.toArray(String[]::new));
     return new Run(
         exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
   }

@@ -7,6 +7,7 @@ import com.google.gson.JsonParser;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.partitions.PartitionsCommand;
+import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.FakeCluster;
 import dev.almadia.cli.testing.FakeMembership;
 import dev.almadia.v1.ListTopicsResponse;
@@ -16,7 +17,6 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,11 +26,9 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each command against a fake cluster at a real port: output, messages, exit codes. */
-@Timeout(60)
 class CommandTest {
   private FakeCluster cluster;
   private String input = "";
@@ -57,7 +55,7 @@ class CommandTest {
   private Run runPlain(String... args) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
-    int exitCode = Main.run(console(out, err), args);
+    int exitCode = Cli.call(console(out, err), args);
     return new Run(
         exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
   }
@@ -138,12 +136,11 @@ class CommandTest {
     assertThat(run("topics", "create", "orders").exitCode()).isEqualTo(ExitCode.PRECONDITION);
     assertThat(run("topics", "create", "x", "--partitions", "0").exitCode())
         .isEqualTo(ExitCode.USAGE);
-    int freePort;
-    try (ServerSocket socket = new ServerSocket(0)) {
-      freePort = socket.getLocalPort();
+    Cli.Run nobody;
+    try (FakeCluster stopped = new FakeCluster()) {
+      stopped.stop();
+      nobody = new Cli(stopped).runUntilTimeout("topics list");
     }
-    Run nobody =
-        runPlain("topics", "list", "--server", "127.0.0.1:" + freePort, "--timeout", "500ms");
     assertThat(nobody.exitCode()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(nobody.err()).contains("no broker answers").contains("--server");
     assertThat(nobody.err().lines()).hasSize(1);
@@ -151,7 +148,7 @@ class CommandTest {
     Run unhealthy = run("cluster", "health");
     assertThat(unhealthy.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
     assertThat(unhealthy.out()).contains("BROKER_UNREACHABLE");
-    assertThat(run("cluster", "health", "--wait", "--timeout", "300ms").exitCode())
+    assertThat(new Cli(cluster).runUntilTimeout("cluster health --wait").exitCode())
         .isEqualTo(ExitCode.UNHEALTHY);
     cluster.membership.findings.clear();
     assertThat(run("cluster", "health", "--wait").exitCode()).isZero();
@@ -343,6 +340,8 @@ class CommandTest {
             "load",
             "--duration",
             "300ms",
+            "--attempt",
+            "2m",
             "--rate",
             "200",
             "-o",
@@ -367,7 +366,7 @@ class CommandTest {
         };
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     int exitCode =
-        Main.run(
+        Cli.call(
             console(closed, err),
             "consume",
             "orders",

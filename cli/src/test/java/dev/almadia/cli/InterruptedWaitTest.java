@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli;
 
+import static dev.almadia.cli.testing.Hang.HANG_SECONDS;
+import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.CommandProcess;
@@ -16,12 +17,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Commands that are ended by a real signal, as by Ctrl-C. */
-@Timeout(120)
 class InterruptedWaitTest {
   @Test
   @DisabledOnOs(OS.WINDOWS)
@@ -51,7 +50,7 @@ class InterruptedWaitTest {
                 "almadia: operations/7 (drain brokers/2) keeps running; follow it with: almadia"
                     + " operations wait operations/7; cancel it with: almadia operations cancel"
                     + " operations/7");
-        assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(process.waitFor(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         assertThat(process.exitValue()).as("as shells tell a signal").isEqualTo(143);
         assertThat(cluster.membership.orders).as("nothing was cancelled").isEmpty();
       } finally {
@@ -77,7 +76,7 @@ class InterruptedWaitTest {
         CommandProcess.interrupt(process);
         assertThat(new String(err.readAllBytes(), StandardCharsets.UTF_8))
             .isEqualTo("almadia: interrupted; 3 records acknowledged\n");
-        assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(process.waitFor(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         assertThat(process.exitValue()).as("as shells tell a signal").isEqualTo(143);
       } finally {
         process.destroyForcibly();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli;
 
+import static dev.almadia.cli.testing.Hang.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.cli.common.CheckedPrintStream;
@@ -25,12 +26,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Commands whose output cannot be written, or is not read any more. */
-@Timeout(120)
 @Order(1)
 class LostOutputTest {
   private static final String NO_SPACE = "No space left on device";
@@ -92,7 +91,7 @@ class LostOutputTest {
             false,
             false,
             false);
-    int exitCode = Main.run(console, words.toArray(String[]::new));
+    int exitCode = Cli.call(console, words.toArray(String[]::new));
     return new Run(exitCode, err.toString(StandardCharsets.UTF_8));
   }
 
@@ -164,7 +163,7 @@ class LostOutputTest {
           assertThat(out.read()).isEqualTo('{');
         }
       }
-      assertThat(process.waitFor(30, TimeUnit.SECONDS)).as(quiet).isTrue();
+      assertThat(process.waitFor(HANG_SECONDS, TimeUnit.SECONDS)).as(quiet).isTrue();
       assertThat(process.exitValue()).as(quiet).isZero();
     }
   }

@@ -32,11 +32,9 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks output, requests and exit codes of the commands for brokers, replicas and operations. */
-@Timeout(60)
 class MembershipCommandTest {
   private FakeCluster cluster;
   private FakeMembership membership;
@@ -429,7 +427,7 @@ class MembershipCommandTest {
     assertThat(membership.orders)
         .contains(
             TransferLeadershipRequest.newBuilder().setTopic("orders").setPartition(4).build());
-    Cli.Run half = run("partitions transfer-leader orders/3 orders/9 --timeout 1500ms");
+    Cli.Run half = new Cli(cluster).runUntilTimeout("partitions transfer-leader orders/3 orders/9");
     assertThat(half.exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
     assertThat(half.err()).contains("NO_LEADER").contains("1 of 2 were transferred before it");
   }

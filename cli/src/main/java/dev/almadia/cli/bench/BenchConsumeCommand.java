@@ -105,7 +105,7 @@ final class BenchConsumeCommand implements Callable<Integer> {
     CpuUsage processors;
     try (AlmadiaClient client = global.connect()) {
       stretches = stretches(client.admin());
-      processors = CpuUsage.of(client, global.clientOptions());
+      processors = CpuUsage.of(client, global);
     }
     if (stretches.isEmpty()) {
       throw new CliException(
@@ -114,7 +114,7 @@ final class BenchConsumeCommand implements Callable<Integer> {
     }
     console.say(
         "reading " + Units.count(stretches.size(), "partition") + " of " + topic + " from " + from);
-    LoadStats figures = new LoadStats(time);
+    LoadStats figures = new LoadStats(time, System::nanoTime);
     long endNanos = time.endNanos(figures.startNanos(), !follows || records > 0);
     LoadRunner watch = new LoadRunner(console, global, figures, processors);
     int threads = Math.min(consumers, stretches.size());

@@ -61,7 +61,7 @@ final class BenchEndToEndCommand implements Callable<Integer> {
   private static final Duration POLL = Duration.ofMillis(100);
 
   /** For what is still under way when the last record was acknowledged. */
-  private static final long PATIENCE_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final Duration READ_TIMEOUT_DEFAULT = Duration.ofSeconds(10);
 
   private final Console console;
   @Mixin private GlobalOptions global;
@@ -102,8 +102,8 @@ final class BenchEndToEndCommand implements Callable<Integer> {
     try (AlmadiaClient client = global.connect()) {
       int unused = topic.prepare(client);
       List<Stretch> ends = ends(client);
-      CpuUsage processors = CpuUsage.of(client, global.clientOptions());
-      LoadStats figures = new LoadStats(time);
+      CpuUsage processors = CpuUsage.of(client, global);
+      LoadStats figures = new LoadStats(time, System::nanoTime);
       LoadRunner watch = new LoadRunner(console, global, figures, processors);
       watch.run(
           2,
@@ -181,7 +181,7 @@ final class BenchEndToEndCommand implements Callable<Integer> {
     long written = writtenNanos;
     return written == 0
         || (figures.allRecords() < acknowledged.get()
-            && System.nanoTime() - written < PATIENCE_NANOS);
+            && System.nanoTime() - written < global.timeoutOr(READ_TIMEOUT_DEFAULT).toNanos());
   }
 
   private void arrived(ReadRecord read, LoadStats figures) {

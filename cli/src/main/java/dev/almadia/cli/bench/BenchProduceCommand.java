@@ -168,11 +168,11 @@ final class BenchProduceCommand implements Callable<Integer> {
     PreparedBatch batch = single ? null : PreparedBatch.of(made);
     try (AlmadiaClient client = global.connect()) {
       count = topic.prepare(client);
-      processors = CpuUsage.of(client, global.clientOptions());
+      processors = CpuUsage.of(client, global);
     }
     int unit = batch == null ? 1 : batch.records();
     long sends = records > 0 ? (records + unit - 1) / unit : Long.MAX_VALUE;
-    LoadStats figures = new LoadStats(time);
+    LoadStats figures = new LoadStats(time, System::nanoTime);
     Plan plan =
         new Plan(made, batch, sends, count, time.endNanos(figures.startNanos(), records > 0));
     LoadRunner watch = new LoadRunner(console, global, figures, processors);

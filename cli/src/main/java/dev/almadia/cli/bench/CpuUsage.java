@@ -2,6 +2,7 @@
 package dev.almadia.cli.bench;
 
 import com.google.gson.JsonObject;
+import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.oidc.LoginException;
 import dev.almadia.cli.text.Table;
 import dev.almadia.client.AlmadiaClient;
@@ -19,6 +20,7 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CpuUsage {
   private static final String METRIC = "process_cpu_time_ns_total";
-  private static final int TIMEOUT_MS = 2_000;
+  private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(2);
 
   /**
    * What was used up to some moment.
@@ -61,7 +63,7 @@ final class CpuUsage {
   }
 
   /** Of the brokers that this client knows; what they use from now on counts. */
-  static CpuUsage of(AlmadiaClient client, ClientOptions credentials) {
+  static CpuUsage of(AlmadiaClient client, GlobalOptions global) {
     Map<Integer, String> endpoints = new TreeMap<>();
     try {
       for (Broker broker : client.admin().listBrokers()) {
@@ -73,7 +75,7 @@ final class CpuUsage {
       // Then there are no figures of brokers; the load itself does not need them.
       endpoints.clear();
     }
-    return new CpuUsage(endpoints, credentials);
+    return new CpuUsage(endpoints, global.clientOptions(global.timeoutOr(TIMEOUT_DEFAULT)));
   }
 
   /** What is used from now on counts, not what was before. */
@@ -106,8 +108,9 @@ final class CpuUsage {
   private @Nullable Double nanosOf(String endpoint) {
     try {
       URLConnection connection = openMetrics(endpoint);
-      connection.setConnectTimeout(TIMEOUT_MS);
-      connection.setReadTimeout(TIMEOUT_MS);
+      int timeoutMs = (int) credentials.timeout().toMillis();
+      connection.setConnectTimeout(timeoutMs);
+      connection.setReadTimeout(timeoutMs);
       try (BufferedReader lines =
           new BufferedReader(
               new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8))) {

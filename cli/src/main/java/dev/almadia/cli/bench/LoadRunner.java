@@ -58,11 +58,11 @@ final class LoadRunner {
     try (Progress progress =
         new Progress(console, global.color, "bench", records, figures::allRecords)) {
       for (Thread thread : running) {
-        while (thread.isAlive()) {
+        do {
           thread.join(LOOK_MS);
           look();
           progress.update();
-        }
+        } while (thread.isAlive());
       }
     }
     processors.end(figures.allBytes());

@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class LoadStats {
   private record Interval(double endSeconds, double records, double megabytes, Latencies took) {}
 
-  private final long startNanos = System.nanoTime();
+  private final LongSupplier nanoTime;
+  private final long startNanos;
   private final long startMillis = System.currentTimeMillis();
   private final long warmNanos;
   private final long intervalNanos;
@@ -50,7 +52,9 @@ final class LoadStats {
   private volatile @Nullable Latencies latest;
 
   /** A load that begins now. */
-  LoadStats(LoadTimeOptions time) {
+  LoadStats(LoadTimeOptions time, LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+    startNanos = nanoTime.getAsLong();
     Duration interval = time.interval;
     warmNanos = startNanos + time.warmup.toNanos();
     intervalNanos = interval == null ? 0 : interval.toNanos();
@@ -71,7 +75,7 @@ final class LoadStats {
 
   /** Takes records that are done now. */
   void done(long count, long byteCount) {
-    long now = System.nanoTime();
+    long now = nanoTime.getAsLong();
     allRecords.add(count);
     allBytes.add(byteCount);
     if (firstNanos.get() == 0) {
@@ -91,7 +95,7 @@ final class LoadStats {
     if (!counts(dueNanos)) {
       return;
     }
-    long nanos = System.nanoTime() - dueNanos;
+    long nanos = nanoTime.getAsLong() - dueNanos;
     latencies.add(nanos);
     Latencies present = latest;
     if (present != null) {
@@ -125,7 +129,7 @@ final class LoadStats {
 
   /** Closes the present interval if its time is over; tells its figures then. */
   @Nullable String nextInterval() {
-    long now = System.nanoTime();
+    long now = nanoTime.getAsLong();
     Latencies took = latest;
     if (took == null || now - intervalStartNanos < intervalNanos) {
       return null;

@@ -44,6 +44,7 @@ public final class DemoCluster {
   private final Path directory;
   private boolean isSecure;
   private boolean hasKafkaPorts;
+  private final Map<String, String> overrides = new LinkedHashMap<>();
   private final Map<Integer, List<Integer>> ports = new TreeMap<>();
   private final Map<Integer, Broker> brokers = new ConcurrentHashMap<>();
   private final AtomicReference<Throwable> fatal = new AtomicReference<>();
@@ -67,6 +68,11 @@ public final class DemoCluster {
     }
     Path unused = authority.issueClient("admin", CertificateAuthority.VALID_DEFAULT);
     isSecure = true;
+  }
+
+  /** Gives all brokers a setting. Call it before they start. */
+  public void set(String setting, String value) {
+    overrides.put(setting, value);
   }
 
   /** Gives the brokers Kafka's usual ports if all three are free. Call it before they start. */
@@ -173,6 +179,7 @@ public final class DemoCluster {
     settings.put("inflight-bytes", "16MiB");
     settings.put("memtable-bytes", "16MiB");
     settings.put("block-cache-bytes", "16MiB");
+    settings.putAll(overrides);
     try {
       Broker broker =
           Broker.start(

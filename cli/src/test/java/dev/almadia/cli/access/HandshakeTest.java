@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.access;
 
+import static dev.almadia.cli.testing.Hang.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.cli.certs.CertificateAuthority;
@@ -37,7 +38,6 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client's TLS against servers that answer only WhoAmI. */
@@ -64,7 +64,6 @@ class HandshakeTest {
 
   /** With the timeout of an hour, a retry would hang the test. */
   @Test
-  @Timeout(120)
   void eachMistakeEndsAtOnceWithItsCause() throws IOException {
     Map.of(
             serve("127.0.0.1", InsecureServerCredentials.create()),
@@ -107,8 +106,7 @@ class HandshakeTest {
   void followsANewCaAndCertificateWithoutARestart() throws IOException {
     String both = serve(ours, "127.0.0.1", DAY) + "," + serve(theirs, "127.0.0.1", DAY);
     try (AlmadiaClient running =
-        AlmadiaClient.connect(
-            ClientOptions.to(both).certs(client).timeout(Duration.ofMinutes(1)).build())) {
+        AlmadiaClient.connect(ClientOptions.to(both).certs(client).timeout(HANG).build())) {
       running.access().whoAmI();
       servers.get(0).shutdownNow();
       Path renewed = theirs.issueClient("billing", DAY);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.access;
 
+import static dev.almadia.cli.testing.Hang.HANG;
+import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.certs.CertificateAuthority;
@@ -28,12 +29,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands and the Java client against brokers that enforce security. */
-@Timeout(120)
 class SecureClusterTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster().secured();
   private static final Record RECORD =
@@ -82,9 +81,7 @@ class SecureClusterTest {
       client.transaction().abort();
       ok("access grant key:worker reader --topic in --group workers");
       try (ExactlyOnceConsumer worker = client.exactlyOnce(ConsumerOptions.of("workers", "in"))) {
-        await()
-            .forever()
-            .until(() -> worker.process(POLL, (record, out) -> out.send("out", "k", "v")) == 1);
+        await().until(() -> worker.process(POLL, (record, out) -> out.send("out", "k", "v")) == 1);
       }
     }
   }
@@ -107,11 +104,11 @@ class SecureClusterTest {
                 ConsumerOptions.of("app", "rotating"),
                 record -> handled.set((int) record.offset() + 1))) {
       producer.send(RECORD).join();
-      await().forever().until(() -> handled.get() == 1);
+      await().until(() -> handled.get() == 1);
       ok("keys create app --replace --file " + folder.resolve("app"));
       ok("keys delete app --yes --id " + oldId);
       assertThat(producer.send(RECORD).join().offset()).isEqualTo(1);
-      await().forever().until(() -> handled.get() == 2);
+      await().until(() -> handled.get() == 2);
       ok("keys delete key:app --yes");
       assertThatThrownBy(consumer.ended()::get)
           .cause()
@@ -175,7 +172,9 @@ class SecureClusterTest {
 
   private AlmadiaClient connect(String key) {
     return AlmadiaClient.connect(
-        ClientOptions.of(CLUSTER.servers())
+        ClientOptions.to(CLUSTER.servers())
+            .timeout(HANG)
+            .build()
             .withCerts(CLUSTER.certs("ca"))
             .withToken(TokenSource.file(folder.resolve(key))));
   }

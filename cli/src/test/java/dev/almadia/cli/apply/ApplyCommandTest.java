@@ -4,7 +4,6 @@ package dev.almadia.cli.apply;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.cli.Main;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
@@ -24,12 +23,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code apply} and {@code topics export} against real brokers. */
-@Timeout(120)
 class ApplyCommandTest {
   @RegisterExtension private static final RealCluster CLUSTER = new RealCluster();
 
@@ -143,7 +140,7 @@ class ApplyCommandTest {
           }
         };
     PrintStream out = new PrintStream(OutputStream.nullOutputStream(), true, UTF_8);
-    return Main.run(
+    return Cli.call(
         new Console(typed, out, out, Map.of(), true, false, false),
         "apply",
         "-f",

@@ -22,15 +22,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * The commands that measure: what they count, and that they say so. No times: a time is no test.
  */
-@Isolated("rates and intervals are measured")
-@Timeout(60)
 class BenchCommandTest {
   private FakeCluster cluster;
   private Cli cli;
@@ -70,17 +66,16 @@ class BenchCommandTest {
 
   @Test
   void whatIsWrittenInTheWarmupIsInNoFigure() {
-    JsonObject told =
-        json("bench produce --topic load --batch-bytes 1 --rate 25 --warmup 4s --duration 1s");
-    long counted = told.get("records").getAsLong();
+    JsonObject told = json("bench produce --topic load --batch-bytes 1 --warmup 1h --records 125");
     assertThat(written()).isEqualTo(125);
-    assertThat(counted).isPositive().isLessThanOrEqualTo(written() - 90);
+    assertThat(told.get("records").getAsLong()).isZero();
   }
 
   @Test
   void aBurstIsDueAtOnce() {
-    json("bench produce --topic load --batch-bytes 1 --rate 10 --burst 100 --duration 1s");
-    assertThat(written()).isEqualTo(100);
+    // The second burst is due when the load ends.
+    json("bench produce --topic load --batch-bytes 1 --rate 2 --burst 1000 --duration 500s");
+    assertThat(written()).isEqualTo(1000);
     cli.run("bench produce --topic load --burst 10").refuses(ExitCode.USAGE, "needs a --rate");
   }
 
@@ -88,11 +83,11 @@ class BenchCommandTest {
   void intervalsHaveFiguresOfTheirOwn() {
     Cli.Run run =
         cli.run(
-                "bench produce --topic load --batch-bytes 1 --rate 200 --duration 1s"
+                "bench produce --topic load --batch-bytes 1 --rate 200 --records 100"
                     + " --interval 200ms -o json")
             .succeeds();
     JsonObject told = JsonParser.parseString(run.out()).getAsJsonObject();
-    assertThat(told.getAsJsonArray("intervals")).hasSizeBetween(1, 5);
+    assertThat(told.getAsJsonArray("intervals")).isNotEmpty();
     assertThat(run.err()).contains("records/s").contains("p99");
   }
 
@@ -136,12 +131,17 @@ class BenchCommandTest {
   }
 
   @Test
-  void eachBrokerIsCalledAtItsOwnAddress() {
+  void eachBrokerIsCalledAtItsOwnAddress() throws IOException {
     cluster.membership.brokers.clear();
     cluster.membership.brokers.put(
         1, FakeMembership.broker(1).setEndpoint(cluster.address()).build());
-    cluster.membership.brokers.put(2, FakeMembership.broker(2).setEndpoint("127.0.0.1:1").build());
-    Cli.Run run = cli.run("bench network --duration 100ms --timeout 1s -o json");
+    Cli.Run run;
+    try (FakeCluster stopped = new FakeCluster()) {
+      stopped.stop();
+      cluster.membership.brokers.put(
+          2, FakeMembership.broker(2).setEndpoint(stopped.address()).build());
+      run = cli.runUntilTimeout("bench network --duration 100ms -o json");
+    }
     assertThat(run.exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
     var brokers = JsonParser.parseString(run.out()).getAsJsonObject().getAsJsonArray("brokers");
     assertThat(brokers.get(0).getAsJsonObject().get("callsPerSecond").getAsDouble()).isPositive();

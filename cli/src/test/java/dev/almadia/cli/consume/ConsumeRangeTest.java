@@ -19,10 +19,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Checks the records that each range of {@code consume} selects. */
-@Timeout(60)
 class ConsumeRangeTest {
   private FakeCluster cluster;
   private Cli cli;

@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
+import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.demo.DemoCluster;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.FakeCluster;
-import java.nio.file.Path;
+import dev.almadia.cli.testing.RealCluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Checks filters, follower reads and the reaction to data loss in {@code consume}. */
-@Timeout(120)
 class FetchOptionsTest {
+  @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
+
   private static final Pattern NEAR = Pattern.compile("from broker 2, \\d+ ms old");
 
   @Test
@@ -67,45 +66,34 @@ class FetchOptionsTest {
   }
 
   @Test
-  void brokersSendWhatIsAskedForAndSayHowOldItIs(@TempDir Path folder) throws Exception {
-    DemoCluster cluster = new DemoCluster(folder);
-    for (int id = 1; id <= DemoCluster.BROKERS; id++) {
-      cluster.start(id);
-    }
-    try {
-      Cli cli = new Cli(null);
-      run(cli, cluster.servers(), "cluster health --wait").succeeds();
-      run(cli, cluster.servers(), "topics create orders --partitions 3").succeeds();
-      cli.input = "a1:1\nb1:2\na2:3\nb2:4\n";
-      run(cli, cluster.servers(), "produce orders --key-separator : -H kind=new").succeeds();
-      run(cli, cluster.servers(), "produce orders --key-separator : -H kind=old").succeeds();
+  void brokersSendWhatIsAskedForAndSayHowOldItIs() {
+    Cli cli = new Cli(null);
 
-      assertThat(
-              run(
-                      cli,
-                      cluster.servers(),
-                      "consume orders -O start:end --key-prefix b -H kind=old -f %k=%v\\n")
-                  .succeeds()
-                  .out()
-                  .lines())
-          .containsExactlyInAnyOrder("b1=2", "b2=4");
-      String second = cluster.servers().split(",")[1];
-      // What a replica has not heard of yet is read at the leader.
-      await()
-          .untilAsserted(
-              () -> {
-                Cli.Run near =
-                    run(
-                            cli,
-                            second,
-                            "consume orders -O start --until-end --max-staleness 1m --meta")
-                        .succeeds();
-                assertThat(near.out().lines()).hasSize(8);
-                assertThat(near.err()).containsPattern(NEAR);
-              });
-    } finally {
-      cluster.stop();
-    }
+    run(cli, CLUSTER.servers(), "topics create orders --partitions 3").succeeds();
+    cli.input = "a1:1\nb1:2\na2:3\nb2:4\n";
+    run(cli, CLUSTER.servers(), "produce orders --key-separator : -H kind=new").succeeds();
+    run(cli, CLUSTER.servers(), "produce orders --key-separator : -H kind=old").succeeds();
+
+    assertThat(
+            run(
+                    cli,
+                    CLUSTER.servers(),
+                    "consume orders -O start:end --key-prefix b -H kind=old -f %k=%v\\n")
+                .succeeds()
+                .out()
+                .lines())
+        .containsExactlyInAnyOrder("b1=2", "b2=4");
+    String second = CLUSTER.servers().split(",")[1];
+    // What a replica has not heard of yet is read at the leader.
+    await()
+        .untilAsserted(
+            () -> {
+              Cli.Run near =
+                  run(cli, second, "consume orders -O start --until-end --max-staleness 1m --meta")
+                      .succeeds();
+              assertThat(near.out().lines()).hasSize(8);
+              assertThat(near.err()).containsPattern(NEAR);
+            });
   }
 
   private static Cli.Run run(Cli cli, String servers, String line) {

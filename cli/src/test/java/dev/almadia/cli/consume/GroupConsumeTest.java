@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
+import static dev.almadia.cli.testing.Hang.HANG;
+import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.cli.Main;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.demo.DemoCluster;
 import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ConsumedRecord;
@@ -22,16 +22,9 @@ import dev.almadia.v1.GroupPartition;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.ResetOffsetsRequest;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -40,16 +33,12 @@ import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Consumer groups as users meet them: the command and the client against real brokers. */
-@Timeout(180)
 class GroupConsumeTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  @TempDir private static Path folder;
-  private static DemoCluster cluster;
+  @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
   private static AlmadiaClient client;
 
   /** One for each broker, which it uses as long as that one is there. */
@@ -57,14 +46,10 @@ class GroupConsumeTest {
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = new DemoCluster(folder);
-    for (int id = 1; id <= DemoCluster.BROKERS; id++) {
-      cluster.start(id);
-    }
-    assertThat(run("", "cluster", "health", "--wait").exitCode()).isZero();
-    List<String> servers = new ArrayList<>(List.of(cluster.servers().split(",")));
+
+    List<String> servers = new ArrayList<>(List.of(CLUSTER.servers().split(",")));
     for (int i = 0; i < DemoCluster.BROKERS; i++) {
-      CLIENTS.add(AlmadiaClient.connect(String.join(",", servers)));
+      CLIENTS.add(CLUSTER.connect(String.join(",", servers)));
       Collections.rotate(servers, 1);
     }
     client = CLIENTS.get(0);
@@ -74,7 +59,6 @@ class GroupConsumeTest {
   static void stop() {
     CLIENTS.forEach(AlmadiaClient::close);
     CLIENTS.clear();
-    cluster.stop();
   }
 
   private static void create(String topic, int partitions) {
@@ -90,7 +74,7 @@ class GroupConsumeTest {
                 Record.newBuilder().setValue(ByteString.copyFromUtf8("v" + i)).build(),
                 i % partitions);
       }
-      assertThat(producer.flush(PATIENCE)).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
     }
   }
 
@@ -131,8 +115,8 @@ class GroupConsumeTest {
     try (GroupConsumer consumer =
         client.consumer(
             ConsumerOptions.of("repeater", "again"), record -> handled.add(valueOf(record)))) {
-      await().atMost(PATIENCE).until(() -> handled.size() == 100);
-      await().atMost(PATIENCE).until(() -> lag("repeater") == 0);
+      await().until(() -> handled.size() == 100);
+      await().until(() -> lag("repeater") == 0);
       assertThat(
               client
                   .admin()
@@ -144,7 +128,7 @@ class GroupConsumeTest {
                               Position.newBuilder().setEarliest(Earliest.getDefaultInstance()))
                           .build()))
           .hasSize(2);
-      await().atMost(PATIENCE).until(() -> handled.size() == 200);
+      await().until(() -> handled.size() == 200);
       assertThat(consumer.assignment()).hasSize(2);
     }
     assertThat(handled).containsAll(values(0, 100));
@@ -173,15 +157,13 @@ class GroupConsumeTest {
       produce("shared", 8, count, count + 2_000);
       count += 2_000;
     }
-    await()
-        .atMost(PATIENCE)
-        .until(() -> members.stream().allMatch(m -> m.assignment().size() == 2));
+    await().until(() -> members.stream().allMatch(m -> m.assignment().size() == 2));
     while (!members.isEmpty()) {
       produce("shared", 8, count, count + 500);
       count += 500;
       if (members.size() == 1) {
         int wanted = count;
-        await().atMost(PATIENCE).until(() -> handled.size() >= wanted);
+        await().until(() -> handled.size() >= wanted);
       }
       members.remove(0).close();
     }
@@ -209,17 +191,16 @@ class GroupConsumeTest {
         GroupConsumer two =
             CLIENTS.get(1).consumer(options, record -> handled.add(valueOf(record)))) {
       produce("hard", 4, 0, 4_000);
-      cluster.kill(1);
+      CLUSTER.kill(1);
       try {
         produce("hard", 4, 4_000, 8_000);
-        await().atMost(PATIENCE).until(() -> handled.stream().distinct().count() == 8_000);
+        await().until(() -> handled.stream().distinct().count() == 8_000);
       } finally {
-        cluster.start(1);
+        CLUSTER.restart(1);
       }
-      assertThat(one.assignment().size() + two.assignment().size()).isEqualTo(4);
+      await().until(() -> one.assignment().size() + two.assignment().size() == 4);
     }
     assertThat(handled).containsAll(values(0, 8_000));
-    assertThat(run("", "cluster", "health", "--wait").exitCode()).isZero();
   }
 
   @Test
@@ -227,7 +208,7 @@ class GroupConsumeTest {
     create("kicked", 1);
     ConsumerOptions options = ConsumerOptions.of("closed", "kicked").withMemberId("somebody");
     try (GroupConsumer consumer = client.consumer(options, record -> {})) {
-      await().atMost(PATIENCE).until(() -> consumer.assignment().size() == 1);
+      await().until(() -> consumer.assignment().size() == 1);
       assertThat(run("", "groups", "members", "closed").succeeds().out()).contains("somebody");
       run("", "groups", "delete", "closed", "--yes")
           .refuses(ExitCode.PRECONDITION, "GROUP_NOT_EMPTY");
@@ -246,13 +227,13 @@ class GroupConsumeTest {
     try (GroupConsumer consumer =
         client.consumer(
             ConsumerOptions.of("sleepers", "calm"), record -> handled.add(valueOf(record)))) {
-      await().atMost(PATIENCE).until(() -> consumer.assignment().size() == 1);
+      await().until(() -> consumer.assignment().size() == 1);
       run("", "groups", "pause", "sleepers").succeeds();
-      await().atMost(PATIENCE).until(() -> waits("sleepers").equals("WAIT_REASON_PAUSED"));
+      await().until(() -> waits("sleepers").equals("WAIT_REASON_PAUSED"));
       produce("calm", 1, 0, 10);
       assertThat(handled).isEmpty();
       run("", "groups", "resume", "sleepers").succeeds();
-      await().atMost(PATIENCE).until(() -> handled.size() == 10);
+      await().until(() -> handled.size() == 10);
     }
   }
 
@@ -276,21 +257,6 @@ class GroupConsumeTest {
   }
 
   private static Cli.Run run(String input, String... args) {
-    List<String> all = new ArrayList<>(List.of(args));
-    all.addAll(List.of("--server", cluster.servers()));
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err = new ByteArrayOutputStream();
-    Console console =
-        new Console(
-            new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
-            new PrintStream(out, false, StandardCharsets.UTF_8),
-            new PrintStream(err, true, StandardCharsets.UTF_8),
-            Map.of(),
-            false,
-            false,
-            false);
-    int exitCode = Main.run(console, all.toArray(String[]::new));
-    return new Cli.Run(
-        exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+    return CLUSTER.run(input, args);
   }
 }

@@ -23,10 +23,8 @@ import dev.almadia.v1.WaitReason;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Checks tables, requests and exit codes of the {@code groups} commands. */
-@Timeout(60)
 class GroupsCommandTest {
   private FakeCluster cluster;
   private FakeGroups groups;

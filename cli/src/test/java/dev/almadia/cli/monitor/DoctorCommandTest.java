@@ -42,10 +42,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The broker's warning rules and the doctor's own checks together; formats and exit codes. */
-@Timeout(60)
 class DoctorCommandTest {
   private static final long BEGIN_MS = 1_764_000_000_000L;
 
@@ -377,8 +375,8 @@ class DoctorCommandTest {
   }
 
   @Test
-  void aClusterOfWhichNobodyAnswersIsAFindingToo() {
-    cluster.close();
+  void aClusterOfWhichNobodyAnswersIsAFindingToo() throws Exception {
+    cluster.stop();
     Cli.Run sick = cli.run("doctor --timeout 300ms");
     assertThat(sick.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
     assertThat(sick.out()).contains("NO_BROKER_ANSWERS").contains(cluster.address());

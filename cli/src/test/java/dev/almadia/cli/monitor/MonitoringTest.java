@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.monitor;
 
+import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.demo.DemoCluster;
 import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
@@ -17,31 +17,22 @@ import dev.almadia.v1.Topic;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Sums, lag, history, settings and past events of real brokers, all asked through broker 1. */
-@Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MonitoringTest {
-  @TempDir private static Path folder;
-  private static DemoCluster cluster;
+  @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = new DemoCluster(folder);
-    for (int id = 1; id <= DemoCluster.BROKERS; id++) {
-      cluster.start(id);
-    }
-    out("cluster health --wait");
+
     out("topics create orders --partitions 3");
     Cli producer = new Cli();
     producer.input = "record\n".repeat(30);
@@ -49,13 +40,8 @@ class MonitoringTest {
     out("groups seek billing --to start orders --yes");
   }
 
-  @AfterAll
-  static void stop() {
-    cluster.stop();
-  }
-
   private static String server(int id) {
-    return cluster.servers().split(",", -1)[id - 1];
+    return CLUSTER.servers().split(",", -1)[id - 1];
   }
 
   private static Cli.Run run(String line) {
@@ -69,7 +55,6 @@ class MonitoringTest {
   private static void awaitOutput(String line, String pattern) {
     await()
         .pollDelay(Duration.ZERO)
-        .atMost(Duration.ofSeconds(40))
         .untilAsserted(() -> assertThat(out(line)).containsPattern(pattern));
   }
 
@@ -125,8 +110,8 @@ class MonitoringTest {
 
   @Test
   void findsATopicThatWasJustCreatedThroughAnotherBroker() {
-    try (AlmadiaClient first = AlmadiaClient.connect(server(1));
-        AlmadiaClient second = AlmadiaClient.connect(server(2))) {
+    try (AlmadiaClient first = CLUSTER.connect(server(1));
+        AlmadiaClient second = CLUSTER.connect(server(2))) {
       for (int i = 0; i < 6; i++) {
         Topic created =
             (i % 2 == 0 ? first : second)
@@ -143,7 +128,7 @@ class MonitoringTest {
   @Test
   @Order(Integer.MAX_VALUE)
   void answersWithoutAKilledBrokerAndRemembersItsFailure() throws Exception {
-    cluster.kill(3);
+    CLUSTER.kill(3);
     awaitOutput("topics list --stats", "orders +3 +30 .* 3 under-replicated");
     assertThat(out("cluster watch --recent 1000 --type BROKER_DOWN -n 1")).contains("brokers/3");
     assertThat(out("cluster watch --recent 1000 --type TOPIC_CREATED -n 2"))

@@ -21,10 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The live table: rates from two samples, and what it does to a terminal. */
-@Timeout(60)
 class TopCommandTest {
   private static final long SECOND = 1_000_000_000L;
 
@@ -159,11 +157,12 @@ class TopCommandTest {
 
   @Test
   void withoutABrokerThereIsNoTable() throws Exception {
-    FakeCluster gone = new FakeCluster();
-    gone.close();
-    new Cli(gone)
-        .run("top --once --timeout 300ms")
-        .refuses(ExitCode.UNAVAILABLE, "no broker answers");
+    try (FakeCluster gone = new FakeCluster()) {
+      gone.stop();
+      new Cli(gone)
+          .runUntilTimeout("top --once")
+          .refuses(ExitCode.UNAVAILABLE, "no broker answers");
+    }
   }
 
   /** A terminal on which q is pressed; the tests have none, so keys cannot be asked for. */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
+import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.testing.RealCluster;
@@ -56,11 +56,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Java client's spans, with the OpenTelemetry SDK and real brokers. */
-@Timeout(120)
 class ClientTracingTest {
   private static final Duration WAIT = Duration.ofMillis(10);
   private static final String OUTCOME = "messaging.almadia.outcome";
@@ -276,7 +274,7 @@ class ClientTracingTest {
   }
 
   private static void until(Callable<Boolean> condition) {
-    await().pollInSameThread().pollInterval(WAIT).atMost(Duration.ofSeconds(60)).until(condition);
+    await().pollInSameThread().pollInterval(WAIT).until(condition);
   }
 
   private SpanData span(String name) {

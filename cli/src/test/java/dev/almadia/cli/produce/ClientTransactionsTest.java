@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
+import static dev.almadia.cli.testing.Hang.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.demo.DemoCluster;
 import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.client.ClientOptions;
 import dev.almadia.client.ConsumedRecord;
 import dev.almadia.client.ConsumerOptions;
 import dev.almadia.client.ExactlyOnceConsumer;
@@ -28,43 +28,27 @@ import dev.almadia.v1.Filter;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.TransactionInfo;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Java client's transactions against real brokers. */
-@Timeout(120)
 class ClientTransactionsTest {
   private static final Duration WAIT = Duration.ofMillis(50);
   private static final int PARTITIONS = 3;
 
-  @TempDir private static Path folder;
-  private static DemoCluster cluster;
+  @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
   private static AlmadiaClient client;
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = new DemoCluster(folder);
-    IntStream.rangeClosed(1, DemoCluster.BROKERS).forEach(cluster::start);
-    run("cluster health --wait").succeeds();
-    client =
-        AlmadiaClient.connect(
-            ClientOptions.to(cluster.servers()).timeout(Duration.ofSeconds(30)).build());
-  }
-
-  @AfterAll
-  static void stop() {
-    client.close();
-    cluster.stop();
+    client = CLUSTER.client();
   }
 
   @Test
@@ -154,22 +138,22 @@ class ClientTransactionsTest {
     input.commit();
     ConsumerOptions options = ConsumerOptions.of("workers", "jobs").withPollRecords(1);
     try (ExactlyOnceConsumer consumer = client.exactlyOnce(options)) {
-      Duration patiently = Duration.ofSeconds(60);
+
       assertThatThrownBy(
               () ->
                   consumer.process(
-                      patiently,
+                      HANG,
                       copyTo("results")
                           .andThen(
                               (job, out) -> {
                                 throw new ArithmeticException();
                               })))
           .isInstanceOf(ArithmeticException.class);
-      assertThatThrownBy(() -> consumer.process(patiently, copyTo("missing")))
+      assertThatThrownBy(() -> consumer.process(HANG, copyTo("missing")))
           .hasMessageContaining("missing");
       assertThat(
               consumer.process(
-                  patiently,
+                  HANG,
                   (job, out) -> {
                     assertThat(job.transactionId()).isEqualTo(input.id());
                     out.sendBatch("results", PreparedBatch.of(List.of(job.record())), 0);
@@ -215,18 +199,17 @@ class ClientTransactionsTest {
     client.admin().transferLeadership("invoices", 0, 1);
     ConsumerOptions options = ConsumerOptions.of("billing", "orders").withPollRecords(20);
     int sent = 0;
-    try (AlmadiaClient own = AlmadiaClient.connect(cluster.servers());
+    try (AlmadiaClient own = CLUSTER.connect(CLUSTER.servers());
         ExactlyOnceConsumer stays = own.exactlyOnce(options)) {
       Transaction chain = order(own.transaction(), sent++);
-      assertThat(stays.process(Duration.ofSeconds(60), copyTo("invoices"))).isPositive();
+      assertThat(stays.process(HANG, copyTo("invoices"))).isPositive();
       try (ExactlyOnceConsumer leaves = own.exactlyOnce(options)) {
         do {
           chain = order(chain, sent++);
           stays.process(WAIT, copyTo("invoices"));
         } while (leaves.process(WAIT, copyTo("invoices")) == 0);
         chain = order(order(chain, sent++), sent++);
-        leaves.process(
-            Duration.ofSeconds(60), copyTo("invoices").andThen((record, out) -> cluster.kill(1)));
+        leaves.process(HANG, copyTo("invoices").andThen((record, out) -> CLUSTER.kill(1)));
         order(chain, sent++).commit();
         leaves.process(WAIT, copyTo("invoices"));
       }
@@ -234,9 +217,8 @@ class ClientTransactionsTest {
         stays.process(WAIT, copyTo("invoices"));
       }
     } finally {
-      cluster.kill(1);
-      cluster.start(1);
-      run("cluster health --wait --timeout 60s").succeeds();
+      CLUSTER.kill(1);
+      CLUSTER.restart(1);
     }
     assertThat(values("orders")).containsExactlyInAnyOrderElementsOf(numbers(0, sent * 50));
     assertThat(values("invoices")).isEqualTo(values("orders"));
@@ -319,6 +301,6 @@ class ClientTransactionsTest {
   }
 
   private static Cli.Run run(String line) {
-    return new Cli().plain((line + " --server " + cluster.servers()).split(" "));
+    return CLUSTER.run(line, "");
   }
 }

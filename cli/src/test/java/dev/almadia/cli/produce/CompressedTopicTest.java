@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
+import static dev.almadia.cli.testing.Hang.HANG;
+import static dev.almadia.cli.testing.Hang.HANG_SECONDS;
+import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.cli.Main;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.demo.DemoCluster;
 import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.PreparedBatch;
 import dev.almadia.client.ProducerOptions;
@@ -19,44 +19,18 @@ import dev.almadia.v1.Codec;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compression as users meet it: the command and the client against three real brokers. */
-@Timeout(120)
 class CompressedTopicTest {
-  @TempDir private static Path folder;
-  private static DemoCluster cluster;
-
-  @BeforeAll
-  static void start() throws Exception {
-    cluster = new DemoCluster(folder);
-    for (int id = 1; id <= DemoCluster.BROKERS; id++) {
-      cluster.start(id);
-    }
-    assertThat(run("", "cluster", "health", "--wait").exitCode()).isZero();
-  }
-
-  @AfterAll
-  static void stop() {
-    cluster.stop();
-  }
+  @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 
   @ParameterizedTest
   @CsvSource({"gzip, lz4", "lz4, zstd", "zstd, gzip"})
@@ -113,7 +87,7 @@ class CompressedTopicTest {
     List<Codec> codecs =
         List.of(Codec.CODEC_ZSTD, Codec.CODEC_UNSPECIFIED, Codec.CODEC_GZIP, Codec.CODEC_LZ4);
     List<String> sent = new ArrayList<>();
-    try (AlmadiaClient client = AlmadiaClient.connect(cluster.servers())) {
+    try (AlmadiaClient client = CLUSTER.connect(CLUSTER.servers())) {
       for (Codec codec : codecs) {
         ProducerOptions options =
             ProducerOptions.defaults().withBatchBytes(10_000).withCompression(codec);
@@ -123,12 +97,12 @@ class CompressedTopicTest {
             sent.add(value);
             var unused = producer.send(record(value), 0);
           }
-          assertThat(producer.flush(Duration.ofSeconds(30))).isTrue();
+          assertThat(producer.flush(HANG)).isTrue();
           sent.add("made");
           var acknowledged =
               producer
                   .sendBatch(PreparedBatch.of(List.of(record("made")), codec), 0)
-                  .get(20, TimeUnit.SECONDS);
+                  .get(HANG_SECONDS, TimeUnit.SECONDS);
           assertThat(acknowledged.getResults(0).getFirstOffset()).isEqualTo(sent.size() - 1);
         }
       }
@@ -158,7 +132,7 @@ class CompressedTopicTest {
     List<String> read = new ArrayList<>();
     try (var subscription = client.subscribe("mixed", List.of(new Stretch(0, from, to)))) {
       while (!subscription.isDone()) {
-        Subscription.Chunk chunk = subscription.poll(Duration.ofSeconds(20));
+        Subscription.Chunk chunk = subscription.poll(HANG);
         if (chunk != null) {
           chunk.records().forEach(each -> read.add(each.record().getValue().toStringUtf8()));
         }
@@ -172,21 +146,6 @@ class CompressedTopicTest {
   }
 
   private static Cli.Run run(String input, String... args) {
-    List<String> all = new ArrayList<>(List.of(args));
-    all.addAll(List.of("--server", cluster.servers()));
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err = new ByteArrayOutputStream();
-    Console console =
-        new Console(
-            new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
-            new PrintStream(out, false, StandardCharsets.UTF_8),
-            new PrintStream(err, true, StandardCharsets.UTF_8),
-            Map.of(),
-            false,
-            false,
-            false);
-    int exitCode = Main.run(console, all.toArray(String[]::new));
-    return new Cli.Run(
-        exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+    return CLUSTER.run(input, args);
   }
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
+import static dev.almadia.cli.testing.Hang.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.cli.demo.DemoCluster;
+import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.client.Acknowledged;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.Producer;
@@ -15,8 +16,6 @@ import dev.almadia.v1.Codec;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.Topic;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,24 +25,19 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A producer that goes straight to the leaders, with three real brokers. */
-@Timeout(120)
 class DirectProduceTest {
   private static final int PARTITIONS = 6;
   private static final int KEYS = 50;
 
-  @TempDir private static Path folder;
+  @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 
   @Test
   void keysKeepTheirPartitionAndTheirOrderWhileABrokerStops() throws Exception {
-    DemoCluster cluster = new DemoCluster(folder);
-    for (int id = 1; id <= DemoCluster.BROKERS; id++) {
-      cluster.start(id);
-    }
-    try (AlmadiaClient client = AlmadiaClient.connect(cluster.servers())) {
+
+    try (AlmadiaClient client = CLUSTER.connect(CLUSTER.servers())) {
       Topic topic = Topic.newBuilder().setTopic("keys").setPartitions(PARTITIONS).build();
       client.admin().createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
       ProducerOptions plain =
@@ -52,7 +46,7 @@ class DirectProduceTest {
 
       Map<Integer, Integer> brokersChose = partitions(client, plain, 0, 1_000, () -> {});
       Map<Integer, Integer> wasHashedHere =
-          partitions(client, direct, 1_000, 20_000, () -> cluster.kill(3));
+          partitions(client, direct, 1_000, 20_000, () -> CLUSTER.kill(3));
 
       assertThat(wasHashedHere).isEqualTo(brokersChose).hasSize(KEYS);
       Map<String, List<Integer>> read = firstSeen(client);
@@ -63,8 +57,6 @@ class DirectProduceTest {
             .isSorted()
             .allMatch(number -> number % KEYS == first);
       }
-    } finally {
-      cluster.stop();
     }
   }
 
@@ -79,7 +71,7 @@ class DirectProduceTest {
         }
         acknowledged.add(producer.send(record(number)));
       }
-      assertThat(producer.flush(Duration.ofSeconds(60))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
     }
     Map<Integer, Integer> partitions = new TreeMap<>();
     for (int i = 0; i < acknowledged.size(); i++) {
@@ -101,7 +93,7 @@ class DirectProduceTest {
     Map<String, List<Integer>> read = new HashMap<>();
     try (Subscription subscription = client.subscribe("keys", stretches)) {
       while (!subscription.isDone()) {
-        Subscription.Chunk chunk = subscription.poll(Duration.ofSeconds(20));
+        Subscription.Chunk chunk = subscription.poll(HANG);
         if (chunk != null) {
           chunk
               .records()

@@ -1,55 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
+import static dev.almadia.cli.testing.Hang.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.cli.Main;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.demo.DemoCluster;
 import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.client.Acknowledged;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ProducerOptions;
 import dev.almadia.v1.Record;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Producers with a name, as users meet them: the command and the client against real brokers. */
-@Timeout(180)
 class IdempotentProduceTest {
+  @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
   @TempDir private static Path folder;
-  private static DemoCluster cluster;
-
-  @BeforeAll
-  static void start() throws Exception {
-    cluster = new DemoCluster(folder);
-    for (int id = 1; id <= DemoCluster.BROKERS; id++) {
-      cluster.start(id);
-    }
-    assertThat(run("", "cluster", "health", "--wait").exitCode()).isZero();
-  }
-
-  @AfterAll
-  static void stop() {
-    cluster.stop();
-  }
 
   @Test
   void theSameInputAgainAddsOnlyWhatIsNotThere() {
@@ -205,20 +181,20 @@ class IdempotentProduceTest {
             .withProducerId("orders-writer");
     int count = 20_000;
     List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
-    try (AlmadiaClient client = AlmadiaClient.connect(cluster.servers());
+    try (AlmadiaClient client = CLUSTER.connect(CLUSTER.servers());
         var producer = client.producer("once", options)) {
       for (int i = 0; i < count; i++) {
         if (i == count / 3) {
-          cluster.kill(3);
+          CLUSTER.kill(3);
         }
         Record record = Record.newBuilder().setValue(ByteString.copyFromUtf8("v" + i)).build();
         futures.add(producer.send(record, i % 6));
       }
-      assertThat(producer.flush(Duration.ofSeconds(60))).isTrue();
+      assertThat(producer.flush(HANG)).isTrue();
     } finally {
-      cluster.start(3);
+      CLUSTER.restart(3);
     }
-    assertThat(run("", "cluster", "health", "--wait").exitCode()).isZero();
+
     for (int partition = 0; partition < 6; partition++) {
       int first = partition;
       assertThat(values("once", "-p", String.valueOf(partition)))
@@ -254,21 +230,6 @@ class IdempotentProduceTest {
   }
 
   private static Cli.Run run(String input, String... args) {
-    List<String> all = new ArrayList<>(List.of(args));
-    all.addAll(List.of("--server", cluster.servers()));
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err = new ByteArrayOutputStream();
-    Console console =
-        new Console(
-            new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
-            new PrintStream(out, false, StandardCharsets.UTF_8),
-            new PrintStream(err, true, StandardCharsets.UTF_8),
-            Map.of(),
-            false,
-            false,
-            false);
-    int exitCode = Main.run(console, all.toArray(String[]::new));
-    return new Cli.Run(
-        exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+    return CLUSTER.run(input, args);
   }
 }

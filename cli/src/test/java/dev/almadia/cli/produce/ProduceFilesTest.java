@@ -15,11 +15,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks how {@code produce} reads files and text arguments. */
-@Timeout(60)
 class ProduceFilesTest {
   @TempDir private Path folder;
   private FakeCluster cluster;

@@ -11,10 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** {@code produce --from-csv}, as users meet it. */
-@Timeout(60)
 class ProduceTableTest {
   private FakeCluster cluster;
   private Cli cli;

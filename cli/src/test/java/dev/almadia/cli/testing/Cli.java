@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.testing;
 
+import static dev.almadia.cli.testing.Hang.HANG;
+import static dev.almadia.cli.testing.Hang.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.cli.Main;
@@ -76,8 +78,35 @@ public final class Cli {
             inIsTerminal,
             false,
             false);
-    int exitCode = Main.run(console, args);
+    int exitCode = call(console, args);
     return new Run(
         exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Runs a command that is meant to reach its timeout. The timeout starts short, and doubles while
+   * the machine is too slow for a single call within it.
+   */
+  public Run runUntilTimeout(String line) {
+    for (long millis = 300; ; millis *= 2) {
+      Run run = run(line + " --timeout " + millis + "ms");
+      if (!(run.out() + run.err()).contains("no answer in time") || millis > HANG.toMillis()) {
+        return run;
+      }
+    }
+  }
+
+  /** Calls the command. If it names brokers and no timeout, only a hang reaches its timeout. */
+  public static int call(Console console, String... args) {
+    return Main.run(console, withTimeout(args));
+  }
+
+  static String[] withTimeout(String... args) {
+    List<String> all = new ArrayList<>(List.of(args));
+    // A profile stores its --server, and calls nobody.
+    if (all.contains("--server") && !all.contains("--timeout") && !args[0].equals("profile")) {
+      all.addAll(all.indexOf("--server"), List.of("--timeout", HANG_SECONDS + "s"));
+    }
+    return all.toArray(String[]::new);
   }
 }

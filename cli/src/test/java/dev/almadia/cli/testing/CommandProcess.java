@@ -23,7 +23,7 @@ public final class CommandProcess {
     command.add(
         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")));
     command.add(Main.class.getName());
-    command.addAll(List.of(arguments));
+    command.addAll(List.of(Cli.withTimeout(arguments)));
     return new ProcessBuilder(command);
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.testing;
 
+import static dev.almadia.cli.testing.Hang.HANG_SECONDS;
+
 import com.google.protobuf.Any;
 import com.google.rpc.ErrorInfo;
 import dev.almadia.client.Reasons;
@@ -37,8 +39,10 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -60,6 +64,7 @@ public final class FakeCluster implements AutoCloseable {
 
   private final Server server;
   private final int port;
+  private final Socket portHolder = new Socket();
 
   public FakeCluster() throws IOException {
     server =
@@ -78,11 +83,27 @@ public final class FakeCluster implements AutoCloseable {
     return "127.0.0.1:" + port;
   }
 
+  /** Refuses connections from now on. The port stays bound, so that no other test answers there. */
+  public void stop() throws IOException {
+    shutDown();
+    portHolder.setReuseAddress(true);
+    portHolder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+  }
+
   @Override
   public void close() {
+    shutDown();
+    try {
+      portHolder.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void shutDown() {
     server.shutdownNow();
     try {
-      server.awaitTermination(5, TimeUnit.SECONDS);
+      server.awaitTermination(HANG_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

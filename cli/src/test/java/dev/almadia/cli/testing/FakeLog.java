@@ -13,6 +13,8 @@ import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.ProduceStreamAck;
+import dev.almadia.v1.ProduceStreamBatch;
+import dev.almadia.v1.ProduceStreamOpen;
 import dev.almadia.v1.ProduceStreamOpened;
 import dev.almadia.v1.ProduceStreamRequest;
 import dev.almadia.v1.ProduceStreamResponse;
@@ -39,6 +41,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Records of the fake cluster: a list per partition. */
@@ -60,6 +64,12 @@ public final class FakeLog {
   /** Makes ResolveOffsets answer as if the trim came a moment after it. */
   public volatile boolean isTrimLate;
 
+  /** Identifies a batch of an idempotent producer, which resends it if the machine is slow. */
+  private record Sequenced(ProduceStreamOpen producer, int partition, long firstSequence) {}
+
+  private final Map<Sequenced, List<PartitionResult>> sequenced = new HashMap<>();
+  private final AtomicLong epochs = new AtomicLong();
+
   FakeLog(FakeCluster cluster) {
     this.cluster = cluster;
   }
@@ -70,6 +80,17 @@ public final class FakeLog {
 
   public synchronized long end(String topic, int partition) {
     return records(topic, partition).size();
+  }
+
+  private synchronized List<PartitionResult> appendOnce(
+      ProduceStreamOpen open, ProduceStreamBatch batch) {
+    Supplier<List<PartitionResult>> append =
+        () -> append(open.getTopic(), batch.hasPartition(), batch.getPartition(), batch.getBatch());
+    return batch.getFirstSequence() == 0
+        ? append.get()
+        : sequenced.computeIfAbsent(
+            new Sequenced(open, batch.getPartition(), batch.getFirstSequence()),
+            key -> append.get());
   }
 
   private synchronized List<PartitionResult> append(
@@ -130,7 +151,9 @@ public final class FakeLog {
           return;
         }
         OpenProducerResponse.Builder answer =
-            OpenProducerResponse.newBuilder().setProducerEpoch(1).setTopicId(TOPIC_ID);
+            OpenProducerResponse.newBuilder()
+                .setProducerEpoch(epochs.incrementAndGet())
+                .setTopicId(TOPIC_ID);
         for (int p = 0; p < topic.getPartitions(); p++) {
           answer.addPositions(ProducerPosition.newBuilder().setPartition(p));
         }
@@ -147,7 +170,7 @@ public final class FakeLog {
 
   private StreamObserver<ProduceStreamRequest> stream(StreamObserver<ProduceStreamResponse> out) {
     return new StreamObserver<>() {
-      private String topic = "";
+      private ProduceStreamOpen open;
       private boolean ended;
 
       @Override
@@ -156,7 +179,7 @@ public final class FakeLog {
           return;
         }
         if (message.hasOpen()) {
-          topic = message.getOpen().getTopic();
+          open = message.getOpen();
           out.onNext(
               ProduceStreamResponse.newBuilder()
                   .setOpened(
@@ -165,7 +188,7 @@ public final class FakeLog {
                           .setPartitions(
                               cluster
                                   .topics
-                                  .getOrDefault(topic, Topic.getDefaultInstance())
+                                  .getOrDefault(open.getTopic(), Topic.getDefaultInstance())
                                   .getPartitions())
                           .setWindow(
                               ProduceWindow.newBuilder()
@@ -185,12 +208,7 @@ public final class FakeLog {
                 .setAck(
                     ProduceStreamAck.newBuilder()
                         .setBatchId(batch.getBatchId())
-                        .addAllResults(
-                            append(
-                                topic,
-                                batch.hasPartition(),
-                                batch.getPartition(),
-                                batch.getBatch())))
+                        .addAllResults(appendOnce(open, batch)))
                 .build());
       }
 

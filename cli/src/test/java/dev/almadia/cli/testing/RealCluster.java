@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.testing;
 
+import static dev.almadia.cli.testing.Hang.HANG;
+
 import dev.almadia.cli.demo.DemoCluster;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ClientOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -36,12 +37,14 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
   public void beforeAll(ExtensionContext context) throws IOException {
     folder = Files.createTempDirectory("almadia-test-");
     cluster = new DemoCluster(folder);
+    // A slow machine must not cause elections. A kill causes one at once, by the closed connection.
+    cluster.set("election-timeout-ms", "20000");
     if (isSecure) {
       cluster.secure();
     }
     client = AlmadiaClient.connect(options().build());
     IntStream.rangeClosed(1, DemoCluster.BROKERS).forEach(cluster::start);
-    run("cluster health --wait", "").succeeds();
+    awaitHealthy();
   }
 
   @Override
@@ -53,12 +56,32 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
     }
   }
 
+  public void kill(int id) {
+    cluster.kill(id);
+  }
+
+  /** Starts a killed broker, and waits until it has caught up. */
+  public void restart(int id) {
+    cluster.start(id);
+    awaitHealthy();
+  }
+
+  private void awaitHealthy() {
+    run("cluster health --wait", "").succeeds();
+  }
+
+  /** A client without credentials, which the caller closes. */
+  public AlmadiaClient connect(String servers) {
+    return AlmadiaClient.connect(
+        ClientOptions.to(servers).timeout(HANG).connectTimeout(HANG).build());
+  }
+
   public String servers() {
     return cluster.servers();
   }
 
   public ClientOptions.Builder options() {
-    return cluster.clientOptions().toBuilder().timeout(Duration.ofSeconds(30));
+    return cluster.clientOptions().toBuilder().timeout(HANG).connectTimeout(HANG);
   }
 
   public AlmadiaClient client() {
@@ -67,11 +90,17 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
 
   /** Runs the command with this standard input. */
   public Cli.Run run(String line, String input) {
+    return run(input, line.split(" +"));
+  }
+
+  /** The same, for arguments that contain spaces. */
+  public Cli.Run run(String input, String[] args) {
     Cli cli = new Cli();
     cli.input = input;
     if (isSecure) {
       cli.environment.put("ALMADIA_CLIENT_CERTS", certs("admin").toString());
     }
-    return cli.plain((line + " --timeout 60s --server " + servers()).split(" +"));
+    return cli.plain(
+        Stream.concat(Stream.of(args), Stream.of("--server", servers())).toArray(String[]::new));
   }
 }

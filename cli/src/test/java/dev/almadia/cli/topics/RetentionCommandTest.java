@@ -12,10 +12,8 @@ import dev.almadia.v1.RetentionImpact;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Checks the preview and the confirmation of retention changes and trims. */
-@Timeout(60)
 class RetentionCommandTest {
   private static final RetentionImpact SOME =
       RetentionImpact.newBuilder()

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.topics;
 
+import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.ExitCode;
@@ -55,7 +55,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Commands and clients on real brokers while their topic grows. */
@@ -79,18 +78,14 @@ class TopicGrowthTest {
   private void grow(String topic, int total) {
     client.admin().growTopic(topic, total);
     for (String server : CLUSTER.servers().split(",", -1)) {
-      try (AlmadiaClient one = AlmadiaClient.connect(server)) {
+      try (AlmadiaClient one = CLUSTER.connect(server)) {
         eventually(() -> one.admin().getTopic(topic).getPartitions() == total);
       }
     }
   }
 
   private static void eventually(Callable<Boolean> holds) {
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .pollInSameThread()
-        .pollInterval(Duration.ofMillis(1))
-        .until(holds);
+    await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(holds);
   }
 
   private static List<Record> records(String prefix) {
@@ -391,7 +386,6 @@ class TopicGrowthTest {
   }
 
   @Test
-  @Timeout(60)
   void anHttpCursorFromBeforeAGrowthMissesNothing() throws Exception {
     create("web");
     grow("web", 3);

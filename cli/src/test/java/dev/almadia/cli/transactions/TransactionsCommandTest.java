@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.transactions;
 
+import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.demo.DemoCluster;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.FakeCluster;
+import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.BeginTransactionRequest;
@@ -31,22 +31,16 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Transactions as an operator sees them, on real brokers. */
-@Timeout(180)
 class TransactionsCommandTest {
-  private static final Duration WAIT = Duration.ofSeconds(60);
 
-  @TempDir private static Path folder;
-  private static DemoCluster cluster;
+  @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
   private static AlmadiaClient client;
   private static ManagedChannel channel;
   private static TransactionServiceGrpc.TransactionServiceBlockingStub service;
@@ -55,31 +49,22 @@ class TransactionsCommandTest {
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = new DemoCluster(folder);
-    for (int id = 1; id <= DemoCluster.BROKERS; id++) {
-      cluster.start(id);
-    }
-    new Cli().plain("cluster", "health", "--wait", "--server", cluster.servers()).succeeds();
-    client = AlmadiaClient.connect(cluster.servers());
+    client = CLUSTER.client();
     channel =
         Grpc.newChannelBuilder(
-                cluster.servers().split(",", -1)[0], InsecureChannelCredentials.create())
+                CLUSTER.servers().split(",", -1)[0], InsecureChannelCredentials.create())
             .build();
     service = TransactionServiceGrpc.newBlockingStub(channel);
-    await()
-        .atMost(WAIT)
-        .until(() -> client.admin().serverInfo().getFeaturesList().contains("transactions"));
+    await().until(() -> client.admin().serverInfo().getFeaturesList().contains("transactions"));
   }
 
   @AfterAll
   static void stop() {
     channel.shutdownNow();
-    client.close();
-    cluster.stop();
   }
 
   private Cli.Run run(String line) {
-    return cli.plain((line + " --server " + cluster.servers()).split(" "));
+    return cli.plain((line + " --server " + CLUSTER.servers()).split(" "));
   }
 
   private String out(String line) {
@@ -119,7 +104,6 @@ class TransactionsCommandTest {
 
     // A partition that is changing its leader is left out of a listing.
     await()
-        .atMost(WAIT)
         .untilAsserted(
             () -> {
               assertThat(out("transactions list"))
@@ -155,7 +139,7 @@ class TransactionsCommandTest {
     assertThat(run(abort + " --yes").succeeds().err()).contains("nothing to do");
     assertThatThrownBy(() -> service.commitTransaction(staged.commit()))
         .hasMessageContaining("aborted");
-    await().atMost(WAIT).until(() -> out("transactions list refunds -o jsonl").isEmpty());
+    await().until(() -> out("transactions list refunds -o jsonl").isEmpty());
   }
 
   @Test
@@ -207,7 +191,6 @@ class TransactionsCommandTest {
     member.sendMessage(open.build());
 
     await()
-        .atMost(WAIT)
         .untilAsserted(
             () ->
                 assertThat(out("groups describe counter"))

@@ -10,10 +10,8 @@ import dev.almadia.cli.testing.FakeCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Runs {@code almadia bench steady} against a fake cluster. */
-@Timeout(60)
 class BenchSteadyCommandTest {
   private FakeCluster cluster;
   private Cli cli;

@@ -4,9 +4,9 @@ package dev.almadia.lab.verify;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.demo.DemoCluster;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.FakeCluster;
+import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.history.FinalRead;
 import dev.almadia.history.PartitionId;
 import dev.almadia.history.Produce;
@@ -20,12 +20,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code almadia verify} against real brokers, and with histories made by hand. */
-@Timeout(120)
 class VerifyCommandTest {
+  @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
+
   private static final PartitionId PARTITION = new PartitionId("check", 5, 0);
 
   @TempDir private Path folder;
@@ -80,34 +81,26 @@ class VerifyCommandTest {
 
   @Test
   void aClusterIsVerifiedWithATopicOfItsOwn() throws Exception {
-    DemoCluster cluster = new DemoCluster(folder);
-    try {
-      for (int id = 1; id <= DemoCluster.BROKERS; id++) {
-        cluster.start(id);
-      }
-      String servers = cluster.servers();
-      assertThat(run("cluster", "health", "--wait", "--server", servers).exitCode()).isZero();
-      Path file = folder.resolve("seen.jsonl");
-      String[] verify = {
-        "verify", "run", "--topic", "check", "--duration", "3s", "--server", servers
-      };
 
-      Cli.Run first = run(with(verify, "--history", file.toString()));
-      Cli.Run judged = run("verify", "check", file.toString());
-      Cli.Run kept = run(with(verify, "--keep"));
-      Cli.Run taken = run(verify);
+    String servers = CLUSTER.servers();
 
-      assertThat(first.succeeds().out())
-          .contains("all checks passed")
-          .containsPattern("Produce +300 ");
-      assertThat(judged.succeeds().out()).isEqualTo(first.out());
-      kept.succeeds();
-      assertThat(taken.exitCode()).isEqualTo(ExitCode.PRECONDITION);
-      assertThat(run("topics", "list", "--server", servers).out()).contains("check");
-    } finally {
-      cluster.stop();
-    }
-    assertThat(Files.exists(folder)).isTrue();
+    Path file = folder.resolve("seen.jsonl");
+    String[] verify = {
+      "verify", "run", "--topic", "check", "--duration", "3s", "--server", servers
+    };
+
+    Cli.Run first = run(with(verify, "--history", file.toString()));
+    Cli.Run judged = run("verify", "check", file.toString());
+    Cli.Run kept = run(with(verify, "--keep"));
+    Cli.Run taken = run(verify);
+
+    assertThat(first.succeeds().out())
+        .contains("all checks passed")
+        .containsPattern("Produce +300 ");
+    assertThat(judged.succeeds().out()).isEqualTo(first.out());
+    kept.succeeds();
+    assertThat(taken.exitCode()).isEqualTo(ExitCode.PRECONDITION);
+    assertThat(run("topics", "list", "--server", servers).out()).contains("check");
   }
 
   private static String[] with(String[] command, String... more) {

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import dev.almadia.cli.text.Table;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** The figures of a load, in virtual time. */
+class LoadStatsTest {
+  private final LoadTimeOptions time = new LoadTimeOptions();
+  private long nanos = 1;
+
+  /** Finishes 25 records a second, and closes the intervals as the runner does. */
+  private JsonObject figuresOfLoad() {
+    LoadStats stats = new LoadStats(time, () -> nanos);
+    long endNanos = time.endNanos(stats.startNanos(), false);
+    while (nanos < endNanos) {
+      stats.done(1, 1_000);
+      nanos += Duration.ofMillis(40).toNanos();
+      var unused = stats.nextInterval();
+    }
+    JsonObject tree = new JsonObject();
+    stats.addThroughput(tree, new Table("FIGURE", "VALUE"), false);
+    stats.addIntervals(tree);
+    tree.addProperty("all", stats.allRecords());
+    return tree;
+  }
+
+  @Test
+  void theDurationBeginsAfterTheWarmupWhichIsInNoFigure() {
+    time.warmup = Duration.ofSeconds(4);
+    time.duration = Duration.ofSeconds(1);
+
+    JsonObject told = figuresOfLoad();
+
+    assertThat(told.get("all").getAsLong()).isEqualTo(125);
+    assertThat(told.get("records").getAsLong()).isEqualTo(25);
+  }
+
+  @Test
+  void eachIntervalCountsOnlyItsOwnRecords() {
+    time.warmup = Duration.ofSeconds(1);
+    time.duration = Duration.ofSeconds(1);
+    time.interval = Duration.ofMillis(200);
+
+    assertThat(figuresOfLoad().getAsJsonArray("intervals"))
+        .extracting(each -> each.getAsJsonObject().get("recordsPerSecond").getAsDouble())
+        .containsExactly(25.0, 25.0, 25.0, 25.0, 25.0);
+  }
+}
