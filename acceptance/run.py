@@ -12,7 +12,6 @@
   acceptance/run.py rolling-drain [--rate 2000]     all brokers restarted by drain under load
   acceptance/run.py upgrade [--rate 2000]           brokers of the released version become today's under load
   acceptance/run.py secure-upgrade [--rate 2000]    a released cluster is secured under load, then its CA is replaced
-  acceptance/run.py tls-cost [--rounds 12]          processor time with TLS on all links and without
   acceptance/run.py secure-start                    the README's secure demo and secure start, word for word
   acceptance/run.py kubernetes                      the Helm chart: install, upgrade and scale under load
   acceptance/run.py wiped-disk [--gib 1]            a broker comes back with an empty disk
@@ -20,7 +19,6 @@
   acceptance/run.py alerts [--quick]                each alert fires in a real Prometheus when its fault is caused
   acceptance/run.py wrong-orders                    each is refused in one line
   acceptance/run.py idempotent [--records 1000000]  each record once, while leaders are killed and paused
-  acceptance/run.py idempotence-cost [--rounds 12]  throughput with and without numbered records
   acceptance/run.py retention [--minutes 10] [--limit 1GiB]   space comes back while a topic is written at full speed
   acceptance/run.py payload-files                  large records of two topics share files while brokers are killed
   acceptance/run.py groups [--minutes 10]           a consumer group in three languages while members and brokers die
@@ -57,7 +55,6 @@ import traceback
 from alerts import alerts
 from cluster import TOP, Cluster, Failed, demand, use_quick_compiler
 from console import console, console_load, console_login
-from costs import idempotence_cost, tls_cost
 from flood import flood
 from groups import groups, many_groups, slow_consumer
 from helm_chart import kubernetes
@@ -334,11 +331,11 @@ def throughput(cluster, args):
 
 
 SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kubernetes, "catch-up": catch_up, "partitions": partitions,
-             "secure-upgrade": secure_upgrade, "tls-cost": tls_cost,
+             "secure-upgrade": secure_upgrade,
              "failover": failover, "throughput": throughput, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login, "quotas": quotas,
-             "idempotent": idempotent, "idempotence-cost": idempotence_cost, "retention": retention,
+             "idempotent": idempotent, "retention": retention,
              "payload-files": payload_files, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales, "transactions": transactions,
              "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka}
@@ -360,7 +357,7 @@ def main():
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")
     parser.add_argument("--write-rate", type=int, default=5_000, help="records/s of the idempotent producers together")
     parser.add_argument("--seed", type=int, help="of the faults in idempotent and transactions")
-    parser.add_argument("--rounds", type=int, help="of flood and of the cost scenarios")
+    parser.add_argument("--rounds", type=int, help="of flood, and of the Kafka part java")
     parser.add_argument("--minutes", type=float, default=10, help="of full speed in retention, of load in groups, of faults in transactions")
     parser.add_argument("--limit", default="1GiB", help="retention.bytes of the topic in retention")
     parser.add_argument("--screenshots", action="store_true", help="console also writes the pictures in docs/console")

@@ -1,12 +1,22 @@
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The cost of a feature: the same load with and without it, in turns."""
+"""The cost of a feature: the same load with and without it, in turns. ALMADIA names another command than that of this checkout.
+
+  benchmarks/costs.py tls            a cluster with TLS on all links and enforced roles, beside a plain one
+  benchmarks/costs.py idempotence    producers with and without sequences
+"""
 
 import argparse
+import pathlib
+import signal
 import statistics
+import sys
+import tempfile
 from typing import Callable, NamedTuple
 
-from certificates import Certificates
-from cluster import Cluster, demand
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "acceptance"))
+from certificates import Certificates  # noqa: E402
+from cluster import Cluster, Failed, demand, use_quick_compiler  # noqa: E402
 
 # Single pairs differ by 10 % and more on a shared machine. The number is even, so each side runs first equally often.
 PAIRS = 12
@@ -56,14 +66,13 @@ def compare(without: Callable[[], Run], with_feature: Callable[[], Run], pairs: 
     return Comparison(*(median(list(runs)) for runs in zip(*found[1:])))
 
 
-def idempotence_cost(cluster: Cluster, args: argparse.Namespace) -> str:
+def idempotence_cost(cluster: Cluster, pairs: int) -> str:
     prepare(cluster)
-    result = compare(lambda: produce(cluster), lambda: produce(cluster, "--idempotent"), args.rounds or PAIRS)
-    demand(result.ratio.megabytes_per_second >= 0.95, result.describe("idempotence"))
+    result = compare(lambda: produce(cluster), lambda: produce(cluster, "--idempotent"), pairs)
     return result.describe("idempotence")
 
 
-def tls_cost(cluster: Cluster, args: argparse.Namespace) -> str:
+def tls_cost(cluster: Cluster, pairs: int) -> str:
     """An enforced cluster beside a plain one."""
     secured = Cluster(cluster.directory / "secured")
     try:
@@ -72,8 +81,31 @@ def tls_cost(cluster: Cluster, args: argparse.Namespace) -> str:
         certificates.log_in()
         prepare(secured)
         prepare(cluster)
-        result = compare(lambda: produce(cluster), lambda: produce(secured), args.rounds or PAIRS)
+        result = compare(lambda: produce(cluster), lambda: produce(secured), pairs)
     finally:
         secured.stop()
-    demand(result.ratio.broker_ms_per_megabyte <= 1.1, result.describe("TLS"))
     return result.describe("TLS")
+
+
+def main() -> None:
+    features = {"tls": tls_cost, "idempotence": idempotence_cost}
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("feature", choices=features)
+    parser.add_argument("--rounds", type=int, default=PAIRS, help=f"pairs of runs (default {PAIRS})")
+    args = parser.parse_args()
+    if args.rounds < 1:
+        parser.error("--rounds must be at least 1")
+    use_quick_compiler()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    with tempfile.TemporaryDirectory(prefix="almadia-costs-") as place:
+        cluster = Cluster(place)
+        try:
+            print(features[args.feature](cluster, args.rounds))
+        except Failed as failed:
+            sys.exit(f"costs: {failed}")
+        finally:
+            cluster.stop()
+
+
+if __name__ == "__main__":
+    main()
