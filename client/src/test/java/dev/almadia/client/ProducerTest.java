@@ -531,14 +531,22 @@ class ProducerTest {
       await().until(() -> left.heldCount() == 1);
       left.goAway(nextServer.address().toString());
       await().until(() -> next.openCount() == 1);
-      var third = producer.send(record("c"));
-      await().during(Duration.ofMillis(200)).until(() -> next.logCopy().isEmpty());
-      left.release();
+      // One batch is always in flight, so the producer moves only if it holds the next one back. It
+      // does that once it has heard that its next stream is open.
+      List<String> sent = new ArrayList<>(List.of("a", "b"));
+      CompletableFuture<Acknowledged> last;
+      do {
+        sent.add("v" + sent.size());
+        last = producer.send(record(sent.get(sent.size() - 1)));
+        await().during(Duration.ofMillis(200)).until(() -> next.logCopy().isEmpty());
+        left.releaseFirst();
+        await().until(() -> left.heldCount() + next.logCopy().size() == 1);
+      } while (next.logCopy().isEmpty());
 
       assertThat(second.get(HANG_SECONDS, TimeUnit.SECONDS).offset()).isEqualTo(1);
-      assertThat(third.get(HANG_SECONDS, TimeUnit.SECONDS).offset()).isZero();
-      assertThat(left.logCopy()).containsExactly("a", "b");
-      assertThat(next.logCopy()).containsExactly("c");
+      assertThat(last.get(HANG_SECONDS, TimeUnit.SECONDS).offset()).isZero();
+      assertThat(left.logCopy()).isEqualTo(sent.subList(0, sent.size() - 1));
+      assertThat(next.logCopy()).containsExactly(sent.get(sent.size() - 1));
       await().until(() -> left.openCount() == 0);
     }
   }
