@@ -202,7 +202,8 @@ public final class AlmadiaClient implements AutoCloseable {
 
   /**
    * Appends one batch and waits for the result. Retries on the next broker only if the batch was
-   * certainly not applied.
+   * certainly not applied. A batch for several partitions can succeed in part, so check the outcome
+   * of each result.
    *
    * @throws AlmadiaException on failure, with the write's outcome
    */

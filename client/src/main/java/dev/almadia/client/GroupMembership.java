@@ -45,10 +45,14 @@ final class GroupMembership implements ConsumeConnection.Listener {
   /** Cause of MEMBER_FENCED when no broker renewed the membership. The consumer may rejoin. */
   private static final String EXPIRED = "expired";
 
+  /** Cause of MEMBER_FENCED when a later opening has the same member id. */
+  private static final String REPLACED = "replaced";
+
   private final BrokerConnections brokers;
   private final ScheduledExecutorService timer;
   private final Duration timeout;
   private final ConsumeOpen opening;
+  private final boolean hasRandomId;
   private final long silenceNanos;
   private final ConsumerListener listener;
   private final CallbackQueue callbacks = new CallbackQueue();
@@ -85,6 +89,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
     this.timer = context.timer();
     this.timeout = context.timeout();
     this.opening = context.opening();
+    this.hasRandomId = context.options().membership().getMemberId().isEmpty();
     this.silenceNanos =
         TimeUnit.MILLISECONDS.toNanos((long) SILENT_INTERVALS * opening.getProgressIntervalMs());
     this.listener = context.options().listener();
@@ -382,9 +387,12 @@ final class GroupMembership implements ConsumeConnection.Listener {
     disconnected();
     failuresInRow++;
     boolean isExpired = EXPIRED.equals(why.metadata().get("cause"));
+    // Nobody else knows a random id. A stream that this consumer gave up has opened late.
+    boolean isReplacedByItself = hasRandomId && REPLACED.equals(why.metadata().get("cause"));
+    boolean mayRejoin = isExpired || isReplacedByItself;
     boolean mayAskNext = why.isStranger() && failuresInRow < brokers.count();
     boolean isTooLate = !wasJoined && System.nanoTime() - beganNanos > timeout.toNanos();
-    if (isTooLate || !(why.isTransient() || isExpired || mayAskNext || isRefusedCommit)) {
+    if (isTooLate || !(why.isTransient() || mayRejoin || mayAskNext || isRefusedCommit)) {
       end(why);
       return;
     }

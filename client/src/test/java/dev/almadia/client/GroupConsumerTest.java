@@ -223,6 +223,36 @@ class GroupConsumerTest {
   }
 
   @Test
+  void aRandomIdThatItsOwnLateStreamTookIsOpenedAgain() throws Exception {
+    start(1, 10);
+    try (GroupConsumer consumer = client.consumer(options(), this::note)) {
+      await().until(() -> group.committed(0) == 10);
+      replaceMember();
+      group.append(0, 10);
+      await().until(() -> group.committed(0) == 20 || consumer.ended().isDone());
+      assertThat(handledOf(0)).isEqualTo(upTo(20));
+    }
+  }
+
+  @Test
+  void aChosenIdThatAnotherStreamTookEndsTheConsumer() throws Exception {
+    start(1, 1);
+    try (GroupConsumer consumer = client.consumer(options().withMemberId("pod-0"))) {
+      poll(consumer);
+      replaceMember();
+      AlmadiaException failure = catchThrowableOfType(AlmadiaException.class, () -> poll(consumer));
+      assertThat(failure.reason()).isEqualTo("MEMBER_FENCED");
+    }
+  }
+
+  private void replaceMember() {
+    group.breakStream(
+        ScriptedServer.error(
+            ErrorReason.ERROR_REASON_MEMBER_FENCED, "same id", Map.of("cause", "replaced")),
+        null);
+  }
+
+  @Test
   void aMembershipThatExpiredIsBegunAnew() throws Exception {
     start(1, 10);
     try (GroupConsumer consumer = client.consumer(options(), this::note)) {
