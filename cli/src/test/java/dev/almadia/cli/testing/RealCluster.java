@@ -66,7 +66,10 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
     awaitHealthy();
   }
 
-  private void awaitHealthy() {
+  /**
+   * Waits until every partition has a leader. A broker waits for one only briefly within a call.
+   */
+  public void awaitHealthy() {
     run("cluster health --wait", "").succeeds();
   }
 

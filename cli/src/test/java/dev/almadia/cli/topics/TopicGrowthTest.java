@@ -72,11 +72,13 @@ class TopicGrowthTest {
 
   private static void create(String topic) {
     run("topics create " + topic + " --partitions 2 --config dedup.window=1h").succeeds();
+    CLUSTER.awaitHealthy();
   }
 
   /** Returns when all brokers know. */
   private void grow(String topic, int total) {
     client.admin().growTopic(topic, total);
+    CLUSTER.awaitHealthy();
     for (String server : CLUSTER.servers().split(",", -1)) {
       try (AlmadiaClient one = CLUSTER.connect(server)) {
         eventually(() -> one.admin().getTopic(topic).getPartitions() == total);
