@@ -70,6 +70,10 @@ final class GroupLedger {
 
   private long[] committedTerms = new long[64];
   private long[] committedNextOffsets = new long[64];
+
+  /** The term in which each entry was committed; later than its own if another leader did it. */
+  private long[] committingTerms = new long[64];
+
   private int committed;
 
   GroupLedger(long groupId) {
@@ -161,13 +165,28 @@ final class GroupLedger {
     return index == 0 ? 0 : committedNextOffsets[(int) index - 1];
   }
 
-  /** The next index is committed with this entry. */
-  void commit(Entry entry) {
+  /**
+   * The last index that was committed in this term or an earlier one. A leader of the term must
+   * have it (Raft, figure 3, leader completeness). The entries' own terms do not tell: a candidate
+   * of term 3 may count its votes after the leader of term 4 has committed entries of term 2.
+   */
+  long committedBy(long term) {
+    int index = committed;
+    while (index > 0 && committingTerms[index - 1] > term) {
+      index--;
+    }
+    return index;
+  }
+
+  /** The next index is committed with this entry, as a replica in this term shows. */
+  void commit(Entry entry, long term) {
     if (committed == committedTerms.length) {
       committedTerms = Arrays.copyOf(committedTerms, committed * 2);
+      committingTerms = Arrays.copyOf(committingTerms, committed * 2);
       committedNextOffsets = Arrays.copyOf(committedNextOffsets, committed * 2);
     }
     committedTerms[committed] = entry.term();
+    committingTerms[committed] = term;
     committedNextOffsets[committed] = entry.nextOffset();
     committed++;
   }

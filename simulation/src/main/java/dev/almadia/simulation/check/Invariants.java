@@ -175,10 +175,7 @@ public final class Invariants {
     } else if (other == null) {
       members.elected(broker, ledger, before, view);
     }
-    long top = ledger.committed();
-    while (top > 0 && ledger.committedTerm(top) > view.term()) {
-      top--;
-    }
+    long top = ledger.committedBy(view.term());
     if (view.lastIndex() < top) {
       broken(
           "G1",
@@ -282,7 +279,7 @@ public final class Invariants {
           view,
           entry + " is on the disks of " + (known == null ? "nobody" : holders(ledger, known)));
     }
-    ledger.commit(entry);
+    ledger.commit(entry, view.term());
   }
 
   private long recordsIn(Entry entry, long before, BrokerWatch broker, GroupView view) {
