@@ -488,7 +488,7 @@ public final class RunningBroker implements BrokerContext {
 
   @Override
   public long forgottenRound(int brokerId, String incarnation, DiskRuns disk) {
-    return peers.disks().forgottenRound(brokerId, incarnation, disk);
+    return peers.exchange().forgottenRound(brokerId, incarnation, disk);
   }
 
   @Override

@@ -8,9 +8,15 @@ import static dev.almadia.broker.server.BrokerClusterTest.fetch;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.internal.v1.AskClusterRequest;
+import dev.almadia.internal.v1.BrokerServiceGrpc;
+import dev.almadia.internal.v1.DiskRun;
+import dev.almadia.internal.v1.DiskRuns;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthRequest;
+import io.grpc.Channel;
+import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,6 +105,31 @@ class DiskRollbackHandlerTest {
       await()
           .alias("health names the broker")
           .until(() -> findings(cluster).contains("DATA_PUT_BACK"));
+    }
+  }
+
+  /**
+   * Such a broker refuses links from then on, so its question may be all that others hear of it.
+   */
+  @Test
+  void healthNamesABrokerThatOnlyAskedForTheCluster() throws Exception {
+    try (TestCluster cluster = new TestCluster(folder, 2).startAll()) {
+      RunningBroker second = cluster.broker(2).running();
+      AskClusterRequest request =
+          AskClusterRequest.newBuilder()
+              .setBrokerId(2)
+              .setIncarnation(second.identity().incarnation())
+              .setDiskRuns(DiskRuns.newBuilder().addRuns(DiskRun.newBuilder().setId(7)))
+              .build();
+      cluster.kill(2);
+      Channel internal =
+          cluster.channelToPort(cluster.internalPort(1), InsecureChannelCredentials.create());
+
+      assertThat(
+              BrokerServiceGrpc.newBlockingStub(internal).askCluster(request).getForgottenRound())
+          .isPositive();
+
+      assertThat(findings(cluster)).contains("DATA_PUT_BACK");
     }
   }
 

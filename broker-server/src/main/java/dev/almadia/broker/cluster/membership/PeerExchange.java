@@ -9,6 +9,7 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.peer.HelloExtension;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
+import dev.almadia.internal.v1.DiskRuns;
 import dev.almadia.internal.v1.GetBrokerStatusRequest;
 import dev.almadia.internal.v1.PeerHello;
 import dev.almadia.raft.link.Lane;
@@ -92,12 +93,20 @@ public final class PeerExchange implements HelloExtension {
       return own;
     }
     int brokerId = hello.getBrokerId();
-    long round = disks.forgottenRound(brokerId, hello.getIncarnation(), hello.getDiskRuns());
-    if (round == 0) {
-      return Decision.ok();
+    long round = forgottenRound(brokerId, hello.getIncarnation(), hello.getDiskRuns());
+    return round == 0 ? Decision.ok() : Decision.refuse(ClusterErrors.dataPutBack(brokerId, round));
+  }
+
+  /**
+   * Checks a peer's disk as {@link PeerDiskPositions#forgottenRound} does, and remembers a
+   * rollback. A peer that learns of it when it asks for the cluster may never send a hello.
+   */
+  public long forgottenRound(int brokerId, String incarnation, DiskRuns disk) {
+    long round = disks.forgottenRound(brokerId, incarnation, disk);
+    if (round > 0) {
+      putBack.add(brokerId);
     }
-    putBack.add(brokerId);
-    return Decision.refuse(ClusterErrors.dataPutBack(brokerId, round));
+    return round;
   }
 
   /** Whether a broker was refused because its disk was put back, and has not come with another. */
