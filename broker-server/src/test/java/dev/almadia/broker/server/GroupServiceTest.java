@@ -135,16 +135,18 @@ class GroupServiceTest {
   }
 
   private static Group get(int broker, String group) {
-    // A broker leaves out the lag of a leader that answers late.
+    return get(broker, GetGroupRequest.newBuilder().setGroup(group).setIncludeLag(true).build())
+        .getGroup();
+  }
+
+  /** Waits for a response with all lags. A broker leaves out that of a leader that answers late. */
+  private static GetGroupResponse get(int broker, GetGroupRequest request) {
     return await()
         .until(
-            () ->
-                groups(broker)
-                    .getGroup(
-                        GetGroupRequest.newBuilder().setGroup(group).setIncludeLag(true).build())
-                    .getGroup(),
+            () -> groups(broker).getGroup(request),
             found ->
-                found.getPartitionsList().stream().noneMatch(one -> one.getLag().hasFailure()));
+                found.getGroup().getPartitionsList().stream()
+                    .noneMatch(one -> one.getLag().hasFailure()));
   }
 
   private static List<OffsetChange> reset(int broker, ResetOffsetsRequest.Builder request) {
@@ -175,7 +177,7 @@ class GroupServiceTest {
     GetGroupRequest.Builder group =
         GetGroupRequest.newBuilder().setGroup("pages").setIncludeLag(true).setPageSize(2);
     do {
-      GetGroupResponse page = groups(2).getGroup(group.build());
+      GetGroupResponse page = get(2, group.build());
       partitions.addAll(page.getGroup().getPartitionsList());
       group.setPageToken(page.getNextPageToken());
     } while (!group.getPageToken().isEmpty());

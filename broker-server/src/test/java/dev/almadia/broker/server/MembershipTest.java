@@ -198,16 +198,7 @@ class MembershipTest {
           stub(cluster.channel(3))
               .undrainBroker(UndrainBrokerRequest.newBuilder().setBrokerId(2).build());
       cluster.awaitSettled();
-      assertThat(
-              stub(cluster.channel(3))
-                  .transferLeadership(
-                      TransferLeadershipRequest.newBuilder()
-                          .setTopic("orders")
-                          .setPartition(0)
-                          .setToBrokerId(2)
-                          .build())
-                  .getLeaderBrokerId())
-          .isEqualTo(2);
+      assertThat(transfer(cluster.channel(3), 0, 2)).isEqualTo(2);
     }
   }
 
@@ -215,6 +206,13 @@ class MembershipTest {
   void leadersOfADrainedBrokerGoToTheNextReplicaInOrder() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       cluster.createTopic("orders", 60);
+      // The first elections may have chosen other leaders than the preferred ones.
+      for (Partition partition : partitions(cluster.channel(1))) {
+        if (partition.getTargetBrokerIds(0) == 2 && partition.getLeaderBrokerId() != 2) {
+          transfer(cluster.channel(1), partition.getPartition(), 2);
+        }
+      }
+      cluster.awaitSettled();
       awaitHealthy(cluster.channel(1));
       Map<Integer, Integer> heirs = new TreeMap<>();
       for (Partition partition : partitions(cluster.channel(1))) {
@@ -242,6 +240,18 @@ class MembershipTest {
       }
       assertThat(leaders).containsAllEntriesOf(heirs).doesNotContainValue(2);
     }
+  }
+
+  /** Returns the new leader. */
+  private static int transfer(Channel channel, int partition, int to) {
+    return stub(channel)
+        .transferLeadership(
+            TransferLeadershipRequest.newBuilder()
+                .setTopic("orders")
+                .setPartition(partition)
+                .setToBrokerId(to)
+                .build())
+        .getLeaderBrokerId();
   }
 
   private static List<Partition> partitions(Channel channel) {
