@@ -191,6 +191,7 @@ class GroupConsumeTest {
         GroupConsumer two =
             CLIENTS.get(1).consumer(options, record -> handled.add(valueOf(record)))) {
       produce("hard", 4, 0, 4_000);
+      CLUSTER.awaitHealthy();
       CLUSTER.kill(1);
       try {
         produce("hard", 4, 4_000, 8_000);

@@ -40,6 +40,7 @@ class DirectProduceTest {
     try (AlmadiaClient client = CLUSTER.connect(CLUSTER.servers())) {
       Topic topic = Topic.newBuilder().setTopic("keys").setPartitions(PARTITIONS).build();
       client.admin().createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
+      CLUSTER.awaitHealthy();
       ProducerOptions plain =
           ProducerOptions.defaults().withoutIdempotence().withBatchBytes(500).withResend(true);
       ProducerOptions direct = plain.withDirect(true).withCompression(Codec.CODEC_LZ4);

@@ -174,6 +174,7 @@ class IdempotentProduceTest {
   @Test
   void eachRecordIsThereOnceAndInOrder() throws Exception {
     create("once", 6);
+    CLUSTER.awaitHealthy();
     ProducerOptions options =
         ProducerOptions.defaults()
             .withBatchBytes(500)

@@ -38,7 +38,7 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
     folder = Files.createTempDirectory("almadia-test-");
     cluster = new DemoCluster(folder);
     // A slow machine must not cause elections. A kill causes one at once, by the closed connection.
-    cluster.set("election-timeout-ms", "20000");
+    cluster.set("election-timeout-ms", "10000");
     if (isSecure) {
       cluster.secure();
     }
