@@ -10,8 +10,8 @@
   acceptance/run.py throughput                      synced produce, batches of 128 KiB
   acceptance/run.py grow-shrink [--rate 2000]       3 to 5 to 3 brokers under load
   acceptance/run.py rolling-drain [--rate 2000]     all brokers restarted by drain under load
-  acceptance/run.py upgrade [--rate 2000]           brokers of the released version become today's under load
-  acceptance/run.py secure-upgrade [--rate 2000]    a released cluster is secured under load, then its CA is replaced
+  acceptance/run.py upgrade [--release 0.2.0]       brokers of each release become today's under load
+  acceptance/run.py secure-upgrade [--release 0.2.0]   a released cluster is secured and upgraded under load, then its CA is replaced
   acceptance/run.py secure-start                    the README's secure demo and secure start, word for word
   acceptance/run.py kubernetes                      the Helm chart: install, upgrade and scale under load
   acceptance/run.py wiped-disk [--gib 1]            a broker comes back with an empty disk
@@ -66,6 +66,7 @@ from locales import locales
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
 from payload_files import payload_files
 from quotas import quotas
+from releases import RELEASES
 from retention import retention
 from secure_start import secure_start
 from secure_upgrade import secure_upgrade
@@ -353,6 +354,7 @@ def main():
     parser.add_argument("--warm", type=int, default=15, help="seconds of load before the first change")
     parser.add_argument("--quick", action="store_true", help="alerts without faults; the parts of kafka that CI runs")
     parser.add_argument("--only", help="parts of kafka, separated by commas")
+    parser.add_argument("--release", choices=RELEASES, help="that upgrade and secure-upgrade start from; default: each in turn")
     parser.add_argument("--gib", type=float, default=1)
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")
     parser.add_argument("--write-rate", type=int, default=5_000, help="records/s of the idempotent producers together")

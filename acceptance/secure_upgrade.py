@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A released cluster under load is upgraded, secured and enforced as docs/security.md says. Then its CA is replaced."""
+"""A released cluster under load is secured and enforced as docs/security.md says. Then its CA is replaced.
+
+A release without security is upgraded first. Any other is upgraded while it enforces security.
+"""
 
 import argparse
 import collections
@@ -11,10 +14,12 @@ import time
 from certificates import Certificates
 from cluster import ALMADIA, Cluster, demand
 from membership import TOPIC, demand_no_failure, make_topic, met_nobody, verify_equal
+from releases import Release, from_each_release
 from steady import Steady, show
-from upgrade import demand_read, released_command, restart
+from upgrade import demand_read, restart
 
 PLAIN_TOPIC = "plain"
+SECURITY_LEVEL = 1
 # Brokers read their certificate files every 10 s.
 RELOAD_SECONDS = 12
 # After that, brokers close the connections of a removed CA within 70 s.
@@ -29,9 +34,13 @@ class Load:
         self.steady = Steady(cluster, topic, "--probe-rate", "20", *flags, command=command)
         self.down: dict[str, list[tuple[float, float]]] = collections.defaultdict(list)
 
-    def restart(self, phase: str, brokers: list[int]) -> None:
+    def restart(self, phase: str, brokers: list[int], command: str = ALMADIA) -> None:
         for broker in brokers:
-            self.down[self.cluster.endpoint(broker)].append(restart(self.cluster, self.steady, broker, ALMADIA, phase))
+            self.down[self.cluster.endpoint(broker)].append(restart(self.cluster, self.steady, broker, command, phase))
+
+    def upgrade(self) -> None:
+        self.restart("upgrade", self.cluster.ids)
+        self.cluster.cli("cluster", "upgrade", "finish", "--yes")
 
     def finish(self) -> int:
         report = self.steady.finish()
@@ -40,7 +49,7 @@ class Load:
         return int(report["acknowledged"])
 
 
-def start_secure_clients(cluster: Cluster, certificates: Certificates, token: pathlib.Path, rate: int) -> Load:
+def start_secure_clients(cluster: Cluster, certificates: Certificates, token: pathlib.Path, rate: int, command: str) -> Load:
     """Writers and readers log in with a certificate, a consumer group with an API key."""
     certificates.run("issue", "--client", "shop")
     for role in ("writer", "reader"):
@@ -49,9 +58,9 @@ def start_secure_clients(cluster: Cluster, certificates: Certificates, token: pa
     cluster.cli("access", "grant", "key:billing", "reader", "--topic", TOPIC, "--group", "billing")
     with open(cluster.directory / "group.txt", "wb") as out, open(cluster.directory / "group.err", "wb") as err:
         cluster.helpers.append(subprocess.Popen(
-            [ALMADIA, "consume", "-g", "billing", TOPIC, "--server", cluster.servers(), "-f", "%p %o\\n", "--token-file", str(token),
+            [command, "consume", "-g", "billing", TOPIC, "--server", cluster.servers(), "-f", "%p %o\\n", "--token-file", str(token),
              "--ca", str(certificates.directory / "ca" / "ca.crt")], stdin=subprocess.DEVNULL, stdout=out, stderr=err))
-    return Load(cluster, TOPIC, ALMADIA, "--rate", str(rate), "--certs", str(certificates.directory / "shop"))
+    return Load(cluster, TOPIC, command, "--rate", str(rate), "--certs", str(certificates.directory / "shop"))
 
 
 def demand_only_plain_clients_reported(cluster: Cluster) -> None:
@@ -87,7 +96,13 @@ def demand_no_secret_logged(cluster: Cluster, certificates: Certificates, token:
 
 
 def secure_upgrade(cluster: Cluster, args: argparse.Namespace) -> str:
-    released, certificates, token = released_command(), Certificates(cluster), cluster.directory / "billing.token"
+    return from_each_release(secure_upgrade_from, cluster, args)
+
+
+def secure_upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Release) -> str:
+    released, certificates, token = release.command(), Certificates(cluster), cluster.directory / "billing.token"
+    has_security = release.feature_level >= SECURITY_LEVEL
+    securing = released if has_security else ALMADIA
     cluster.commands = {broker: released for broker in cluster.ids}
     cluster.start()
     cluster.wait_ready()
@@ -95,20 +110,22 @@ def secure_upgrade(cluster: Cluster, args: argparse.Namespace) -> str:
         make_topic(cluster, args.partitions, topic)
     plain = Load(cluster, PLAIN_TOPIC, released, "--rate", str(args.rate))
     time.sleep(args.warm)
-    plain.restart("upgrade", cluster.ids)
-    cluster.cli("cluster", "upgrade", "finish", "--yes")
+    if not has_security:
+        plain.upgrade()
     certificates.install()
-    plain.restart("certs", cluster.ids)
+    plain.restart("certs", cluster.ids, securing)
 
     certificates.log_in()
     plain.steady.phase("observe")
     cluster.cli("security", "observe")
-    secure = start_secure_clients(cluster, certificates, token, args.rate)
+    secure = start_secure_clients(cluster, certificates, token, args.rate, securing)
     time.sleep(args.warm)
     demand_only_plain_clients_reported(cluster)
     plain_writes = plain.finish()
     secure.steady.phase("enforce")
     cluster.cli("security", "enforce", "--despite-report")
+    if has_security:
+        secure.upgrade()
     refused = cluster.cli("topics", "list", env=None, check=False)
     demand(refused.returncode == 5 and "TLS" in refused.stderr, f"a plain call: exit {refused.returncode}: {refused.stderr}")
 
@@ -118,5 +135,6 @@ def secure_upgrade(cluster: Cluster, args: argparse.Namespace) -> str:
     for topic in (PLAIN_TOPIC, TOPIC):
         verify_equal(cluster, topic)
     demand_no_secret_logged(cluster, certificates, token)
-    return (f"{plain_writes} writes of released clients through upgrade, certificates and observe, {secure_writes} over TLS through "
-            f"enforce, renewal and a new CA; none failed; a group with an API key got every record, {again} of them again")
+    return (f"{plain_writes} writes of released clients through certificates and observe, {secure_writes} over TLS through enforce, "
+            f"renewal and a new CA, with the upgrade {'after enforce' if has_security else 'first'}; none failed; "
+            f"a group with an API key got every record, {again} of them again")

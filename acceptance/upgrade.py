@@ -3,34 +3,24 @@
 
 import argparse
 import collections
-import os
 import pathlib
+import re
 import subprocess
 import time
 
-from cluster import ALMADIA, TOP, Cluster, demand
+from cluster import ALMADIA, Cluster, demand, wait_until
+from json_api import JsonApi, batch_of
 from membership import BEFORE, TOPIC, WARM, demand_no_failure, figures, make_topic, met_nobody, verify_equal
+from releases import Release, from_each_release
 from steady import Steady, show
-from transaction_history import COMMITTED, Record, decode
-from transactions import Clients
 
-RELEASED_COMMIT = "1e35a57"
 LEDGER = "ledger"
-
-
-def released_command() -> str:
-    """The `almadia` of the released version: ALMADIA_RELEASED, or built from its commit once and kept."""
-    given = os.environ.get("ALMADIA_RELEASED")
-    if given:
-        return given
-    home = pathlib.Path.home() / ".cache" / "almadia" / f"released-{RELEASED_COMMIT}"
-    command = home / "almadia"
-    if not command.exists():
-        home.mkdir(parents=True, exist_ok=True)
-        archive = subprocess.run(["git", "-C", str(TOP), "archive", RELEASED_COMMIT], stdout=subprocess.PIPE, check=True)
-        subprocess.run(["tar", "-x", "-C", str(home)], input=archive.stdout, check=True)
-    subprocess.run([str(command), "version"], stdout=subprocess.DEVNULL, timeout=900, check=True)
-    return str(command)
+LEDGER_PARTITIONS = range(2)
+# For each feature level, a call that needs it.
+NEEDS_LEVEL = {1: "TransactionService/BeginTransaction"}
+TRANSACTIONS_LEVEL = 1
+# The longest that brokers allow by default.
+TRANSACTION_TIMEOUT_MS = 900_000
 
 
 def restart(cluster: Cluster, load: Steady, broker: int, command: str, name: str) -> tuple[float, float]:
@@ -63,36 +53,59 @@ def demand_read(cluster: Cluster, path: pathlib.Path, seconds: float = 60) -> in
         time.sleep(0.5)
 
 
-def finish(cluster: Cluster, clients: Clients) -> list[Record]:
-    """Ends the upgrade. Every broker refuses transactions before that, and commits them right after it. Returns their records."""
-    demand(cluster.json("cluster", "upgrade", "status").get("availableLevel") == 1, "no upgrade is under way")
-    verdicts = [outcome.verdict for outcome in decode(clients.run("attempt", LEDGER).splitlines()).outcomes]
-    demand(set(verdicts) == {"FEATURE_NOT_ENABLED"}, f"transactions before the end of the upgrade: {verdicts}")
+def transact(cluster: Cluster, phase: str) -> list[str]:
+    """Commits two transactions and aborts one through each broker. Returns the committed values."""
+    committed = []
+    for broker in cluster.ids:
+        api, staged, atomic = JsonApi(cluster, broker), f"{phase}-staged-{broker}", f"{phase}-atomic-{broker}"
+        api.commit(api.stage(LEDGER, LEDGER_PARTITIONS, staged))
+        aborted = api.stage(LEDGER, LEDGER_PARTITIONS, "aborted")
+        api.abort(aborted)
+        reason = api.refusal("TransactionService/CommitTransaction", **aborted)
+        demand(reason == "TRANSACTION_OVER", f"the commit of an aborted transaction: {reason or 'accepted'}")
+        api.call("TransactionService/ProduceAtomic",
+                 parts=[{"topic": LEDGER, "partition": partition, "batch": batch_of([atomic])} for partition in LEDGER_PARTITIONS])
+        committed += [staged, atomic]
+    return committed
+
+
+def finish(cluster: Cluster, release: Release) -> bool:
+    """Ends the upgrade. Every broker refuses the new features before that, and allows them right after it. Whether there were any."""
+    status = JsonApi(cluster).call("ClusterService/GetUpgrade")
+    demand(status.get("featureLevel", 0) == release.feature_level, f"the level has changed before the end of the upgrade: {status}")
+    new_calls = [NEEDS_LEVEL[level + 1] for level in range(release.feature_level, status["availableLevel"])]
+
+    def refusals() -> set[str]:
+        return {JsonApi(cluster, broker).refusal(method) for broker in cluster.ids for method in new_calls}
+
+    demand((before := refusals()) <= {"FEATURE_NOT_ENABLED"}, f"new features before the end of the upgrade: {before}")
     cluster.cli("cluster", "upgrade", "finish", "--yes")
-    outcomes = decode(clients.run("attempt", LEDGER).splitlines()).outcomes
-    verdicts = [outcome.verdict for outcome in outcomes]
-    demand(verdicts == [COMMITTED, "TRANSACTION_OVER", COMMITTED] * len(cluster.ids), f"transactions after the upgrade: {verdicts}")
-    return [record for outcome in outcomes if outcome.verdict == COMMITTED for record in outcome.records]
+    demand((after := refusals()) <= {""}, f"new features after the upgrade: {after}")
+    return bool(new_calls)
 
 
-def demand_released_client_reads(cluster: Cluster, released: str, committed: list[Record]) -> None:
+def demand_released_client_reads(cluster: Cluster, released: str, committed: list[str]) -> None:
     """The released client reads the committed records, and none of the aborted ones."""
-    read = subprocess.run([released, "consume", LEDGER, "--offset", "start", "--until-end", "-f", "%p %k %v\\n", "--server",
+    read = subprocess.run([released, "consume", LEDGER, "--offset", "start", "--until-end", "-f", "%p %v\\n", "--server",
                            cluster.servers()], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, timeout=120, check=True).stdout
-    demand(sorted(read.splitlines()) == sorted(f"{r.partition} {r.key} {r.value}" for r in committed), f"the released client read:\n{read}")
+    demand(sorted(read.splitlines()) == sorted(f"{partition} {value}" for partition in LEDGER_PARTITIONS for value in committed),
+           f"the released client read:\n{read}")
 
 
-def demand_released_broker_refused(cluster: Cluster, broker: int, released: str) -> None:
-    """After the upgrade a released broker is refused and says why. Its data serve the new version again."""
+def start_released_broker(cluster: Cluster, broker: int, released: str, is_too_old: bool) -> None:
+    """A released broker below the cluster's level is refused and says why; any other serves. Its data then serve today's version."""
     cluster.terminate(broker)
     cluster.commands[broker] = released
     log = cluster.directory / f"broker-{broker}.log"
     told = log.stat().st_size
     cluster.start(broker)
-    deadline = time.monotonic() + 60
-    while "older version: install 0.2.0 or later there" not in log.read_text(encoding="utf-8", errors="replace")[told:]:
-        demand(time.monotonic() < deadline, f"broker {broker} of {RELEASED_COMMIT} does not say that it is too old")
-        time.sleep(0.5)
+    if is_too_old:
+        wait_until(lambda: re.search(rb"older version: install [0-9.]+ or later there", log.read_bytes()[told:]),
+                   f"the released broker {broker} says that it is too old", 60)
+    else:
+        cluster.wait_ready(broker)
+        cluster.wait_healthy()
+        verify_equal(cluster, LEDGER)
     cluster.terminate(broker)
     cluster.commands[broker] = ALMADIA
     cluster.start(broker)
@@ -101,12 +114,18 @@ def demand_released_broker_refused(cluster: Cluster, broker: int, released: str)
 
 
 def upgrade(cluster: Cluster, args: argparse.Namespace) -> str:
-    released, clients = released_command(), Clients(cluster)
+    return from_each_release(upgrade_from, cluster, args)
+
+
+def upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Release) -> str:
+    released, has_transactions = release.command(), release.feature_level >= TRANSACTIONS_LEVEL
     cluster.commands = {b: released for b in cluster.ids}
     cluster.start()
     cluster.wait_ready()
     make_topic(cluster, args.partitions)
-    make_topic(cluster, 2, LEDGER)
+    make_topic(cluster, len(LEDGER_PARTITIONS), LEDGER)
+    committed = transact(cluster, "before") if has_transactions else []
+    spanning = JsonApi(cluster).stage(LEDGER, LEDGER_PARTITIONS, "spanning", timeoutMs=TRANSACTION_TIMEOUT_MS) if has_transactions else None
     got = cluster.directory / "group.txt"
     with open(got, "wb") as out, open(cluster.directory / "group.err", "wb") as err:
         member = subprocess.Popen([released, "consume", "-g", "upgrade", TOPIC, "--server", cluster.servers(), "-f", "%p %o\\n"],
@@ -121,20 +140,27 @@ def upgrade(cluster: Cluster, args: argparse.Namespace) -> str:
     # A broker may go back to the version before, and forward again.
     steps[1:1] = [(cluster.ids[0], released, "back"), (cluster.ids[0], ALMADIA, "upgrade")]
     down = collections.defaultdict(list)
-    for broker, command, name in steps:
+    for step, (broker, command, name) in enumerate(steps):
         down[cluster.endpoint(broker)].append(restart(cluster, load, broker, command, name))
+        if has_transactions:
+            committed += transact(cluster, f"step-{step}")
     load.phase("after")
+    if spanning:
+        JsonApi(cluster).commit(spanning)
+        committed.append("spanning")
     time.sleep(3)
     report = load.finish()
     show(report)
     demand_no_failure(report, lambda f: any(met_nobody(f, *times) for times in down[f["where"]]))
     again = demand_read(cluster, got)
-    committed = finish(cluster, clients)
-    demand_released_broker_refused(cluster, cluster.ids[-1], released)
+    has_new_level = finish(cluster, release)
+    committed += transact(cluster, "after")
+    start_released_broker(cluster, cluster.ids[-1], released, is_too_old=has_new_level)
     demand_released_client_reads(cluster, released, committed)
     verify_equal(cluster, LEDGER)
     verify_equal(cluster, TOPIC)
-    return (f"{len(steps)} restarts from {RELEASED_COMMIT} to today's version, one back and forth, {args.partitions} partitions "
-            f"at {args.rate}/s; {figures(report)}; a group of the released version got every record, {again} of them again; "
-            "transactions were refused before the end of the upgrade and committed right after it; "
-            f"the released client read their {len(committed)} records; a released broker was refused; logs equal")
+    ending = ("new features were refused before the end of the upgrade, and a released broker after it" if has_new_level else
+              "the feature level is the same, and a released broker still serves")
+    return (f"{len(steps)} restarts, one back and forth, {args.partitions} partitions at {args.rate}/s; {figures(report)}; "
+            f"a group of the released version got every record, {again} of them again; {ending}; the released client read "
+            f"{len(committed)} transactions{', one of them open through all restarts' if spanning else ''}; logs equal")

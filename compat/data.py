@@ -1,146 +1,150 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Data directories of a released version, and whether today's brokers read them whole.
+"""Data directories of the releases, and whether today's brokers read them whole.
 
-  ALMADIA=/path/to/released/almadia compat/data.py make    writes compat/data-0.1.0.tar.xz
-  compat/data.py check                                     opens a copy with today's version and compares everything
+  ALMADIA=/path/to/released/almadia compat/data.py make VERSION    writes compat/VERSION/data-*.tar.xz; compat/record calls it
+  compat/data.py check [VERSION]                                   opens copies with today's version and compares everything
 
-The archive holds the directories of three brokers that were ended by kill -9, and `expected.json`: every record with its offset,
-times, headers and producer, committed offsets of groups, producers, topics with their settings and replicas.
+An archive holds the directories of brokers that were ended by kill -9. Its `expected.json` has what the release itself showed when it
+started from them: records, topics, producers, groups, keys, roles and quotas. Needs kcat.
 """
 
 import json
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
-from typing import Any
+from typing import Any, Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "acceptance"))
 
-from cluster import Cluster, Failed, demand, use_quick_compiler  # noqa: E402
+from cluster import TOP, Failed, demand, use_quick_compiler, wait_until  # noqa: E402
+from fill import fill, large  # noqa: E402
+from json_api import batch_of  # noqa: E402
+from releases import RELEASES  # noqa: E402
+from stored_cluster import Kind, StoredCluster  # noqa: E402
 
-ARCHIVE = pathlib.Path(__file__).resolve().parent / "data-0.1.0.tar.xz"
-FLAGS = ("--set", "memtable-bytes=1MiB", "--set", "election-timeout-ms=2000")
-
-# A topic for each setting that changes what is stored. All keep their records for ever: the archive grows old.
-TOPICS = {
-    "plain": ("--partitions", "3"),
-    "buffered": ("--config", "durability=buffered"),
-    "compressed": ("--partitions", "2"),
-    "named-producer": (),
-    "record-ids": ("--config", "dedup.window=7d"),
-    "trimmed": (),
-    "moved": ("--replication-factor", "2", "--label", "team=café"),
-    "deleted": (),
-}
+# The archives that `make` writes. Only "cluster" has every feature.
+KINDS = {"cluster": Kind(brokers=3, format=8, secured=True), "open": Kind(1, 8, False), "secured": Kind(1, 6, True)}
+# An archive names its kind in expected.json, except that of 0.1.0.
+KIND_OF_FIRST_RELEASE = Kind(3, 5, False)
+# Protobuf's JSON leaves these out. The archive of 0.1.0 has them.
+DEFAULTS = ("0", "")
+ARCHIVE_BYTES_MAX = 1 << 20
 
 
-def records(name: str, count: int) -> str:
-    return "".join(json.dumps({"key": f"{name}-{n % 7}", "value": f"{name} {n} äöü " + "x" * (n % 50),
-                               "headers": {"n": str(n), "source": "made"}, "timestamp": 1_700_000_000_000 + n * 1000}) + "\n"
-                   for n in range(count))
+def differences(expected: Any, found: Any, where: str) -> Iterator[str]:
+    """A newer version may show more fields, but no more items of a list."""
+    if isinstance(expected, dict) and isinstance(found, dict):
+        for key, value in expected.items():
+            if key in found or value not in DEFAULTS:
+                yield from differences(value, found.get(key), f"{where}/{key}")
+    elif isinstance(expected, list) and isinstance(found, list):
+        if len(expected) != len(found):
+            yield f"{where}: expected {len(expected)} items, found {len(found)}"
+        for index, pair in enumerate(zip(expected, found)):
+            yield from differences(pair[0], pair[1], f"{where}/{index}")
+    elif expected != found:
+        yield f"{where}: expected {expected!r}, found {found!r}"
 
 
-def produce(cluster: Cluster, topic: str, count: int, *flags: str, name: str | None = None) -> None:
-    path = cluster.directory / "records.jsonl"
-    path.write_text(records(name or topic, count), encoding="utf-8")
-    cluster.cli("produce", topic, "--from-json", "--file", str(path), "--batch-bytes", "2KiB", *flags)
+def start_and_look(cluster: StoredCluster, held: dict[str, Any]) -> dict[str, Any]:
+    """The brokers must release the committed transaction, and drop the open one, whose deadline has passed."""
+    cluster.launch()
+    if "open" in held:
+        api = cluster.api()
+        wait_until(lambda: not api.call("TransactionService/ListTransactions"), "no transaction is unfinished")
+        # The outcome is forgotten ten minutes after the deadline.
+        reason = api.refusal("TransactionService/CommitTransaction", **held["open"])
+        demand(reason in ("TRANSACTION_EXPIRED", "OUTCOME_UNKNOWN"), f"the commit of an expired transaction: {reason or 'accepted'}")
+    return cluster.contents(held)
 
 
-def fill(cluster: Cluster) -> None:
-    for topic, flags in TOPICS.items():
-        cluster.cli("topics", "create", topic, "--config", "retention.time=forever", *flags)
-    produce(cluster, "plain", 300)
-    produce(cluster, "buffered", 20, "--not-idempotent")
-    for codec in ("gzip", "lz4", "zstd"):
-        produce(cluster, "compressed", 60, "--compression", codec, name=codec)
-    produce(cluster, "named-producer", 40, "--idempotent", "importer")
-    for _ in range(2):
-        produce(cluster, "record-ids", 30, "--record-id", "day-{line}", "--not-idempotent")
-    produce(cluster, "trimmed", 200)
-    cluster.cli("topics", "trim", "trimmed/0", "--before-offset", "100", "--yes")
-    produce(cluster, "moved", 50)
-    replicas = [int(r["brokerId"]) for r in cluster.partitions("moved")[0]["replicas"]]
-    other = next(b for b in cluster.ids if b not in replicas)
-    cluster.cli("partitions", "move", "moved/0", "--to", f"{replicas[0]},{other}", "--wait")
-    produce(cluster, "deleted", 10)
-    cluster.cli("topics", "delete", "deleted", "--yes")
-    for group, topic, count in (("billing", "plain", 120), ("audit", "compressed", 77)):
-        cluster.cli("consume", "-g", group, topic, "-n", str(count))
-    cluster.cli("groups", "seek", "audit", "--shift", "-10", "--yes")
+def make_archive(archive: pathlib.Path, kind: Kind, directory: pathlib.Path) -> str:
+    cluster, packed = StoredCluster(directory, kind), directory / "packed"
+    try:
+        cluster.launch()
+        held = fill(cluster)
+        cluster.kill(*(broker for broker in cluster.ids if cluster.processes[broker].poll() is None))
+        cluster.stop()
+        cluster.demand_kind()
+        for data in directory.glob("data-*"):
+            # The spare file is random filler. A broker creates it again.
+            shutil.copytree(data, packed / data.name, ignore=shutil.ignore_patterns("spare.room"))
+        expected = {"kind": kind._asdict(), "held": held, **start_and_look(cluster, held)}
+    finally:
+        cluster.stop()
+    (packed / "expected.json").write_text(json.dumps(expected, indent=1, ensure_ascii=False), encoding="utf-8")
+    subprocess.run(["tar", "-C", str(packed), "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-cJf", str(archive),
+                    *sorted(path.name for path in packed.iterdir())], check=True)
+    demand(archive.stat().st_size < ARCHIVE_BYTES_MAX, "the archive is too large for the repository")
+    return f"{archive.stat().st_size} bytes"
 
 
-def contents(cluster: Cluster) -> Any:
-    """All that a user can see of what is stored, without what changes with each start."""
-    topics = sorted(t["topic"] for t in cluster.json("topics", "list")["topics"])
-    seen: dict[str, dict[str, Any]] = {"topics": {}, "groups": {}}
-    for topic in topics:
-        lines = cluster.cli("consume", topic, "--offset", "start", "--until-end", "-o", "jsonl").stdout.splitlines()
-        found = sorted((json.loads(line) for line in lines), key=lambda r: (int(r.get("partition", 0)), int(r.get("offset", 0))))
-        described = cluster.json("topics", "describe", topic)
-        partitions = [{key: p.get(key) for key in ("partition", "logStartOffset", "highWatermark")} |
-                      {"replicas": sorted(int(r["brokerId"]) for r in p["replicas"])} for p in cluster.partitions(topic)]
-        seen["topics"][topic] = {"records": found, "config": described.get("config"), "labels": described.get("labels"),
-                                 "partitions": partitions}
-    for group in ("billing", "audit"):
-        described = cluster.json("groups", "describe", group)
-        seen["groups"][group] = sorted((json.dumps(p["source"], sort_keys=True), p.get("committedOffset"))
-                                       for p in described["partitions"])
-    return json.loads(json.dumps(seen))
+def demand_writable_and_equal(cluster: StoredCluster, topics: dict[str, Any]) -> None:
+    """Each partition takes a record at its next offset, and all its replicas then hold the same."""
+    api = cluster.api()
+    for topic, content in topics.items():
+        for each in content["partitions"]:
+            place = {"topic": topic, "partition": each["partition"]}
+            api.call("ProducerService/Produce", **place, batch=batch_of([large("new")]), expectedNextOffset=each["highWatermark"])
+            wait_until(lambda: api.call("TopicService/VerifyPartition", **place).get("equal"), f"the replicas of {place} are equal", 60)
 
 
-def make() -> str:
-    with tempfile.TemporaryDirectory() as directory:
-        cluster = Cluster(directory, flags=FLAGS)
-        try:
-            cluster.start()
-            cluster.wait_ready()
-            fill(cluster)
-            cluster.wait_healthy()
-            expected = contents(cluster)
-            (cluster.directory / "expected.json").write_text(json.dumps(expected, indent=1, ensure_ascii=False), encoding="utf-8")
-            cluster.kill(*cluster.ids)
-            subprocess.run(["tar", "-C", directory, "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-cJf", str(ARCHIVE),
-                            "expected.json", *(f"data-{b}" for b in cluster.ids)], check=True)
-        finally:
-            cluster.stop()
-    return f"{ARCHIVE.name}: {ARCHIVE.stat().st_size} bytes"
-
-
-def check() -> str:
-    with tempfile.TemporaryDirectory() as directory:
-        subprocess.run(["tar", "-C", directory, "-xJf", str(ARCHIVE)], check=True)
-        cluster = Cluster(directory, flags=FLAGS)
-        expected = json.loads((cluster.directory / "expected.json").read_text(encoding="utf-8"))
-        try:
-            cluster.start()
-            cluster.wait_ready()
-            cluster.wait_healthy()
-            found = contents(cluster)
-            for kind, names in expected.items():
-                for name, content in names.items():
-                    demand(found[kind].get(name) == content, f"{kind} {name}: expected {content}, found {found[kind].get(name)}")
-            demand(all(found[kind].keys() == names.keys() for kind, names in expected.items()), "there is more than was stored")
-            for topic in expected["topics"]:
-                cluster.cli("partitions", "verify", topic)
-            growth = cluster.cli("topics", "alter", min(expected["topics"]), "--partitions", "50", "--yes", check=False)
-            demand(growth.returncode != 0 and "FEATURE_NOT_ENABLED" in growth.stderr, f"a growth at feature level 0: {growth.stderr}")
-        finally:
-            cluster.stop()
+def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
+    subprocess.run(["tar", "-C", str(directory), "-xJf", str(archive)], check=True)
+    expected = json.loads((directory / "expected.json").read_text(encoding="utf-8"))
+    kind, held = Kind(**expected.pop("kind", KIND_OF_FIRST_RELEASE._asdict())), expected.pop("held", {})
+    if pending := expected["topics"].get("ledger-pending"):
+        # The record gets the time of its release, which happens at each start from the archive.
+        del pending["records"][0]["timestamp"]
+    release, cluster = RELEASES[archive.parent.name], StoredCluster(directory, kind)
+    cluster.demand_kind()
+    try:
+        found = start_and_look(cluster, held)
+        demand(not (wrong := list(differences(expected, found, ""))), f"{len(wrong)} differences: {'; '.join(wrong[:5])}")
+        demand(all(found[part].keys() == expected[part].keys() for part in ("topics", "groups")), "there is more than was stored")
+        demand_writable_and_equal(cluster, expected["topics"])
+        level = cluster.api().call("ClusterService/GetUpgrade").get("featureLevel", 0)
+        demand(level == release.feature_level, f"the feature level has become {level}")
+        if level == 0:
+            growth = cluster.api().refusal("TopicService/UpdateTopic", topic={"topic": "plain", "partitions": 50}, updateMask="partitions")
+            demand(growth == "FEATURE_NOT_ENABLED", f"a growth at feature level 0: {growth or 'accepted'}")
+    finally:
+        cluster.stop()
+    demand(max(cluster.formats()) <= release.newest_format, f"the release cannot open the directories again: {cluster.formats()}")
     count = sum(len(topic["records"]) for topic in expected["topics"].values())
-    return f"{count} records in {len(expected['topics'])} topics and {len(expected['groups'])} groups are as 0.1.0 stored them"
+    return f"format {kind.format}: {count} records in {len(expected['topics'])} topics and {len(expected['groups'])} groups are as stored"
+
+
+def passes(archive: pathlib.Path, kind: Kind | None = None) -> bool:
+    """Makes the archive if a kind is given, and else checks it. The directory with the brokers' logs stays after a failure."""
+    name, directory = archive.relative_to(TOP), pathlib.Path(tempfile.mkdtemp(prefix="almadia-released-"))
+    try:
+        print(f"{name}: ok: {make_archive(archive, kind, directory) if kind else check_archive(archive, directory)}", flush=True)
+    except (Failed, subprocess.SubprocessError, OSError, KeyError, ValueError) as problem:
+        print(f"{name}: FAILED: {repr(problem)[:2000]}\n  logs: {directory}", flush=True)
+        return False
+    shutil.rmtree(directory)
+    return True
 
 
 def main() -> None:
-    commands = {"make": make, "check": check}
-    if len(sys.argv) != 2 or sys.argv[1] not in commands:
-        sys.exit(__doc__)
     use_quick_compiler()
-    try:
-        print(f"released data: ok: {commands[sys.argv[1]]()}")
-    except (Failed, subprocess.SubprocessError, OSError, KeyError, ValueError) as problem:
-        sys.exit(f"released data: FAILED: {str(problem)[:2000]}")
+    match sys.argv[1:]:
+        case ["make", version]:
+            results = [passes(TOP / "compat" / version / f"data-{name}.tar.xz", kind) for name, kind in KINDS.items()]
+        case ["check", *versions] if set(versions) <= RELEASES.keys():
+            archives = [sorted(TOP.glob(f"compat/{version}/data-*.tar.xz")) for version in versions or RELEASES]
+            if not all(archives):
+                sys.exit("released data: FAILED: a release has no archive")
+            results = [passes(archive) for some in archives for archive in some]
+        case _:
+            sys.exit(__doc__)
+    if not all(results):
+        sys.exit("released data: FAILED")
+    print("released data: ok")
 
 
 if __name__ == "__main__":

@@ -4,23 +4,47 @@ package dev.almadia.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
+import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.tools.ToolProvider;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Programs that were compiled with the released client run with this one. */
+/** Programs that were compiled with a released client run with this one. */
 class ReleasedProgramTest {
-  private static final Path RELEASED = Path.of("..", "compat", "almadia-client-0.1.0.jar");
+  private static final Path COMPAT = Path.of("..", "compat");
 
-  @Test
-  void aProgramCompiledWithTheReleasedClientRunsWithThisOne(@TempDir Path folder) throws Exception {
-    Path source = Path.of("src", "test", "resources", "released", "ReleasedProgram.java");
-    String classPath = RELEASED + File.pathSeparator + System.getProperty("java.class.path");
+  static List<String> releases() throws IOException {
+    try (Stream<Path> files = Files.list(COMPAT)) {
+      return files
+          .filter(file -> Files.exists(file.resolve("release.json")))
+          .map(release -> release.getFileName().toString())
+          .sorted()
+          .toList();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void japicmpComparesWithEachRelease(String release) {
+    assertThat(Path.of("pom.xml")).content().contains("/compat/" + release + "/client.jar");
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void aProgramCompiledWithTheReleasedClientRunsWithThisOne(String release, @TempDir Path folder)
+      throws Exception {
+    Path source = Path.of("src", "test", "resources", "released", release, "ReleasedProgram.java");
+    Path jar = COMPAT.resolve(release).resolve("client.jar");
+    assertThat(jar).exists();
+    String classPath = jar + File.pathSeparator + System.getProperty("java.class.path");
     int exitCode =
         ToolProvider.getSystemJavaCompiler()
             .run(
@@ -39,14 +63,7 @@ class ReleasedProgramTest {
         new URLClassLoader(new URL[] {folder.toUri().toURL()}, getClass().getClassLoader())) {
       Object program = loader.loadClass("ReleasedProgram").getDeclaredConstructor().newInstance();
       assertThat(((Supplier<?>) program).get())
-          .isEqualTo(
-              List.of(
-                  "1024 writer",
-                  "2 billing",
-                  "ON_DATA_LOSS_SKIP ON_DATA_LOSS_SKIP",
-                  "3 7 8",
-                  "5 4 1",
-                  "2 0"));
+          .isEqualTo(Files.readAllLines(source.resolveSibling("output.txt")));
     }
   }
 }

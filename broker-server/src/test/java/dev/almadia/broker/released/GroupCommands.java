@@ -21,16 +21,16 @@ import dev.almadia.internal.v1.RemoveGroupMember;
 import dev.almadia.internal.v1.ResetGroupOffsets;
 import dev.almadia.internal.v1.TopicTargets;
 import dev.almadia.raft.core.EntryKind;
-import dev.almadia.v1.DeliveryMode;
 import java.util.Collections;
 import java.util.List;
 
-/** Commands of consumer groups of all kinds, late and senseless ones among them. */
+/** Commands of a coordinator of all kinds, late and senseless ones among them. */
 final class GroupCommands {
   private static final int TOPICS = 3;
   private static final int PARTITIONS = 5;
 
   private final CommandLog log = new CommandLog(MetadataImage.FIRST_COORDINATOR_GROUP);
+  private final TransactionCommands transactions = new TransactionCommands(log);
 
   private GroupCommands() {}
 
@@ -39,7 +39,7 @@ final class GroupCommands {
     for (int i = 0; i < commands; i++) {
       made.any();
     }
-    return made.log.named("commands of consumer groups of all kinds");
+    return made.log.named("commands of a coordinator of all kinds");
   }
 
   /** One more member, partition and group than there can be. */
@@ -130,7 +130,7 @@ final class GroupCommands {
     String id = member.getJoin().getMemberId();
     long epoch = member.getMemberEpoch() - (log.random.nextInt(9) == 0 ? 1 : 0);
     GroupCommand.Builder command = command(group);
-    switch (log.random.nextInt(24)) {
+    switch (log.random.nextInt(34)) {
       case 0, 1, 2 -> add(command.setJoin(join()));
       case 3, 4 ->
           add(command.setAway(MemberAway.newBuilder().setMemberId(id).setMemberEpoch(epoch)));
@@ -143,7 +143,7 @@ final class GroupCommands {
                       .setCause("left")));
       case 6, 7, 8, 9 -> add(command.setAssign(anyAssignment(group, known)));
       case 10, 11, 12 -> add(command.setRelease(release(known, id)));
-      case 13 -> add(command.setReset(ResetGroupOffsets.newBuilder().addOffsets(anyOffset(known))));
+      case 13 -> add(command.setReset(reset(known)));
       case 14 ->
           add(command.setPause(PauseDeliveries.newBuilder().setUntilMs(log.random.nextInt(3))));
       case 15 ->
@@ -153,6 +153,8 @@ final class GroupCommands {
                   : command);
       case 16 -> add(command.setForgetTopics(ForgetTopics.newBuilder().addTopicIds(TOPICS)));
       case 17 -> log.add(log.oneOf(EntryKind.NOOP, EntryKind.CONTROL), 0, new byte[] {-1});
+      case 18, 19, 20, 21, 22, 23 -> add(transactions.any(log.oneOf(group, "pipeline"), anyOffset(known)));
+      case 24, 25, 26, 27 -> addKafkaChange(log.oneOf(group, "kafka", "connect"));
       default ->
           add(
               command.setCommit(
@@ -165,6 +167,16 @@ final class GroupCommands {
     }
   }
 
+  private void addKafkaChange(String group) {
+    add(command(group).setKafka(KafkaChanges.any(log, record(group).getKafka())));
+  }
+
+  private ResetGroupOffsets.Builder reset(GroupRecord known) {
+    return ResetGroupOffsets.newBuilder()
+        .addOffsets(anyOffset(known))
+        .setRequestId(log.oneOf("", "r" + log.random.nextInt(20)));
+  }
+
   private JoinGroup.Builder join() {
     return JoinGroup.newBuilder()
         .setMemberId(log.oneOf("", "a", "b", "c", "d"))
@@ -175,7 +187,8 @@ final class GroupCommands {
         .setZone(log.oneOf("", "rack-1"))
         .setResumeWindowMs(log.random.nextInt(5_000))
         .setRevokeTimeoutMs(30_000)
-        .setDelivery(log.oneOf(DeliveryMode.values()[0], DeliveryMode.values()[1]))
+        .setDeliveryValue(log.random.nextInt(4))
+        .addPrincipals(log.oneOf("key:billing", "cn:ann"))
         .setMetadataRevision(log.random.nextInt(9));
   }
 

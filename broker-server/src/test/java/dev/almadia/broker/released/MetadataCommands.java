@@ -5,6 +5,8 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.MetadataStateMachine;
 import dev.almadia.broker.metadata.core.OperationKind;
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
+import dev.almadia.internal.v1.AddPartitions;
 import dev.almadia.internal.v1.Assignment;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.CreateTopic;
@@ -17,6 +19,7 @@ import dev.almadia.internal.v1.LostReplica;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.NoteForced;
 import dev.almadia.internal.v1.OperationRecord;
+import dev.almadia.internal.v1.RaiseFeatureLevel;
 import dev.almadia.internal.v1.RemoveBroker;
 import dev.almadia.internal.v1.SetBrokerState;
 import dev.almadia.internal.v1.SetClusterConfig;
@@ -59,6 +62,10 @@ final class MetadataCommands {
           "ORDERS");
 
   private final CommandLog log = new CommandLog(MetadataImage.METADATA_GROUP);
+  private final AccessChanges access = new AccessChanges(log);
+
+  /** The level that brokers report. */
+  private int featureLevel;
 
   private MetadataCommands() {}
 
@@ -70,8 +77,9 @@ final class MetadataCommands {
     }
     made.add(MetadataCommand.newBuilder().setInitCluster(init));
     for (int id = 1; id <= BROKERS; id++) {
-      made.add(MetadataCommand.newBuilder().setRegisterBroker(registration(id, 0)));
+      made.add(MetadataCommand.newBuilder().setRegisterBroker(made.registration(id, 0)));
     }
+    made.upgrade();
     for (int i = 0; i < commands; i++) {
       made.any();
     }
@@ -87,6 +95,26 @@ final class MetadataCommands {
       made.drainAndOpen(1 + i % BROKERS);
     }
     return made.log.named("metadata commands of all kinds");
+  }
+
+  /** Each broker reports the newest level. The cluster's level rises only after the last one. */
+  private void upgrade() {
+    featureLevel = FeatureLevels.NEWEST;
+    for (int id = 1; id <= BROKERS; id++) {
+      add(
+          MetadataCommand.newBuilder()
+              .setRegisterBroker(
+                  registration(id, 0)));
+      add(
+          MetadataCommand.newBuilder()
+              .setRaiseFeatureLevel(
+                  RaiseFeatureLevel.newBuilder()
+                      .setLevel(featureLevel)
+                      .setVersion(FeatureLevels.firstVersionOf(featureLevel))));
+    }
+    if (image().featureLevel() != featureLevel) {
+      throw new IllegalStateException("the feature level has not risen");
+    }
   }
 
   /** So that there are more operations than are remembered. */
@@ -111,7 +139,7 @@ final class MetadataCommands {
   /** As many partitions as a cluster can have, and one more. */
   static ReleasedLog full() {
     MetadataCommands made = new MetadataCommands();
-    made.add(MetadataCommand.newBuilder().setRegisterBroker(registration(1, 0)));
+    made.add(MetadataCommand.newBuilder().setRegisterBroker(made.registration(1, 0)));
     for (int count : new int[] {60_000, 39_999, 2, 1, 1}) {
       CreateTopic.Builder create =
           CreateTopic.newBuilder()
@@ -136,15 +164,19 @@ final class MetadataCommands {
     return ((MetadataStateMachine) log.machine).image();
   }
 
-  private static BrokerRegistration registration(int id, int disk) {
+  private BrokerRegistration.Builder registration(int id, int disk) {
+    boolean hasTls = featureLevel > 0 && log.random.nextInt(4) > 0;
     return BrokerRegistration.newBuilder()
         .setBrokerId(id)
         .setIncarnation("disk-" + id + "-" + disk)
         .setEndpoint("host-" + id + ":9400")
         .setInternalEndpoint("host-" + id + ":9401")
-        .setVersion("0.1.0")
-        .setZone(id % 2 == 0 ? "" : "rack-" + id)
-        .build();
+        .setVersion(FeatureLevels.firstVersionOf(featureLevel))
+        .setFeatureLevel(featureLevel)
+        .setTls(hasTls)
+        .setCertificateFingerprint(hasTls ? access.fingerprint() : "")
+        .setKafkaEndpoint(featureLevel > 0 ? "host-" + id + ":9092" : "")
+        .setZone(id % 2 == 0 ? "" : "rack-" + id);
   }
 
   private int broker() {
@@ -216,7 +248,26 @@ final class MetadataCommands {
     for (int i = 0; i < partitions; i++) {
       create.addAssignments(Assignment.newBuilder().addAllBrokerIds(ids));
     }
-    return MetadataCommand.newBuilder().setCreateTopic(create);
+    return MetadataCommand.newBuilder().setCreateTopic(create.setCreatedBy(access.principal()));
+  }
+
+  private AddPartitions.Builder growth() {
+    String topic = topic();
+    var known = image().topic(topic);
+    int factor =
+        known == null || log.random.nextInt(5) == 0
+            ? log.random.nextInt(4)
+            : known.replicationFactor();
+    AddPartitions.Builder growth =
+        AddPartitions.newBuilder().setTopic(topic).setExpectedRevision(revision(topic));
+    for (int left = log.random.nextInt(3); left > 0; left--) {
+      int first = log.random.nextInt(BROKERS);
+      Assignment.Builder assignment = growth.addAssignmentsBuilder();
+      for (int i = 0; i < factor; i++) {
+        assignment.addBrokerIds(1 + (first + i) % BROKERS);
+      }
+    }
+    return growth;
   }
 
   private String topic() {
@@ -285,8 +336,12 @@ final class MetadataCommands {
   }
 
   private void any() {
-    int kind = log.random.nextInt(100);
-    if (kind < 2) {
+    int kind = log.random.nextInt(125);
+    if (kind >= 110) {
+      add(MetadataCommand.newBuilder().setChangeAccess(access.any()));
+    } else if (kind >= 100) {
+      add(MetadataCommand.newBuilder().setAddPartitions(growth()));
+    } else if (kind < 2) {
       log.add(EntryKind.NOOP, 0, new byte[0]);
     } else if (kind < 3) {
       log.add(EntryKind.DATA, 0, new byte[] {-1, 3, 7}); // no command

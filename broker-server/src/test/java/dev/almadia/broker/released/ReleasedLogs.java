@@ -1,8 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.released;
 
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.core.record.RecordForm;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.KafkaGroupChange;
+import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.store.RestoredGroup;
@@ -14,13 +23,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
  * The file of logs that a released version has made and applied. To be run with the classes of that
- * version: {@code ReleasedLogs FILE DATA_DIRECTORY}; see docs/compatibility.md.
+ * version: {@code ReleasedLogs FILE DATA_DIRECTORY}. compat/record does that.
  */
 final class ReleasedLogs {
   private ReleasedLogs() {}
@@ -28,17 +40,67 @@ final class ReleasedLogs {
   /** Writes the file: logs of a broker's directory, and such as are made at random. */
   public static void main(String[] args) throws IOException {
     List<ReleasedLog> logs = new ArrayList<>(ofDirectory(Path.of(args[1])));
-    logs.add(MetadataCommands.mixed(2_500));
+    logs.add(MetadataCommands.mixed(3_500));
     logs.add(MetadataCommands.full());
-    logs.add(GroupCommands.mixed(2_500));
+    logs.add(GroupCommands.mixed(3_500));
     logs.add(GroupCommands.full());
     logs.add(PartitionEntries.mixed(4_000));
+    logs.add(StagedEntries.mixed(2_000));
+    demandEveryKind(logs);
     try (DataOutputStream out =
         new DataOutputStream(new GZIPOutputStream(Files.newOutputStream(Path.of(args[0]))))) {
       out.writeInt(logs.size());
       for (ReleasedLog log : logs) {
         log.writeTo(out);
       }
+    }
+  }
+
+  /** The logs of a release have every kind of entry, command and control entry that it knows. */
+  private static void demandEveryKind(List<ReleasedLog> logs) {
+    Set<Object> missing = new LinkedHashSet<>(List.of(EntryKind.values()));
+    missing.addAll(List.of(RecordForm.values()));
+    for (Descriptor type :
+        List.of(
+            MetadataCommand.getDescriptor(),
+            GroupCommand.getDescriptor(),
+            KafkaGroupChange.getDescriptor(),
+            PartitionControl.getDescriptor())) {
+      missing.addAll(type.getRealOneofs().get(0).getFields());
+    }
+    for (ReleasedLog log : logs) {
+      for (Entry entry : log.entries()) {
+        missing.remove(entry.kind());
+        contentsOf(log.groupId(), entry).forEach(missing::remove);
+      }
+    }
+    if (!missing.isEmpty()) {
+      throw new IllegalStateException("add to compat/fill.py or to a random log: " + missing);
+    }
+  }
+
+  /** The fields that a command sets, or the form of a batch. */
+  private static Set<?> contentsOf(long groupId, Entry entry) {
+    try {
+      if (groupId == MetadataImage.METADATA_GROUP) {
+        return entry.kind() == EntryKind.DATA
+            ? MetadataCommand.parseFrom(entry.payload()).getAllFields().keySet()
+            : Set.of();
+      }
+      if (entry.kind() != EntryKind.CONTROL) {
+        return entry.kind() == EntryKind.DATA
+            ? Set.of(StoredBatches.read(entry.payload()).form())
+            : Set.of();
+      }
+      if (!MetadataImage.isCoordinator(groupId)) {
+        return PartitionControl.parseFrom(entry.payload()).getAllFields().keySet();
+      }
+      GroupCommand command = GroupCommand.parseFrom(entry.payload());
+      Set<Object> fields = new HashSet<>(command.getAllFields().keySet());
+      fields.addAll(command.getKafka().getAllFields().keySet());
+      return fields;
+    } catch (InvalidProtocolBufferException e) {
+      return Set.of(); // the random logs have such entries on purpose
     }
   }
 

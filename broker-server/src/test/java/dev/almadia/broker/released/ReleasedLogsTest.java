@@ -7,8 +7,10 @@ import dev.almadia.raft.shard.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -18,12 +20,17 @@ import org.junit.jupiter.params.provider.MethodSource;
  * past. If this fails, a rule of applying was changed, or a default; see docs/compatibility.md.
  */
 class ReleasedLogsTest {
-  static List<ReleasedLog> logs() throws IOException {
+  static List<Named<ReleasedLog>> logs() throws IOException {
+    List<Named<ReleasedLog>> logs = new ArrayList<>();
     try (Stream<Path> files = Files.list(Path.of("..", "compat"))) {
-      Path file =
-          files.filter(path -> path.getFileName().toString().startsWith("logs-")).findAny().get();
-      return ReleasedLogs.read(file);
+      for (Path release :
+          files.filter(file -> Files.exists(file.resolve("release.json"))).sorted().toList()) {
+        for (ReleasedLog log : ReleasedLogs.read(release.resolve("logs.gz"))) {
+          logs.add(Named.of(release.getFileName() + ": " + log, log));
+        }
+      }
     }
+    return logs;
   }
 
   @ParameterizedTest

@@ -2,17 +2,22 @@
 package dev.almadia.lab.reference;
 
 import dev.almadia.broker.config.Setting;
+import dev.almadia.broker.metrics.Metric;
 import dev.almadia.cli.Main;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.topics.TopicConfigs;
+import dev.almadia.client.micrometer.ClientMetric;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ErrorsProto;
 import dev.almadia.v1.ReasonInfo;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.TreeSet;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
@@ -20,23 +25,24 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Lists the stable interface, one line per item: commands, options, defaults, exit codes, settings
- * and error reasons.
+ * Lists the stable interface, one line per item: commands, options, defaults, exit codes, settings,
+ * error reasons, metrics, and the lines of {@link ServedLines}, {@link EmbeddingLines} and {@link
+ * HelmLines}.
  */
 final class InterfaceLines {
-  private static final String MUST = " must be given";
+  static final String MUST = " must be given";
 
   private final Collection<String> lines = new TreeSet<>();
 
   private InterfaceLines() {}
 
-  /** Prints the lines, to make the file of a release. */
-  public static void main(String[] args) {
-    of().forEach(System.out::println);
+  /** Writes the file of a release: {@code InterfaceLines FILE CHECKOUT EMPTY_DIRECTORY}. */
+  public static void main(String[] args) throws Exception {
+    Files.write(Path.of(args[0]), of(Path.of(args[1]), Path.of(args[2])));
   }
 
-  /** The lines of this version, sorted. */
-  static Collection<String> of() {
+  /** The lines of this version, sorted. A broker runs in the data directory meanwhile. */
+  static Collection<String> of(Path checkout, Path data) throws Exception {
     InterfaceLines all = new InterfaceLines();
     all.addCommand(Main.commandLine(Console.ofProcess()));
     all.addExitCodes();
@@ -45,6 +51,10 @@ final class InterfaceLines {
     }
     TopicConfigs.KEYS.forEach(key -> all.lines.add("topic setting " + key));
     all.addReasons();
+    all.addMetrics();
+    all.lines.addAll(ServedLines.of(data));
+    all.lines.addAll(EmbeddingLines.of());
+    all.lines.addAll(HelmLines.of(checkout.resolve("deploy/helm")));
     return all.lines;
   }
 
@@ -53,8 +63,8 @@ final class InterfaceLines {
     return line.endsWith(MUST);
   }
 
-  /** The command that a demand is made by. */
-  static String commandOf(String demand) {
+  /** The command, Java type or Helm value that makes a demand. */
+  static String ownerOf(String demand) {
     return demand.substring(0, demand.indexOf(": "));
   }
 
@@ -99,6 +109,22 @@ final class InterfaceLines {
         }
       }
     }
+  }
+
+  private void addMetrics() {
+    for (Metric metric : Metric.values()) {
+      // Prometheus has no timers. Micrometer serves one as a summary.
+      String type = metric.kind() == Metric.Kind.TIMER ? "summary" : metric.kind().name();
+      lines.add(metricLine(metric.servedName(), type, metric.labels()));
+    }
+    for (ClientMetric metric : ClientMetric.values()) {
+      lines.add(metricLine(metric.meterName(), metric.kind().name(), metric.tagNames()));
+    }
+  }
+
+  /** The labels share a line, because one more label would split the series that users have. */
+  static String metricLine(String name, String type, List<String> labels) {
+    return "metric %s %s {%s}".formatted(name, type.toLowerCase(Locale.ROOT), String.join(", ", new TreeSet<>(labels)));
   }
 
   private void addReasons() {

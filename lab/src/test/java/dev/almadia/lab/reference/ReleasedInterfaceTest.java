@@ -8,34 +8,56 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
-import org.junit.jupiter.api.Test;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Scripts and configuration files of the released version go on working: docs/compatibility.md. */
+/** What users wrote for a release goes on working: docs/compatibility.md. */
 class ReleasedInterfaceTest {
-  private final Collection<String> today = InterfaceLines.of();
-  private final List<String> released = released();
+  private static Collection<String> today;
 
-  private static List<String> released() {
-    try {
-      return Files.readAllLines(Path.of("..", "compat", "interface.txt")).stream()
-          .map(InterfaceLines::sameWhenEmpty)
-          .toList();
-    } catch (IOException e) {
-      throw new IllegalStateException(e);
+  @BeforeAll
+  @Timeout(600)
+  static void listTodaysInterface(@TempDir Path data) throws Exception {
+    today = InterfaceLines.of(Path.of(".."), data);
+  }
+
+  static List<Path> releases() throws IOException {
+    try (Stream<Path> files = Files.list(Path.of("..", "compat"))) {
+      return files.filter(file -> Files.exists(file.resolve("release.json"))).sorted().toList();
     }
   }
 
-  @Test
-  void keepsEveryReleasedCommandOptionSettingAndReason() {
-    assertThat(released.stream().filter(line -> !InterfaceLines.isDemand(line)))
-        .hasSizeGreaterThan(500)
-        .allSatisfy(line -> assertThat(today).contains(line));
+  private static List<String> linesOf(Path release) throws IOException {
+    return Files.readAllLines(release.resolve("interface.txt")).stream()
+        .map(InterfaceLines::sameWhenEmpty)
+        .toList();
   }
 
-  @Test
-  void demandsNothingNewOfReleasedCommands() {
+  @ParameterizedTest
+  @MethodSource("releases")
+  void keepsAllThatWasReleased(Path release) throws IOException {
+    List<String> released = linesOf(release);
+
+    assertThat(released).hasSizeGreaterThan(500);
+    assertThat(released.stream().filter(line -> !InterfaceLines.isDemand(line)))
+        .filteredOn(line -> !today.contains(line))
+        .as("what %s offered and this version does not", release.getFileName())
+        .isEmpty();
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void demandsNothingNewOfWhatWasReleased(Path release) throws IOException {
+    List<String> released = linesOf(release);
+
     assertThat(today.stream().filter(InterfaceLines::isDemand))
-        .filteredOn(line -> released.contains(InterfaceLines.commandOf(line)))
-        .allSatisfy(line -> assertThat(released).contains(line));
+        .filteredOn(line -> released.contains(InterfaceLines.ownerOf(line)))
+        .filteredOn(line -> !released.contains(line))
+        .as("what this version demands and %s did not", release.getFileName())
+        .isEmpty();
   }
 }

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.released;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.internal.v1.ChangeAccess;
+import dev.almadia.internal.v1.HashedApiKey;
+import dev.almadia.v1.ApiKey;
+import dev.almadia.v1.Binding;
+import dev.almadia.v1.PrincipalQuota;
+
+/** Changes of the security mode, roles, keys, quotas and refused certificates. */
+final class AccessChanges {
+  private final CommandLog log;
+
+  AccessChanges(CommandLog log) {
+    this.log = log;
+  }
+
+  ChangeAccess.Builder any() {
+    ChangeAccess.Builder change = ChangeAccess.newBuilder();
+    for (int left = log.random.nextInt(4); left > 0; left--) {
+      switch (log.random.nextInt(9)) {
+        case 0 -> change.setModeValue(log.random.nextInt(4));
+        case 1 -> change.addPutBindings(binding());
+        case 2 -> change.addRemoveBindings(binding());
+        case 3 -> change.addPutKeys(key());
+        case 4 -> change.addRemoveKeyIds(keyId());
+        case 5 -> change.addPutQuotas(quota());
+        case 6 -> change.addRemoveQuotas(principal());
+        case 7 -> change.addRefuseFingerprints(fingerprint());
+        default -> change.addAcceptFingerprints(fingerprint());
+      }
+    }
+    return change;
+  }
+
+  String principal() {
+    return log.oneOf("key:billing", "cn:ann", "*", "");
+  }
+
+  String fingerprint() {
+    return log.oneOf("0a", "1b", "2c", "3d").repeat(32);
+  }
+
+  private String keyId() {
+    return "id" + log.random.nextInt(9);
+  }
+
+  private Binding.Builder binding() {
+    return Binding.newBuilder()
+        .setPrincipal(principal())
+        .setRoleValue(1 + log.random.nextInt(6))
+        .addTopicPatterns(log.oneOf("*", "orders", "t*"))
+        .addGroupPatterns(log.oneOf("*", "billing"))
+        .addProducerPatterns(log.oneOf("*", "import"));
+  }
+
+  private HashedApiKey.Builder key() {
+    byte[] hash = new byte[32];
+    log.random.nextBytes(hash);
+    return HashedApiKey.newBuilder()
+        .setSha256(ByteString.copyFrom(hash))
+        .setKey(
+            ApiKey.newBuilder()
+                .setId(keyId())
+                .setName(log.oneOf("billing", "shop"))
+                .setCreateTimeMs(log.timeMs())
+                .setExpireTimeMs(log.oneOf(0L, log.timeMs() + 5_000)));
+  }
+
+  private PrincipalQuota.Builder quota() {
+    return PrincipalQuota.newBuilder()
+        .setPrincipal(principal())
+        .setInBytesPerSecond(log.oneOf(0L, 1L << 20))
+        .setOutBytesPerSecond(log.oneOf(0L, 1L << 30))
+        .setRequestsPerSecond(log.random.nextInt(3))
+        .setMaxConnections(log.random.nextInt(3))
+        .setMaxCalls(log.random.nextInt(3))
+        .setMaxTopics(log.random.nextInt(9))
+        .setMaxPartitions(log.random.nextInt(30));
+  }
+}

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The brokers of one archive, and all that a user can see of what they store."""
+
+import hashlib
+import json
+import pathlib
+from typing import Any, NamedTuple
+
+from certificates import Certificates
+from cluster import demand, wait_until
+from json_api import JsonApi
+from kafka_cluster import KafkaCluster, run_kcat
+
+FLAGS = ("--set", "memtable-bytes=1MiB", "--set", "election-timeout-ms=2000")
+VALUE_CHARS_MAX = 1_000
+
+
+class Kind(NamedTuple):
+    """What the directories of an archive are."""
+
+    brokers: int
+    format: int
+    secured: bool
+
+    @property
+    def has_payload_files(self) -> bool:
+        return self.format >= 7
+
+
+def shortened(text: str) -> str:
+    return text if len(text) <= VALUE_CHARS_MAX else f"sha256 {hashlib.sha256(text.encode()).hexdigest()}"
+
+
+class StoredCluster(KafkaCluster):
+    """Its certificates are new at each start, so an archive holds no private key and nothing in it expires."""
+
+    def __init__(self, directory: pathlib.Path, kind: Kind) -> None:
+        super().__init__(directory, kind.brokers)
+        self.kind, self.certs = kind, None
+        self.flags += FLAGS
+        if kind.secured:
+            certificates = Certificates(self)
+            certificates.log_in()
+            self.certs = certificates.directory / "admin"
+            for broker in self.ids:
+                self.environments[broker]["ALMADIA_CERTS"] = str(certificates.directory / f"broker-{broker}")
+
+    def api(self, token: str = "") -> JsonApi:
+        return JsonApi(self, certs=self.certs, token=token)
+
+    def kcat_flags(self) -> list[str]:
+        if not self.certs:
+            return []
+        return ["-Xsecurity.protocol=ssl", f"-Xssl.ca.location={self.certs}/ca.crt", f"-Xssl.certificate.location={self.certs}/tls.crt",
+                f"-Xssl.key.location={self.certs}/tls.key"]
+
+    def formats(self) -> set[int]:
+        texts = [(self.directory / f"data-{broker}" / "almadia-broker.properties").read_text() for broker in self.ids]
+        return {int(line.removeprefix("format=")) for text in texts for line in text.splitlines() if line.startswith("format=")}
+
+    def demand_kind(self) -> None:
+        demand(self.formats() == {self.kind.format}, f"the directories have the formats {self.formats()}, not {self.kind.format}")
+        for broker in self.ids:
+            count = len(list(self.directory.glob(f"data-{broker}/journal/*.payloads")))
+            demand((count > 0) == self.kind.has_payload_files, f"broker {broker} has {count} payload files")
+
+    def wait_healthy(self, seconds: int = 120) -> None:
+        wait_until(lambda: self.api().call("ClusterService/GetClusterHealth").get("healthy"), "the cluster is healthy", seconds)
+
+    def offsets(self, group: str) -> list[list[Any]]:
+        partitions = self.api().call("GroupService/GetGroup", group=group)["group"].get("partitions", [])
+        return sorted([json.dumps({"partition": 0} | p["source"], sort_keys=True), p.get("committedOffset")] for p in partitions)
+
+    def topic(self, described: dict[str, Any]) -> dict[str, object]:
+        api, name = self.api(), described["topic"]
+        partitions = [{"partition": p.get("partition", 0), "logStartOffset": p.get("logStartOffset", "0"),
+                       "highWatermark": p.get("highWatermark", "0"), "replicas": sorted(r["brokerId"] for r in p["replicas"])}
+                      for p in api.call("TopicService/ListPartitions", topic=name)["partitions"]]
+        return {"records": [record | {"value": shortened(record["value"])} for record in api.read(name)], "partitions": partitions,
+                "config": described["config"], "labels": described.get("labels", {}),
+                "producers": api.call("ProducerService/ListProducers", topic=name).get("producers", [])}
+
+    def read_by_kafka(self, topic: str) -> list[str]:
+        read = run_kcat(self.bootstrap(), *self.kcat_flags(), "-C", "-t", topic, "-e", "-Xcheck.crcs=true", "-Xfetch.wait.max.ms=10",
+                        "-f", "%p %o %T %k %h %s\n")
+        return sorted(map(shortened, read.stdout.splitlines()))
+
+    def access(self, tokens: dict[str, str]) -> dict[str, object]:
+        api = self.api()
+        security = api.call("AccessService/GetSecurity")
+        return {**{name: api.call(f"AccessService/List{name}") for name in ("ApiKeys", "Bindings", "Quotas")},
+                "mode": security["mode"], "refused": security.get("refusedFingerprints", []),
+                "plain call": JsonApi(self).refusal("TopicService/ListTopics"),
+                "reads by key": {name: self.api(token).refusal("ConsumerService/Fetch", topic="plain", position={"earliest": {}})
+                                 for name, token in tokens.items()}}
+
+    def contents(self, held: dict[str, Any]) -> dict[str, Any]:
+        """Leaves out what changes with each start or with time. `held` is the result of `fill`."""
+        api = self.api()
+        topics = {each["topic"]: self.topic(each) for each in api.call("TopicService/ListTopics")["topics"]}
+        groups = {each["group"]: self.offsets(each["group"]) for each in api.call("GroupService/ListGroups")["groups"]}
+        seen: dict[str, Any] = {"topics": topics, "groups": groups}
+        if "tokens" in held:
+            seen["access"] = self.access(held["tokens"])
+        if "kafka" in topics:
+            seen["read by Kafka's client"] = {topic: self.read_by_kafka(topic) for topic in ("kafka", "large", "ledger", "grown")}
+        if "ledger" in topics:
+            begun = api.call("TransactionService/BeginTransaction", producerId="teller")
+            seen["transactional producers"] = {"teller": {key: begun.get(key) for key in ("producerEpoch", "note")}}
+        return seen

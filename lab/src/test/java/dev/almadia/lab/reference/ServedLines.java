@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.lab.reference;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.almadia.broker.config.ConfigLoader;
+import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.server.Broker;
+import dev.almadia.client.AlmadiaClient;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/**
+ * Starts a broker as an embedding program does, and lists what its ports answer: HTTP routes, the
+ * metrics of its process and the versions of Kafka's APIs.
+ */
+final class ServedLines {
+  /** The broker lists its RPCs, but not these paths. One that it does not serve gives no line. */
+  private static final List<String> PAGES =
+      List.of(
+          "/",
+          "/console/api.json",
+          "/metrics",
+          "/health/live",
+          "/health/ready",
+          "/health/caught-up");
+
+  private static final String RECORDS = "/v1/topics/TOPIC/records";
+  private static final Pattern PARAMETERS = Pattern.compile("must be one of ([a-z, -]+)");
+  private static final Pattern METRIC = Pattern.compile("# TYPE (\\w+) (\\w+)\n(.*)");
+  private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
+
+  /** Metric lists the broker's own. Those of the collector come and go with the JVM and time. */
+  private static final Pattern OTHER_METRIC = Pattern.compile("(?!almadia_|jvm_gc_).*");
+
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final List<String> lines = new ArrayList<>();
+  private final Broker broker;
+
+  private ServedLines(Broker broker) {
+    this.broker = broker;
+  }
+
+  static List<String> of(Path data) throws Exception {
+    String any = "127.0.0.1:0";
+    Map<String, String> settings =
+        Map.of(
+            "broker-id", "1",
+            "initial-brokers", "1=" + any,
+            "data", data.toString(),
+            "listen", any,
+            "internal-listen", any,
+            "http-listen", any,
+            "kafka-listen", any);
+    Broker broker = Broker.start(ConfigLoader.load(null, settings));
+    try {
+      while (!broker.isReady()) {
+        Thread.sleep(10);
+      }
+      ServedLines served = new ServedLines(broker);
+      served.addPages();
+      served.addRecordRoute();
+      served.addRpcs();
+      served.addProcessMetrics();
+      served.addKafkaVersions();
+      return served.lines;
+    } finally {
+      broker.stop();
+    }
+  }
+
+  private HttpResponse<String> ask(String method, String path) throws Exception {
+    URI uri = URI.create("http://127.0.0.1:" + broker.httpPort() + path);
+    return http.send(
+        HttpRequest.newBuilder(uri).method(method, HttpRequest.BodyPublishers.noBody()).build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** No route takes PUT, so the request has no effect, and its refusal names the methods. */
+  private List<String> addMethods(String path) throws Exception {
+    List<String> methods =
+        ask("PUT", path).headers().firstValue("allow").stream()
+            .flatMap(Pattern.compile(", ")::splitAsStream)
+            .toList();
+    methods.forEach(method -> lines.add("http " + method + " " + path));
+    return methods;
+  }
+
+  private void addPages() throws Exception {
+    for (String path : PAGES) {
+      if (ask("GET", path).statusCode() != 404) {
+        addMethods(path);
+      }
+    }
+  }
+
+  private void addRecordRoute() throws Exception {
+    for (String method : addMethods(RECORDS)) {
+      Matcher known = PARAMETERS.matcher(ask(method, RECORDS + "?unknown").body());
+      for (String name : known.find() ? List.of(known.group(1).split(", ")) : List.<String>of()) {
+        lines.add("http " + method + " " + RECORDS + "?" + name);
+      }
+    }
+  }
+
+  private void addRpcs() throws Exception {
+    HttpResponse<String> api = ask("GET", "/console/api.json");
+    if (api.statusCode() != 200) {
+      return;
+    }
+    for (JsonElement each :
+        JsonParser.parseString(api.body()).getAsJsonObject().getAsJsonArray("services")) {
+      JsonObject service = each.getAsJsonObject();
+      for (JsonElement method : service.getAsJsonArray("methods")) {
+        addMethods("/" + nameOf(service) + "/" + nameOf(method));
+      }
+    }
+  }
+
+  private static String nameOf(JsonElement described) {
+    return described.getAsJsonObject().get("name").getAsString();
+  }
+
+  private void addProcessMetrics() throws Exception {
+    for (MatchResult metric : METRIC.matcher(ask("GET", "/metrics").body()).results().toList()) {
+      if (OTHER_METRIC.matcher(metric.group(1)).matches()) {
+        List<String> labels =
+            LABEL.matcher(metric.group(3)).results().map(label -> label.group(1)).toList();
+        lines.add(InterfaceLines.metricLine(metric.group(1), metric.group(2), labels));
+      }
+    }
+  }
+
+  /** A line for each version, so a range can only widen. It sends ApiVersions in version 0. */
+  private void addKafkaVersions() throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), kafkaPort())) {
+      // Size, key, version, correlation id, and an empty client id.
+      ByteBuffer request = ByteBuffer.allocate(14).putInt(10).putShort(ApiKeys.API_VERSIONS.id);
+      socket.getOutputStream().write(request.array());
+      DataInputStream answer = new DataInputStream(socket.getInputStream());
+      answer.skipNBytes(10); // size, correlation id and error code
+      for (int left = answer.readInt(); left > 0; left--) {
+        String api = ApiKeys.forId(answer.readShort()).name;
+        int oldest = answer.readShort();
+        int newest = answer.readShort();
+        for (int version = oldest; version <= newest; version++) {
+          lines.add("kafka " + api + " version " + version);
+        }
+      }
+    }
+  }
+
+  private int kafkaPort() {
+    try (AlmadiaClient client = AlmadiaClient.connect("127.0.0.1:" + broker.publicPort())) {
+      return Endpoint.parse(client.admin().listBrokers().get(0).getKafkaEndpoint()).port();
+    }
+  }
+}
