@@ -4,7 +4,7 @@
 
   acceptance/planted.py                        those of the list below
   acceptance/planted.py commit-goes-back       one of them
-  acceptance/planted.py NAME --faults F --workloads W --seconds N
+  acceptance/planted.py NAME --faults F --workloads W --seconds N --episodes N
   acceptance/planted.py NAME --unchanged       the same plan without the bug, which must pass
 
 The bugs are diffs: those of the simulator in simulation/src/test/mutants, and those of the store in chaos/src/test/mutants. The
@@ -34,7 +34,7 @@ BUGS = {
     "fenced-epoch-accepted": ("kill-leader", "idempotent"),
     "known-record-with-wrong-offset": ("kill-leader", "record-ids"),
     "next-member-begins-anew": ("kill-leader", "groups"),
-    "latest-from-the-view": ("isolate", "latest"),
+    "latest-from-the-view": ("flapping", "latest"),
     "entries-not-synced": ("power-loss", "appends"),
     "payload-file-not-synced": ("power-loss", "large"),
     "recovered-payloads-cut-off": ("kill-all", "large"),
@@ -93,7 +93,7 @@ def find(name, options, class_path):
     """Runs the bug's plan. Returns whether the run ended as it must."""
     fault, workload = BUGS.get(name, ("kill-leader", ""))
     plan = {
-        "faults": [options.faults or fault],
+        "faults": [options.faults or fault] * options.episodes,
         "workloads": [one for one in (options.workloads or workload).split(",") if one],
         "minutes": 0,
         "episodeSeconds": options.seconds,
@@ -125,6 +125,7 @@ def main():
     parser.add_argument("--faults")
     parser.add_argument("--workloads")
     parser.add_argument("--seconds", type=int, default=25)
+    parser.add_argument("--episodes", type=int, default=5, help="at most; each draws other styles of clients")
     parser.add_argument("--unchanged", action="store_true")
     options = parser.parse_args()
     # Builds what is old.
