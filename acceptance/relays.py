@@ -18,7 +18,6 @@ class Relays:
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
-        self.has_held_bytes = False
         self.is_up = {frozenset(pair): threading.Event() for pair in itertools.combinations_with_replacement(cluster.ids, 2)}
         self.heal()
         self.listeners = {broker: socket.create_server((HOST, 0)) for broker in cluster.ids}
@@ -59,9 +58,7 @@ class Relays:
         with contextlib.suppress(OSError):  # a reset ends the connection as a close does
             target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while data := source.recv(1 << 16):
-                if not link.is_set():
-                    self.has_held_bytes = True
-                    link.wait()
+                link.wait()
                 target.sendall(data)
         link.wait()
         with contextlib.suppress(OSError):

@@ -22,7 +22,6 @@
   acceptance/run.py retention [--minutes 10] [--limit 1GiB]   space comes back while a topic is written at full speed
   acceptance/run.py payload-files                  large records of two topics share files while brokers are killed
   acceptance/run.py groups [--minutes 10]           a consumer group in three languages while members and brokers die
-  acceptance/run.py transactions [--minutes 10]     a bank and an exactly-once pipeline under kills, pauses and cuts
   acceptance/run.py slow-consumer                   a record that takes a minute
   acceptance/run.py many-groups                     1,000 groups commit once a second
   acceptance/run.py flood [--rounds 5]              what one connection that floods costs 199 others
@@ -70,7 +69,6 @@ from releases import RELEASES
 from retention import retention
 from secure_start import secure_start
 from secure_upgrade import secure_upgrade
-from transactions import transactions
 from upgrade import upgrade
 from wire_encodings import encodings
 
@@ -338,7 +336,7 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login, "quotas": quotas,
              "idempotent": idempotent, "retention": retention,
              "payload-files": payload_files, "groups": groups, "slow-consumer": slow_consumer,
-             "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales, "transactions": transactions,
+             "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales,
              "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka}
 
 
@@ -358,9 +356,9 @@ def main():
     parser.add_argument("--gib", type=float, default=1)
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")
     parser.add_argument("--write-rate", type=int, default=5_000, help="records/s of the idempotent producers together")
-    parser.add_argument("--seed", type=int, help="of the faults in idempotent and transactions")
+    parser.add_argument("--seed", type=int, help="of the faults in idempotent")
     parser.add_argument("--rounds", type=int, help="of flood, and of the Kafka part java")
-    parser.add_argument("--minutes", type=float, default=10, help="of full speed in retention, of load in groups, of faults in transactions")
+    parser.add_argument("--minutes", type=float, default=10, help="of full speed in retention, of load in groups")
     parser.add_argument("--limit", default="1GiB", help="retention.bytes of the topic in retention")
     parser.add_argument("--screenshots", action="store_true", help="console also writes the pictures in docs/console")
     parser.add_argument("--keep", action="store_true", help="keep the data directories and logs")

@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Calls through the generated stubs, repeated at other brokers until they have a final answer. Needs a Python with gRPC."""
 
+import collections
 import random
 import time
-from typing import Any
+from typing import Any, Iterable, NamedTuple
 
 import grpc
 from almadia.v1 import consumer_service_pb2, errors_pb2, group_service_pb2, producer_service_pb2, topic_service_pb2, transaction_service_pb2
 
 from cluster import Failed, wait_until
-from transaction_history import Record, grouped
 
 METHODS = {method.name: (module, f"/{service.full_name}/{method.name}")
            for module in (consumer_service_pb2, group_service_pb2, producer_service_pb2, topic_service_pb2, transaction_service_pb2)
@@ -19,6 +19,21 @@ TRANSIENT = ("UNAVAILABLE", "DEADLINE_EXCEEDED", "UNKNOWN", "CANCELLED", "RESOUR
 # Shorter than many faults, so that a repeated call overtakes the first one. Later attempts get longer, for a busy machine.
 FIRST_ATTEMPT_SECONDS = 2
 CALL_SECONDS_MAX = 120
+
+
+class Record(NamedTuple):
+    topic: str
+    partition: int
+    key: str
+    value: str
+    transaction_id: str = ""
+
+
+def grouped(records: Iterable[Record], field: str) -> dict[object, list[Record]]:
+    groups = collections.defaultdict(list)
+    for record in records:
+        groups[getattr(record, field)].append(record)
+    return groups
 
 
 class Refused(Failed):

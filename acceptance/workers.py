@@ -5,8 +5,16 @@ import collections
 import re
 import signal
 import subprocess
+from typing import Iterable
 
 from cluster import Cluster, demand
+
+
+def demand_each_once(expected: Iterable[object], found: Iterable[object]) -> None:
+    surplus = collections.Counter(found)
+    surplus.subtract(expected)
+    for item, count in surplus.items():
+        demand(count == 0, f"{'LOST' if count < 0 else 'DOUBLED OR NEVER WRITTEN'}: {item}")
 
 
 class Workers:
