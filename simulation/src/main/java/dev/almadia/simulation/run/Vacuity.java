@@ -59,9 +59,10 @@ public final class Vacuity {
   }
 
   private static boolean hasTooManyVacuous(SearchSpec spec, Totals totals) {
-    return spec.sparesMax() > 0 && totals.done() < RUNS_EXPECTED
-        ? totals.vacuous() > spec.sparesMax()
-        : hasTooManyVacuous(totals.vacuous(), totals.done());
+    if (spec.sparesMax() > 0 && totals.done() < RUNS_EXPECTED) {
+      return totals.vacuous() > spec.sparesMax();
+    }
+    return hasTooManyVacuous(totals.vacuous(), totals.done());
   }
 
   /**

@@ -47,9 +47,12 @@ public final class HuntMain {
 
   /** Hunts, and exits although an endless run may still be going. */
   public static void main(String[] args) {
+    // What brokers log must not come between the results.
+    PrintStream out = System.out;
+    System.setOut(System.err);
     try {
       HuntOptions options = HuntOptions.parse(List.of(args));
-      System.exit(new HuntMain(LoadedSimulator.ENTRY, options, System.out).run().exitCode);
+      System.exit(new HuntMain(LoadedSimulator.ENTRY, options, out).run().exitCode);
     } catch (IllegalArgumentException e) {
       System.err.println("hunt: " + e.getMessage());
       System.exit(Outcome.FAILED.exitCode);
