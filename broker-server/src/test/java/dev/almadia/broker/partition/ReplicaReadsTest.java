@@ -84,13 +84,21 @@ class ReplicaReadsTest {
         .fetch(request.build());
   }
 
+  /** A follower passes a read on to the leader if that tells its end offset too late. */
+  private FetchResponse awaitServedByFollower(int stalenessMsMax) {
+    return await()
+        .until(
+            () -> fetch(follower, stale(0, stalenessMsMax)),
+            response -> response.getServedBy() == follower);
+  }
+
   @Test
   void theReplicaHereAnswersAndSaysHowOldItIsWhereTheReaderAllowsIt() {
     produce("a");
     awaitAtFollower(1);
-    FetchResponse near = fetch(follower, stale(0, MINUTE_MS));
+    FetchResponse near = awaitServedByFollower(MINUTE_MS);
     assertThat(DataServicesTest.values(near)).containsExactly("a");
-    assertThat(near.getServedBy()).isEqualTo(follower);
+
     assertThat(near.getStalenessMs()).isBetween(1, MINUTE_MS);
 
     int leader = cluster.leaderOf("near", 0).brokerId();
@@ -117,7 +125,7 @@ class ReplicaReadsTest {
   void whatAReplicaLacksIsReadAtTheLeader() throws Exception {
     produce("a");
     awaitAtFollower(1);
-    assertThat(fetch(follower, stale(0, MINUTE_MS)).getServedBy()).isEqualTo(follower);
+    awaitServedByFollower(MINUTE_MS);
     cluster.setDeaf(follower);
     // Without a word of the leader it may campaign, but it cannot win.
     produce("b");
@@ -152,7 +160,7 @@ class ReplicaReadsTest {
     awaitAtFollower(1);
     // What the follower learns from the leader stays fresh until the poll waits.
     cluster.broker(follower).freezeTime(true);
-    await().until(() -> fetch(follower, stale(0, 300)).getServedBy() == follower);
+    awaitServedByFollower(300);
     CompletableFuture<FetchResponse> waiting =
         CompletableFuture.supplyAsync(
             () ->
@@ -173,7 +181,7 @@ class ReplicaReadsTest {
   void withoutAMajorityAReplicaServesAsLongAsItIsYoungEnough() {
     produce("a");
     awaitAtFollower(1);
-    assertThat(fetch(follower, stale(0, MINUTE_MS)).getServedBy()).isEqualTo(follower);
+    awaitServedByFollower(MINUTE_MS);
     for (int broker = 1; broker <= 3; broker++) {
       if (broker != follower) {
         cluster.kill(broker);
