@@ -153,7 +153,8 @@ final class GroupCommands {
                   : command);
       case 16 -> add(command.setForgetTopics(ForgetTopics.newBuilder().addTopicIds(TOPICS)));
       case 17 -> log.add(log.oneOf(EntryKind.NOOP, EntryKind.CONTROL), 0, new byte[] {-1});
-      case 18, 19, 20, 21, 22, 23 -> add(transactions.any(log.oneOf(group, "pipeline"), anyOffset(known)));
+      case 18, 19, 20, 21, 22, 23 ->
+          add(transactions.any(log.oneOf(group, "pipeline"), anyOffset(known)));
       case 24, 25, 26, 27 -> addKafkaChange(log.oneOf(group, "kafka", "connect"));
       default ->
           add(

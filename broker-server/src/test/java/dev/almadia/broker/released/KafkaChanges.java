@@ -18,8 +18,7 @@ final class KafkaChanges {
         KafkaGroupChange.newBuilder()
             .setMetadataRevision(log.random.nextInt(9))
             .setMemberId("m" + log.random.nextInt(2))
-            .setGeneration(
-                log.oneOf(-1, known.getGeneration(), known.getGeneration(), 1_000_000));
+            .setGeneration(log.oneOf(-1, known.getGeneration(), known.getGeneration(), 1_000_000));
     return switch (log.random.nextInt(12)) {
       case 0, 1, 2 -> change.setStore(generation(log, known.getGeneration() + 1));
       case 3, 4 -> change.setDeleteOffsets(offsets(log));

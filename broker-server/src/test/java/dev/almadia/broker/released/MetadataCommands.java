@@ -101,10 +101,7 @@ final class MetadataCommands {
   private void upgrade() {
     featureLevel = FeatureLevels.NEWEST;
     for (int id = 1; id <= BROKERS; id++) {
-      add(
-          MetadataCommand.newBuilder()
-              .setRegisterBroker(
-                  registration(id, 0)));
+      add(MetadataCommand.newBuilder().setRegisterBroker(registration(id, 0)));
       add(
           MetadataCommand.newBuilder()
               .setRaiseFeatureLevel(

@@ -82,6 +82,9 @@ final class TransactionCommands {
             DecisionPart.newBuilder()
                 .setParticipant(MetadataImage.FIRST_PARTITION_GROUP + log.random.nextInt(3))
                 .addRanges(
-                    StagedRange.newBuilder().setIndex(log.lastIndex()).setTerm(1).setRecordCount(2)));
+                    StagedRange.newBuilder()
+                        .setIndex(log.lastIndex())
+                        .setTerm(1)
+                        .setRecordCount(2)));
   }
 }

@@ -124,7 +124,8 @@ final class InterfaceLines {
 
   /** The labels share a line, because one more label would split the series that users have. */
   static String metricLine(String name, String type, List<String> labels) {
-    return "metric %s %s {%s}".formatted(name, type.toLowerCase(Locale.ROOT), String.join(", ", new TreeSet<>(labels)));
+    return "metric %s %s {%s}"
+        .formatted(name, type.toLowerCase(Locale.ROOT), String.join(", ", new TreeSet<>(labels)));
   }
 
   private void addReasons() {
