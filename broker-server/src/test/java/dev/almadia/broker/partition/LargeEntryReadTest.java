@@ -31,9 +31,8 @@ class LargeEntryReadTest {
       for (int i = 0; i < 4; i++) {
         produce(cluster, 0);
       }
-      // Empties the tail cache.
-      cluster.kill(1);
-      cluster.restart(1);
+
+      cluster.restartWithoutTailCache(1);
       LiveBroker leader = cluster.leaderOf("t", 0);
       long before = leader.storeReadBytes();
 
@@ -66,8 +65,7 @@ class LargeEntryReadTest {
       for (int partition = 0; partition < partitions; partition++) {
         produce(cluster, partition);
       }
-      cluster.kill(1);
-      cluster.restart(1);
+      cluster.restartWithoutTailCache(1);
       IntStream.range(0, partitions).forEach(partition -> cluster.leaderOf("t", partition));
       long before = cluster.broker(1).storeReadBytes();
 
@@ -91,8 +89,8 @@ class LargeEntryReadTest {
 
       assertThat(nextOffsets).containsOnly(RECORDS);
       long bytes = (long) partitions * RECORDS * RECORD_BYTES;
-      // The restart leaves some entries in the tail cache.
-      assertThat(cluster.broker(1).storeReadBytes() - before).isBetween(bytes / 4, 3 * bytes);
+
+      assertThat(cluster.broker(1).storeReadBytes() - before).isBetween(bytes, 3 * bytes);
     }
   }
 

@@ -38,7 +38,6 @@ import dev.almadia.raft.shard.RaftNodeConfig;
 import dev.almadia.raft.shard.RaftNodeServices;
 import dev.almadia.raft.shard.RaftTimings;
 import dev.almadia.raft.shard.ShardEnvironment;
-import dev.almadia.raft.shard.ShardLimits;
 import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.RestoredGroup;
@@ -119,8 +118,7 @@ final class LiveBroker implements BrokerContext {
     this.store = RocksLogStore.open(directory, StoreOptions.small());
     this.node =
         new RaftNode(
-            new RaftNodeConfig(
-                brokerId, 1, TIMINGS, GroupLimits.defaults(), ShardLimits.defaults()),
+            new RaftNodeConfig(brokerId, 1, TIMINGS, GroupLimits.defaults(), cluster.shardLimits()),
             new RaftNodeServices(
                 new Clock(),
                 store,

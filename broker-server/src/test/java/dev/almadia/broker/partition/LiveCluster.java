@@ -18,6 +18,7 @@ import dev.almadia.internal.v1.SetBrokerState;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.link.PeerBatch;
 import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.shard.ShardLimits;
 import dev.almadia.v1.BrokerState;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.Topic;
@@ -43,6 +44,7 @@ public final class LiveCluster implements AutoCloseable {
   private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final Path directory;
   private final DataLimits limits;
+  private ShardLimits shardLimits = ShardLimits.defaults();
   private final @Nullable GroupCalls groups;
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
@@ -247,6 +249,27 @@ public final class LiveCluster implements AutoCloseable {
         broker.node().connected(other.brokerId());
       }
     }
+  }
+
+  /**
+   * Restarts a broker whose reads then all go to the store. A start would refill the tail cache.
+   */
+  void restartWithoutTailCache(int id) throws Exception {
+    ShardLimits usual = ShardLimits.defaults();
+    shardLimits =
+        new ShardLimits(
+            usual.mailboxMessagesMax(),
+            usual.mailboxBytesMax(),
+            usual.roundBytesMax(),
+            1,
+            usual.loadsMax(),
+            usual.loadBytesMax());
+    kill(id);
+    restart(id);
+  }
+
+  ShardLimits shardLimits() {
+    return shardLimits;
   }
 
   @Override
