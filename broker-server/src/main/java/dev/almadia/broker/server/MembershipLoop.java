@@ -227,10 +227,15 @@ final class MembershipLoop implements AutoCloseable {
             restored);
   }
 
-  /** Asks the local metadata replica, because what other brokers report may be stale. */
+  /**
+   * Asks the local metadata replica, because what other brokers report may be stale. A learner
+   * never times its leader out, and a late message names the leader again after the link has
+   * closed. So the link counts too: without it, a decommissioned broker would never ask for its
+   * state.
+   */
   private boolean followsMetadataLeader() {
     GroupView view = broker.node().view(MetadataImage.METADATA_GROUP);
-    return view != null && view.leaderId() != 0;
+    return view != null && view.leaderId() != 0 && broker.isReachable(view.leaderId());
   }
 
   private boolean isRegistered() {
