@@ -10,8 +10,8 @@ import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.Earliest;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.FetchResponse;
-import dev.almadia.v1.GetTopicRequest;
-import dev.almadia.v1.GetTopicResponse;
+import dev.almadia.v1.ListTopicsRequest;
+import dev.almadia.v1.ListTopicsResponse;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
@@ -124,18 +124,21 @@ final class TopicProbe {
           problem -> end());
     }
 
+    /** GetTopic would wait for a topic that the broker does not know yet. A list does not. */
     private void look(Topic made) {
-      caller.<TopicServiceGrpc.TopicServiceStub, GetTopicResponse>call(
-          ask("GetTopic"),
+      caller.<TopicServiceGrpc.TopicServiceStub, ListTopicsResponse>call(
+          ask("ListTopics"),
           TopicServiceGrpc::newStub,
-          (stub, out) -> stub.getTopic(GetTopicRequest.newBuilder().setTopic(name).build(), out),
-          response -> updateTwice(made.getEtag()),
-          problem -> {
-            if (problem.is("TOPIC_NOT_FOUND")) {
-              broken("a topic can be seen where its creation was answered", problem.toString());
+          (stub, out) ->
+              stub.listTopics(ListTopicsRequest.newBuilder().setFilter(name).build(), out),
+          response -> {
+            if (response.getTopicsList().stream().noneMatch(one -> one.getTopic().equals(name))) {
+              broken(
+                  "a topic can be seen where its creation was answered", name + " is not listed");
             }
-            end();
-          });
+            updateTwice(made.getEtag());
+          },
+          problem -> end());
     }
 
     /** Two changes at once from the same state: at most one of them is made. */
