@@ -48,6 +48,7 @@ final class RocksFiles implements AutoCloseable {
   private final RocksDB db;
   private final List<ColumnFamilyHandle> families;
   private final SstFileManager manager;
+  private final BackgroundErrors errors;
   private final boolean holdsFlushes;
   private final boolean writesDirectly;
   private final Path journalFolder;
@@ -57,7 +58,11 @@ final class RocksFiles implements AutoCloseable {
   private final Set<Integer> resting;
 
   /** How it was opened. */
-  private record Modes(boolean writesDirectly, boolean holdsFlushes, Set<Integer> resting) {}
+  private record Modes(
+      boolean writesDirectly,
+      boolean holdsFlushes,
+      Set<Integer> resting,
+      BackgroundErrors errors) {}
 
   private RocksFiles(
       RocksDB db,
@@ -72,6 +77,7 @@ final class RocksFiles implements AutoCloseable {
     this.manager = manager;
     this.holdsFlushes = modes.holdsFlushes();
     this.resting = modes.resting();
+    this.errors = modes.errors();
   }
 
   /**
@@ -97,6 +103,7 @@ final class RocksFiles implements AutoCloseable {
     options.setUseDirectIoForFlushAndCompaction(SafeFiles.takesDirectWrites(directory.path()));
     SstFileManager manager = keep(resources, new SstFileManager(Env.getDefault()));
     options.setSstFileManager(manager);
+    BackgroundErrors errors = keep(resources, new BackgroundErrors(options));
     options.setCreateIfMissing(create).setCreateMissingColumnFamilies(create);
     if (directory.points() != CrashPoints.NONE) {
       options.setListeners(List.of(keep(resources, new FlushListener(directory.points()))));
@@ -116,7 +123,7 @@ final class RocksFiles implements AutoCloseable {
               handles,
               manager,
               Recovery.journalOf(directory),
-              new Modes(options.useDirectIoForFlushAndCompaction(), holdsFlushes, resting));
+              new Modes(options.useDirectIoForFlushAndCompaction(), holdsFlushes, resting, errors));
       files.resources.addAll(resources);
       handles.forEach(files.resources::push);
       return files;
@@ -327,6 +334,10 @@ final class RocksFiles implements AutoCloseable {
   void limitCompactions(long freeBytes, long keptBytes) {
     manager.setCompactionBufferSize(keptBytes);
     manager.setMaxAllowedSpaceUsage(manager.getTotalSize() + freeBytes);
+  }
+
+  BackgroundErrors backgroundErrors() {
+    return errors;
   }
 
   /** The newest round in table files, null if there is none. What is in memory does not count. */

@@ -146,7 +146,7 @@ final class RoundWriter implements AutoCloseable {
   }
 
   private void checkBackgroundErrors() throws RocksDBException {
-    if (files.db().getLongProperty("rocksdb.background-errors") > 0) {
+    if (files.backgroundErrors().areThere(files.db())) {
       // If RocksDB refuses writes, this throws its error. Writing the same rows again is harmless.
       writeRows();
       // After other errors, such as a full disk, RocksDB would fill its memory and then block.

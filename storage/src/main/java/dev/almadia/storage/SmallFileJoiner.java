@@ -65,6 +65,7 @@ final class SmallFileJoiner {
       } catch (RocksDBException e) {
         // A file was moved or removed meanwhile: next time. What is worse RocksDB remembers as an
         // error in the background, which ends the store, see RocksLogStore.
+        files.backgroundErrors().joinFailed(e);
         LOG.debug("small files are not joined: {}", e.getMessage());
       }
     }
