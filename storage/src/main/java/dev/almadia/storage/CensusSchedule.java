@@ -13,6 +13,12 @@ final class CensusSchedule {
   /** Free disk space changes without a write, so an idle store also takes a census. */
   private static final long IDLE_NANOS = 60_000_000_000L;
 
+  /**
+   * A stalled process or disk makes one census look slow, which must not delay the next for
+   * minutes.
+   */
+  private static final long PAUSE_NANOS_MAX = 10_000_000_000L;
+
   private long startNanos;
   private long pauseNanos;
 
@@ -26,6 +32,11 @@ final class CensusSchedule {
     pauseNanos = Math.min(pauseNanos, hasTrimmed ? 0 : AFTER_WRITE_NANOS);
   }
 
+  /** The last run left too much waste, so the next does not wait for a write. */
+  void onUnfinished() {
+    pauseNanos = Math.min(pauseNanos, AFTER_WRITE_NANOS);
+  }
+
   void onStart(long nowNanos) {
     startNanos = nowNanos;
     pauseNanos = IDLE_NANOS;
@@ -37,6 +48,6 @@ final class CensusSchedule {
 
   /** The shortest time between two starts. */
   static long pauseAfter(long durationNanos) {
-    return PAUSE_FACTOR * durationNanos;
+    return Math.min(PAUSE_FACTOR * durationNanos, PAUSE_NANOS_MAX);
   }
 }

@@ -56,8 +56,11 @@ final class DiskSpaceManager {
 
   private int journalFiles;
 
-  // Written by the log writer, read by any.
+  // Written under this object's lock, read by any thread.
   private volatile long compactionBytes;
+
+  /** Changes with every flush and compaction. */
+  private long estimatedVersion = -1;
 
   // Written by who looks once a second, read by the log writer.
   private volatile boolean isScarce;
@@ -96,9 +99,20 @@ final class DiskSpaceManager {
     return files.memoryBytes() + compactionBytes + journalBytes();
   }
 
-  /** Whether the journal and then a flush have space for so many more bytes of rows. */
-  boolean canTake(long bytes) throws RocksDBException {
-    return freeBytes() > files.memoryBytes() + 2 * bytes + sizes.journalFileBytes();
+  /**
+   * Whether so many bytes of payloads may move into RocksDB. They need space in the journal and for
+   * a flush. They must also leave space for their compaction, because RocksDB blocks all writes
+   * once too many files wait for one. A move that frees much more than it takes only helps with
+   * that.
+   *
+   * @param wasteBytes the space that the move frees
+   */
+  boolean canMove(long bytes, long wasteBytes) throws RocksDBException {
+    estimateCompactions();
+    long memoryBytes = files.memoryBytes();
+    long flushBytes = memoryBytes + 2 * bytes + sizes.journalFileBytes();
+    boolean isGain = wasteBytes >= 2 * bytes;
+    return freeBytes() > flushBytes + (isGain ? 0 : compactionBytes + memoryBytes + bytes);
   }
 
   private long journalBytes() {
@@ -108,13 +122,21 @@ final class DiskSpaceManager {
   /** Files change by what is written. Log writer thread. */
   void onJournalFile(Map<Long, GroupState> groups) throws RocksDBException {
     if (journalFiles++ % ESTIMATE_INTERVAL_FILES == 0) {
+      estimateCompactions();
+    }
+    maybeFlushEarly(groups);
+  }
+
+  private synchronized void estimateCompactions() throws RocksDBException {
+    long version = files.db().getAggregatedLongProperty("rocksdb.current-super-version-number");
+    if (version != estimatedVersion) {
+      estimatedVersion = version;
       long largest = 0;
       for (ColumnFamilyHandle family : files.all()) {
         largest = Math.max(largest, largestCompaction(family, files.logs().contains(family)));
       }
       compactionBytes = largest;
     }
-    maybeFlushEarly(groups);
   }
 
   /** Flushes memtables while they still fit, or when large payloads have made the journal long. */
@@ -175,6 +197,8 @@ final class DiskSpaceManager {
    */
   void look(Map<Long, GroupState> groups) {
     try {
+      // A broker that refuses records writes no journal files, but its compactions go on.
+      estimateCompactions();
       long freeBytes = freeBytes();
       files.limitCompactions(freeBytes + NEVER_REACHED_BYTES, NEVER_REACHED_BYTES + journalBytes());
       maybeFlushEarly(groups);

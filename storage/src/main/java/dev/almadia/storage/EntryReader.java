@@ -53,10 +53,15 @@ final class EntryReader {
         if (costBytes > maxBytes && !entries.isEmpty()) {
           break;
         }
-        entries.add(
+        Entry entry =
             row.place() == null
                 ? decode(rows.valueOf(index), groupId, index, payloads)
-                : load(groupId, row.header(), row.place(), payloads));
+                : load(groupId, row.header(), row.place(), payloads);
+        // The headers are one snapshot. The other rows are a later one, perhaps after a truncation.
+        if (entry.term() != row.header().term()) {
+          throw StoreErrors.corrupt(groupId, index, "entry and header have different terms");
+        }
+        entries.add(entry);
       }
       return entries;
     }

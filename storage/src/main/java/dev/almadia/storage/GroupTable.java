@@ -13,7 +13,7 @@ final class GroupTable {
   private final Map<Long, GroupFault> faults = new ConcurrentHashMap<>();
   private final ReentrantReadWriteLock removalLock = new ReentrantReadWriteLock();
 
-  /** The bounds of each group as of the last round, by group id. */
+  /** The bounds of each group as of the last round, by group id. Destroyed groups are left out. */
   Map<Long, GroupState> states() {
     return states;
   }
@@ -30,7 +30,9 @@ final class GroupTable {
 
   /** Publishes the states that a round has written. These groups no longer have a fault. */
   void update(Map<Long, GroupState> changed) {
-    states.putAll(changed);
+    changed.forEach(
+        (groupId, state) ->
+            states.compute(groupId, (id, old) -> state.meta().destroyed() ? null : state));
     faults.keySet().removeAll(changed.keySet());
   }
 

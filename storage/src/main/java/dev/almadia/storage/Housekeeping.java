@@ -92,6 +92,7 @@ final class Housekeeping implements AutoCloseable {
   /** Whether a synced round would free disk space. */
   boolean wantsSync() {
     // An idle log writer calls nothing else.
+    fileWork.check();
     payloads.maybeCollect();
     return freed.isWaiting() || payloads.wantsSync() || (room.isScarce() && canReleaseJournal());
   }

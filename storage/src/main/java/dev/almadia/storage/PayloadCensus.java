@@ -145,7 +145,7 @@ final class PayloadCensus {
     return fileSizes.getOrDefault(file, 0L);
   }
 
-  private long waste(long file) {
+  long waste(long file) {
     return size(file) - neededBytes(file);
   }
 

@@ -62,6 +62,7 @@ final class PayloadCollector implements AutoCloseable {
   private volatile Map<Long, Integer> harmed = Map.of();
   private volatile long censusNanos;
   private volatile boolean isMoving;
+  private volatile boolean isUnfinished;
   private volatile boolean isClosed;
   private boolean hasFailed;
   private Set<Long> lostFiles = Set.of();
@@ -77,6 +78,16 @@ final class PayloadCollector implements AutoCloseable {
   /** Whether the last run has ended, and all its steps are taken. */
   boolean isIdle() {
     return work.isDone() && steps.isEmpty();
+  }
+
+  /** Whether the last run failed, or lacked the time or the space to empty a file. */
+  boolean isUnfinished() {
+    return isUnfinished;
+  }
+
+  /** Throws if a run has ended with an Error. */
+  void check() {
+    work.check();
   }
 
   /** How long the last census took. */
@@ -116,15 +127,16 @@ final class PayloadCollector implements AutoCloseable {
       neededByGroup = census.neededByGroup();
       harmed = census.harmedReplicas();
       logLostFiles(census.lostFiles());
-      collect(census);
+      isUnfinished = !collect(census);
       hasFailed = false;
     } catch (RocksDBException | RuntimeException e) {
       if (!hasFailed) {
         LOG.error(
-            "payload files cannot be freed, so the disk will fill up: {}; {}",
+            "payload files cannot be freed: {}; if this lasts, the disk will fill up: {}",
             e.toString(),
             DataDirectory.RESEED);
       }
+      isUnfinished = true;
       hasFailed = true;
     } finally {
       isMoving = false;
@@ -142,22 +154,27 @@ final class PayloadCollector implements AutoCloseable {
     lostFiles = now;
   }
 
-  private void collect(PayloadCensus census) throws RocksDBException {
+  /** Returns whether the waste is within its limit afterwards. */
+  private boolean collect(PayloadCensus census) throws RocksDBException {
     List<Long> unneeded = census.unneededFiles();
     if (!unneeded.isEmpty()) {
       submit(new Step(List.of(), unneeded));
     }
     long usualWaste = Math.max(WASTE_FILES * fileBytes, neededBytes() / WASTE_PART);
     long endNanos = System.nanoTime() + CensusSchedule.pauseAfter(censusNanos) + RUN_NANOS_MAX;
+    boolean isFinished = true;
     for (long file : census.filesToEmpty(Math.min(usualWaste, room.freeBytes() / WASTE_PART))) {
       if (isClosed || System.nanoTime() - endNanos > 0) {
-        return;
+        return false;
       }
-      if (room.canTake(census.neededBytes(file))) {
+      if (room.canMove(census.neededBytes(file), census.waste(file))) {
         isMoving = true;
         empty(file, census);
+      } else {
+        isFinished = false;
       }
     }
+    return isFinished;
   }
 
   private void empty(long file, PayloadCensus census) throws RocksDBException {
@@ -182,6 +199,9 @@ final class PayloadCollector implements AutoCloseable {
           }
         }
       } catch (StoreException e) {
+        if (e.reason() == Reason.IO && !OpenFiles.areLeft(files.journalFolder())) {
+          throw e;
+        }
         LOG.error("payload file {} is kept, because it cannot be read: {}", file, e.getMessage());
         unreadable.put(share.start(), e.reason());
         return;

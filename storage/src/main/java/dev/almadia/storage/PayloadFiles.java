@@ -193,8 +193,13 @@ final class PayloadFiles implements AutoCloseable {
     schedule.onRound(hasTrimmed);
   }
 
-  /** Starts the collector if a census is due. */
+  /** Starts the collector if a census is due. Throws if a background task has failed. */
   void maybeCollect() {
+    deletions.check();
+    collector.check();
+    if (collector.isUnfinished()) {
+      schedule.onUnfinished();
+    }
     if (placer.hasFormat() && schedule.isDue(System.nanoTime(), collector.censusNanos())) {
       collect();
     }

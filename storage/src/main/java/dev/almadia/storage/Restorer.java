@@ -44,33 +44,9 @@ final class Restorer {
    * @throws StoreException CORRUPT if the list of groups cannot be read
    */
   void load() {
-    for (Map.Entry<Long, byte[]> row : metaRows().entrySet()) {
-      long groupId = row.getKey();
-      GroupMeta meta;
-      try {
-        meta = GroupMeta.decode(row.getValue(), groupId);
-      } catch (NewerVersionException e) {
-        faults.put(groupId, new GroupFault(e.found(), true));
-        continue;
-      } catch (IllegalArgumentException e) {
-        faults.put(groupId, GroupFault.damage("meta record: " + e.getMessage()));
-        continue;
-      }
-      try {
-        states.put(groupId, stateOf(groupId, meta));
-      } catch (StoreException e) {
-        faults.put(groupId, GroupFault.of(e));
-        // Which life it was is known, and must not be forgotten.
-        states.put(groupId, GroupState.empty(meta));
-      }
-    }
+    MetaRows.forEach(files, this::load);
     TreeSet<Long> known = new TreeSet<>(faults.keySet());
-    states.forEach(
-        (groupId, state) -> {
-          if (!state.meta().destroyed()) {
-            known.add(groupId);
-          }
-        });
+    known.addAll(states.keySet());
     findOrphans(files.headers(), "headers", known);
     for (ColumnFamilyHandle log : files.logs()) {
       findOrphans(
@@ -80,27 +56,31 @@ final class Restorer {
     }
   }
 
-  private Map<Long, byte[]> metaRows() {
-    Map<Long, byte[]> found = new TreeMap<>();
-    try (ReadOptions options = new ReadOptions().setVerifyChecksums(true);
-        RocksIterator rows = files.db().newIterator(files.meta(), options)) {
-      for (rows.seek(Keys.groupsStart()); rows.isValid(); rows.next()) {
-        if (Keys.isGroup(rows.key())) {
-          found.put(Keys.groupOfMeta(rows.key()), rows.value());
-        }
-      }
-      rows.status();
-    } catch (RocksDBException e) {
-      throw StoreErrors.of(e, "the list of groups cannot be read");
+  private void load(long groupId, byte[] row) {
+    GroupMeta meta;
+    try {
+      meta = GroupMeta.decode(row, groupId);
+    } catch (NewerVersionException e) {
+      faults.put(groupId, new GroupFault(e.found(), true));
+      return;
+    } catch (IllegalArgumentException e) {
+      faults.put(groupId, GroupFault.damage("meta record: " + e.getMessage()));
+      return;
     }
-    return found;
+    try {
+      if (!meta.destroyed()) {
+        states.put(groupId, stateOf(groupId, meta));
+      }
+    } catch (StoreException e) {
+      faults.put(groupId, GroupFault.of(e));
+      // Which life it was is known, and must not be forgotten.
+      states.put(groupId, GroupState.empty(meta));
+    }
   }
 
   private GroupState stateOf(long groupId, GroupMeta meta) {
     GroupState empty = GroupState.empty(meta);
-    if (meta.destroyed()) {
-      return empty;
-    }
+
     Checkpoint checkpoint = checkpointOf(groupId, meta);
     if (checkpoint != null) {
       empty = empty.withCheckpoint(checkpoint.index());
@@ -190,10 +170,7 @@ final class Restorer {
       rows.seek(from);
       while (rows.isValid()) {
         long groupId = Keys.groupOfEntry(rows.key());
-        faults.putIfAbsent(
-            groupId,
-            GroupFault.damage(
-                "it has rows in " + name + " but no meta record: its term and vote are lost"));
+        addOrphan(groupId, name);
         rows.seek(Keys.entry(groupId, Long.MAX_VALUE));
       }
       rows.status();
@@ -206,7 +183,20 @@ final class Restorer {
     }
   }
 
-  /** Groups whose meta can be read, destroyed ones and damaged ones included. */
+  private void addOrphan(long groupId, String name) {
+    if (!faults.containsKey(groupId)) {
+      faults.put(
+          groupId,
+          GroupFault.damage(
+              "it has rows in " + name + " but no meta record: its term and vote are lost"));
+      states.computeIfAbsent(groupId, id -> MetaRows.tombstone(files, id));
+    }
+  }
+
+  /**
+   * Groups whose meta can be read, damaged ones included. A destroyed one is here only with a
+   * fault.
+   */
   Map<Long, GroupState> states() {
     return states;
   }
@@ -221,7 +211,7 @@ final class Restorer {
     List<RestoredGroup> groups = new ArrayList<>();
     for (Map.Entry<Long, GroupState> group : new ArrayList<>(states.entrySet())) {
       long groupId = group.getKey();
-      if (group.getValue().meta().destroyed() || faults.containsKey(groupId)) {
+      if (faults.containsKey(groupId)) {
         continue;
       }
       try {

@@ -76,11 +76,14 @@ final class RoundBatch {
   void hideFormerRows(RoundStamp stamp, int family, long fromGroup, long toGroup) {
     clear();
     record.begin(stamp);
-    states.forEach(
-        (groupId, state) -> {
-          if (files.logOf(groupId) == family && groupId >= fromGroup && groupId <= toGroup) {
-            long firstIndex = state.meta().destroyed() ? 0 : state.lastIndex() + 1;
-            deleteRows(family, groupId, firstIndex, Long.MAX_VALUE);
+    MetaRows.forEach(
+        files,
+        (groupId, row) -> {
+          GroupState state = states.get(groupId);
+          boolean isInFile =
+              files.logOf(groupId) == family && groupId >= fromGroup && groupId <= toGroup;
+          if (isInFile && (state != null || !faults.containsKey(groupId))) {
+            deleteRows(family, groupId, state == null ? 0 : state.lastIndex() + 1, Long.MAX_VALUE);
           }
         });
   }
@@ -102,7 +105,9 @@ final class RoundBatch {
     if (faults.containsKey(groupId)) {
       state = replaceDamaged(write, state);
     } else if (write.create() != null) {
-      state = create(groupId, state, write.create());
+      state =
+          create(
+              groupId, state == null ? MetaRows.tombstone(files, groupId) : state, write.create());
     }
     if (state == null || state.meta().destroyed()) {
       throw new IllegalStateException("group " + groupId + ": does not exist");

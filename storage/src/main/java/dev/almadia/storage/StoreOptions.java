@@ -121,6 +121,22 @@ public record StoreOptions(
         markRounds);
   }
 
+  /** The same with another number of open table files. */
+  public StoreOptions withOpenFilesMax(int files) {
+    return new StoreOptions(
+        logs,
+        memtableBytes,
+        memtableTotalBytes,
+        blockCacheBytes,
+        journalFileBytes,
+        blockBytes,
+        level0Files,
+        levelBaseBytes,
+        fileBytes,
+        files,
+        markRounds);
+  }
+
   /** The same with another distance of synced marks. */
   public StoreOptions withMarkRounds(int rounds) {
     return new StoreOptions(

@@ -13,8 +13,8 @@ import java.util.function.Function;
  *
  * <p>A read takes a group's bounds from memory and its rows from RocksDB. The two are not one
  * snapshot: while a round removes rows, a read may find fewer rows than the bounds promise. A read
- * that finds damage therefore tries again under the removal lock, and only the second result
- * counts. Reads never wait for rounds that only append.
+ * that fails therefore tries again under the removal lock, and only the second result counts. Reads
+ * never wait for rounds that only append.
  */
 final class StoreReader {
   private final RocksFiles files;
@@ -97,7 +97,8 @@ final class StoreReader {
     try {
       return body.apply(stateOf(groupId));
     } catch (StoreException e) {
-      if (e.reason() != Reason.CORRUPT) {
+      checkOpenFiles(e);
+      if (e.reason() != Reason.CORRUPT && e.reason() != Reason.IO) {
         throw e;
       }
     }
@@ -105,12 +106,20 @@ final class StoreReader {
     try {
       return body.apply(stateOf(groupId));
     } catch (StoreException e) {
+      checkOpenFiles(e);
       if (e.reason() == Reason.CORRUPT) {
         counters.onCorruptRead();
       }
       throw e;
     } finally {
       groups.removalLock().readLock().unlock();
+    }
+  }
+
+  private void checkOpenFiles(StoreException failure) {
+    if (failure.reason() == Reason.IO && !OpenFiles.areLeft(files.journalFolder())) {
+      throw new StoreException(
+          Reason.EXHAUSTED, "no file can be opened: " + failure.getMessage(), failure);
     }
   }
 
@@ -122,7 +131,7 @@ final class StoreReader {
           : new StoreException(Reason.CORRUPT, "group " + groupId + " is damaged: " + fault.what());
     }
     GroupState state = groups.states().get(groupId);
-    if (state == null || state.meta().destroyed()) {
+    if (state == null) {
       throw new StoreException(Reason.NOT_FOUND, "group " + groupId + " is not here");
     }
     return state;

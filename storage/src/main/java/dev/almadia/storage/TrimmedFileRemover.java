@@ -60,8 +60,8 @@ final class TrimmedFileRemover {
     pending.forEach(
         (groupId, endIndex) -> {
           GroupState state = states.get(groupId);
-          // Begun anew since, from the first index.
-          if (state != null && (state.meta().destroyed() || state.firstIndex() >= endIndex)) {
+          // A group without a state is destroyed. One with a lower start has begun anew since.
+          if (state == null || state.firstIndex() >= endIndex) {
             List<byte[]> range = List.of(Keys.entry(groupId, 0), Keys.entry(groupId, endIndex));
             for (ColumnFamilyHandle family : List.of(files.log(groupId), files.headers())) {
               ranges.computeIfAbsent(family, of -> new ArrayList<>()).addAll(range);

@@ -37,4 +37,20 @@ class CensusScheduleTest {
 
     assertThat(dueAfterMs(100)).isEqualTo(2_000);
   }
+
+  @Test
+  void oneStalledCensusDelaysTheNextBySecondsOnly() {
+    schedule.onStart(0);
+    schedule.onRound(true);
+
+    assertThat(dueAfterMs(30_000)).isEqualTo(10_000);
+  }
+
+  @Test
+  void unfinishedWorkDoesNotWaitForAWrite() {
+    schedule.onStart(0);
+    schedule.onUnfinished();
+
+    assertThat(dueAfterMs(1)).isEqualTo(500);
+  }
 }

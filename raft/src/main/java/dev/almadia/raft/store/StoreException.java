@@ -13,6 +13,8 @@ public final class StoreException extends RuntimeException {
   public enum Reason {
     /** The device or file system refused. */
     IO,
+    /** A read found no free file descriptor. Nothing is damaged, and it may work later. */
+    EXHAUSTED,
     /** Stored bytes are not what was written. Never to be taken for absence (A17). */
     CORRUPT,
     /** Whole, but written by a newer version; no damage. Nothing may be deleted for it. */
