@@ -17,7 +17,10 @@ from steady import Steady, show
 LEDGER = "ledger"
 LEDGER_PARTITIONS = range(2)
 # For each feature level, a call that needs it.
-NEEDS_LEVEL = {1: "TransactionService/BeginTransaction"}
+NEEDS_LEVEL: dict[int, tuple[str, dict[str, object]]] = {
+    1: ("TransactionService/BeginTransaction", {}),
+    2: ("TopicService/CreateTopic", {"topic": {"topic": "large", "partitions": 1, "config": {"maxBatchBytes": 10 << 20}}, "validateOnly": True}),
+}
 TRANSACTIONS_LEVEL = 1
 # The longest that brokers allow by default.
 TRANSACTION_TIMEOUT_MS = 900_000
@@ -76,7 +79,7 @@ def finish(cluster: Cluster, release: Release) -> bool:
     new_calls = [NEEDS_LEVEL[level + 1] for level in range(release.feature_level, status["availableLevel"])]
 
     def refusals() -> set[str]:
-        return {JsonApi(cluster, broker).refusal(method) for broker in cluster.ids for method in new_calls}
+        return {JsonApi(cluster, broker).refusal(method, **fields) for broker in cluster.ids for method, fields in new_calls}
 
     demand((before := refusals()) <= {"FEATURE_NOT_ENABLED"}, f"new features before the end of the upgrade: {before}")
     cluster.cli("cluster", "upgrade", "finish", "--yes")

@@ -96,6 +96,15 @@ initial-brokers: 1=127.0.0.1:9401
 # OAuth client id with which the console logs in at the issuer.
 # jwt-console-client: almadia-console
 
+# Scopes that the console asks the issuer for.
+# jwt-scope: openid
+
+# Claim with a JWT's groups: its name, or a path such as realm_access.roles.
+# jwt-groups-claim: groups
+
+# File with the CA of the issuer's https certificate. Without it, Java's CAs verify the issuer.
+# jwt-ca: /etc/almadia/issuer-ca.crt
+
 # Serve /metrics without credentials even when security is enforced.
 # metrics-open: false
 
@@ -153,7 +162,7 @@ initial-brokers: 1=127.0.0.1:9401
 # max-partitions: 10000
 
 # Largest batch that a topic may allow.
-# max-batch-bytes: 3MiB
+# max-batch-bytes: 10MiB
 
 # Producers that each partition tracks to deduplicate resends. They never expire, so keep producer names stable across
 # restarts. At most 20000.

@@ -49,6 +49,11 @@ async function planMoves(send, { throttle, command, afterwards = '' }) {
         ['To brokers', (move) => move.brokerIds?.join(', ')],
         ['To copy', (move) => formatBytes(move.bytes), 'number'],
       ]),
+      planTable(response.brokers ?? [], [
+        ['Broker', (one) => String(one.brokerId)],
+        ['Bytes before', (one) => formatBytes(one.before?.bytes), 'number'],
+        ['Bytes after', (one) => formatBytes(one.after?.bytes), 'number'],
+      ]),
       blockerNotices(response),
     ],
     command,

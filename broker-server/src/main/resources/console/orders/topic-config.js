@@ -75,7 +75,7 @@ export const TOPIC_SETTINGS = [
     field: 'maxBatchBytes',
     fallback: '1MiB',
     units: SIZE_UNITS,
-    about: 'The largest batch before compression, at most 3MiB.',
+    about: 'The largest batch before compression, at most 10MiB.',
   },
   {
     key: 'dedup.window',

@@ -83,7 +83,7 @@ const partitionTable = (rows, members) =>
   dataTable(rows, [
     ['Partition', partitionCell],
     ['Owner', (row) => ownerCell(row, members), 'wide'],
-    ['Committed', (row) => (row.committedOffset ? formatCount(row.committedOffset) : '–'), 'number'],
+    ['Committed', (row) => (row.committedOffset ? formatCount(row.committedOffset) : 'no commit'), 'number'],
     ['End', ({ lag }) => (lag?.failure ? '–' : formatCount(lag?.highWatermark)), 'number'],
     ['Lag', ({ lag }) => (lag?.failure ? badge(lag.failure.reason, 'bad') : formatCount(lag?.records)), 'number'],
     ['Behind by', ({ lag }) => (lag?.timeMs ? formatDuration(lag.timeMs) : '–'), 'number'],

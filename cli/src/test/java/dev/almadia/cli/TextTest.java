@@ -141,8 +141,10 @@ class TextTest {
   void aSettingIsNamedOnlyWhereItHelpsALargeRecord() {
     assertThat(tooLarge("max.batch.bytes", 200_000))
         .contains("almadia topics alter orders --config max.batch.bytes=2MiB");
-    assertThat(List.of(tooLarge("max.batch.bytes", 2 << 20), tooLarge("max.record.bytes", 2 << 20)))
-        .allSatisfy(line -> assertThat(line).contains("make the record smaller"))
+    assertThat(tooLarge("max.batch.bytes", (4 << 20) + 1)).contains("max.batch.bytes=5MiB");
+    assertThat(
+            List.of(tooLarge("max.batch.bytes", 11 << 20), tooLarge("max.record.bytes", 11 << 20)))
+        .allSatisfy(line -> assertThat(line).contains("store the large part elsewhere"))
         .noneSatisfy(line -> assertThat(line).contains("--config"));
   }
 }

@@ -59,6 +59,7 @@ final class AssignedPartitions {
   private final boolean isPolled;
   private final ConsumerListener listener;
   private final CallbackQueue callbacks;
+  private final ConsumerLog log;
   private final long shareBytes;
   private final long commitPauseNanos;
 
@@ -89,7 +90,8 @@ final class AssignedPartitions {
   private long committedNanos = System.nanoTime();
   private long givenBackNanos = System.nanoTime();
 
-  AssignedPartitions(ConsumerContext context, CallbackQueue callbacks) {
+  AssignedPartitions(ConsumerContext context, CallbackQueue callbacks, ConsumerLog log) {
+    this.log = log;
     this.options = context.options();
     this.isPolled = context.isPolled();
     this.listener = options.listener();
@@ -299,6 +301,7 @@ final class AssignedPartitions {
     if (isPolled && failure instanceof AlmadiaException known && failures.size() < FAILURES_MAX) {
       failures.add(known);
     }
+    callbacks.add(() -> log.stopped(partition.source, offset, failure));
     callbacks.add(() -> listener.stopped(partition.source, offset, failure));
   }
 

@@ -24,7 +24,7 @@ public final class Batches {
   /** Codecs that this client can inflate. */
   static final List<Codec> ACCEPTED = List.of(Codec.CODEC_GZIP, Codec.CODEC_LZ4, Codec.CODEC_ZSTD);
 
-  /** Largest batch that is inflated; brokers take at most 3 MiB. */
+  /** Largest batch that is inflated; brokers take at most 10 MiB. */
   private static final int UNCOMPRESSED_BYTES_MAX = 16 << 20;
 
   private Batches() {}

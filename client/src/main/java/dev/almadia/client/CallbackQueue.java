@@ -37,7 +37,8 @@ final class CallbackQueue {
     }
   }
 
-  private static void guarded(Runnable step) {
+  /** Runs a callback now, and logs its exception. */
+  static void guarded(Runnable step) {
     try {
       step.run();
     } catch (RuntimeException e) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens the channels of one client, with its TLS files and token. Thread-safe. */
 final class ChannelFactory {
-  /** Room for one stored batch of 3 MiB and its frame, and for the largest listing. */
+  /** Room for one stored batch of 10 MiB and its frame, and for the largest listing. */
   private static final int INBOUND_BYTES_MAX = 16 << 20;
 
   private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(1);

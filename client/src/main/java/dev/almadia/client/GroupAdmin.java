@@ -5,6 +5,7 @@ import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.CommittedOffset;
 import dev.almadia.v1.DeleteGroupRequest;
+import dev.almadia.v1.DeleteOffsetsRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Failure;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
@@ -162,10 +163,10 @@ public final class GroupAdmin {
    */
   public ResetOffsetsResponse reset(ResetOffsetsRequest request) {
     var method = GroupServiceGrpc.getResetOffsetsMethod();
-    if (request.getValidateOnly()) {
+    if (request.getValidateOnly() && (request.getRequestId().isEmpty() || knowsRequestIds())) {
       return read(method, request);
     }
-    if (knowsRequestIds()) {
+    if (!request.getValidateOnly() && knowsRequestIds()) {
       String id =
           request.getRequestId().isEmpty() ? ProducerContext.randomName() : request.getRequestId();
       return calls.writeOnce(
@@ -213,5 +214,21 @@ public final class GroupAdmin {
   public void delete(String group) {
     DeleteGroupRequest request = DeleteGroupRequest.newBuilder().setGroup(group).build();
     var unused = calls.write(GroupServiceGrpc.getDeleteGroupMethod(), request, timeout);
+  }
+
+  /**
+   * Removes a group's committed offsets in one topic that none of its members reads.
+   *
+   * @param validateOnly only check, and change nothing
+   * @return the number of partitions that had an offset
+   */
+  public int deleteOffsets(String group, String topic, boolean validateOnly) {
+    DeleteOffsetsRequest request =
+        DeleteOffsetsRequest.newBuilder()
+            .setGroup(group)
+            .setTopic(topic)
+            .setValidateOnly(validateOnly)
+            .build();
+    return calls.write(GroupServiceGrpc.getDeleteOffsetsMethod(), request, timeout).getPartitions();
   }
 }

@@ -37,6 +37,9 @@ final class GroupMembership implements ConsumeConnection.Listener {
   /** A stream is abandoned after this many progress intervals of silence. */
   private static final int SILENT_INTERVALS = 3;
 
+  /** So many failed streams in a row are more than a failover. */
+  private static final int FAILURES_LOGGED = 10;
+
   /** Grace period after the resume window. Partitions not reassigned by then are lost. */
   private static final long RETURN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -56,6 +59,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
   private final long silenceNanos;
   private final ConsumerListener listener;
   private final CallbackQueue callbacks = new CallbackQueue();
+  private final ConsumerLog log;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final long beganNanos = System.nanoTime();
   private final Future<?> ticker;
@@ -93,8 +97,9 @@ final class GroupMembership implements ConsumeConnection.Listener {
     this.silenceNanos =
         TimeUnit.MILLISECONDS.toNanos((long) SILENT_INTERVALS * opening.getProgressIntervalMs());
     this.listener = context.options().listener();
-    this.assignment = new AssignedPartitions(context, callbacks);
-    this.ticker = timer.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+    this.log = new ConsumerLog(opening.getGroup());
+    this.assignment = new AssignedPartitions(context, callbacks, log);
+    this.ticker = Timers.repeat(timer, this::tick, TICK_MS);
   }
 
   /** Opens the first stream. */
@@ -271,6 +276,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
         held -> {
           held.wait(partition);
           held.finish(partition, record.offset());
+          callbacks.add(() -> log.retried(record, thrown));
           callbacks.add(() -> listener.retried(record, tries, thrown));
         });
     boolean unused = later(() -> locked(held -> held.retry(partition)), pauseMs);
@@ -325,6 +331,9 @@ final class GroupMembership implements ConsumeConnection.Listener {
                   Outcome.NOT_APPLIED,
                   "Consume",
                   "");
+    }
+    if (why != null) {
+      callbacks.add(() -> log.ended(why));
     }
     assignment.loseAll(isLeaving);
     changed.signalAll();
@@ -400,6 +409,9 @@ final class GroupMembership implements ConsumeConnection.Listener {
       awaySinceNanos = null;
       assignment.loseStale();
     }
+    if (failuresInRow == FAILURES_LOGGED) {
+      callbacks.add(() -> log.disconnected(why));
+    }
     brokers.failed(from.target());
     if (!later(() -> locked(held -> connect()), UnaryCalls.pauseMs(failuresInRow, why))) {
       end(why);
@@ -442,6 +454,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
         failuresInRow = 0;
         resumeWindowNanos = TimeUnit.MILLISECONDS.toNanos(message.getOpened().getResumeWindowMs());
         assignment.connected(from);
+        callbacks.add(() -> message.getOpened().getMissingTopicsList().forEach(log::waitsFor));
       }
       case ASSIGNED -> assignment.assigned(message.getAssigned());
       case RECORDS -> assignment.records(message.getRecords());

@@ -94,7 +94,12 @@ final class HandlerThreads {
     } else {
       failed(partition, records.get(done), failure);
     }
-    options.listener().processed(partition.source, done, System.nanoTime() - beganNanos);
+    int processed = done;
+    CallbackQueue.guarded(
+        () ->
+            options
+                .listener()
+                .processed(partition.source, processed, System.nanoTime() - beganNanos));
   }
 
   /**

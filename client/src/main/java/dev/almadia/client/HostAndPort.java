@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import dev.almadia.codec.text.Addresses;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -39,7 +40,10 @@ public record HostAndPort(String host, int port) {
       return new HostAndPort(host, Integer.parseInt(text.substring(colon + 1).strip()));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          "'" + text + "' is not a host:port with a port from 1 to 65535, such as 127.0.0.1:9400",
+          "'"
+              + text
+              + "' is not a host:port with a port from 1 to 65535, such as 127.0.0.1:9400"
+              + Addresses.mistakeIn(text).map(mistake -> ": " + mistake).orElse(""),
           e);
     }
   }

@@ -124,4 +124,15 @@ final class InFlightBatches {
     PendingBatch head = batches.peek();
     return batches.size() == 1 && head != null ? head.batchId : 0;
   }
+
+  /** The outcome of a batch that was in flight with the one that a failure names. */
+  static Outcome outcomeOfOther(PendingBatch batch, long named, AlmadiaException failure) {
+    String inDoubt = failure.metadata().get("later_batches_in_doubt");
+    boolean isCleared =
+        inDoubt != null
+            && named > 0
+            && batch.batchId > named
+            && !("," + inDoubt + ",").contains("," + batch.batchId + ",");
+    return isCleared ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
+  }
 }

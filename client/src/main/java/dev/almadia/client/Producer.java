@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -96,8 +95,7 @@ public final class Producer implements AutoCloseable {
               return target == null ? null : new ProducerLane(context, lanes, target);
             });
     this.accumulator = new RecordAccumulator(context, limits, routes, this::locked);
-    this.ticker =
-        context.timer().scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+    this.ticker = Timers.repeat(context.timer(), this::tick, TICK_MS);
   }
 
   /** Creates a producer and notifies its listener. */
@@ -540,7 +538,7 @@ public final class Producer implements AutoCloseable {
 
   /** Does what the session asks for: ends streams, opens the producer, fails what waits. */
   private void steer() {
-    if (session == null || opening == null) {
+    if (session == null || opening == null || (session.awaitsAnswers() && routes.hasInFlight())) {
       return;
     }
     if (session.takeInterrupt()) {

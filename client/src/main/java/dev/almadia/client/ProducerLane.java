@@ -147,6 +147,10 @@ final class ProducerLane {
     return ready.isEmpty() && inFlight.isEmpty();
   }
 
+  boolean hasInFlight() {
+    return !inFlight.isEmpty();
+  }
+
   /** Whether partial batches should be sealed now; see {@link InFlightBatches#allowsRound}. */
   boolean takesRound() {
     return ready.isEmpty() && inFlight.allowsRound();
@@ -488,7 +492,8 @@ final class ProducerLane {
     for (PendingBatch batch : sent) {
       boolean isNamed = batch.batchId == named;
       boolean isToDivide = isNamed && batch.isDivisible() && !owner.limits().fits(batch);
-      Outcome outcome = isNamed ? failure.outcome() : Outcome.UNKNOWN;
+      Outcome outcome =
+          isNamed ? failure.outcome() : InFlightBatches.outcomeOfOther(batch, named, failure);
       boolean isHopeless =
           isNamed
               && outcome == Outcome.NOT_APPLIED

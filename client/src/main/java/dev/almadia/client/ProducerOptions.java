@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 /**
  * Settings of a {@link Producer}. Immutable.
  *
- * @param batchBytes the size at which a batch is sent; 1 byte to 3 MiB
+ * @param batchBytes the size at which a batch is sent; 1 byte to 10 MiB
  * @param linger how long a smaller batch waits for more records; 0 to 1 min. It waits longer while
  *     earlier partial batches are unacknowledged: at most two rounds of them are in flight
  * @param bufferBytes limit on unacknowledged bytes, beyond which {@code send} blocks; from
@@ -41,13 +41,13 @@ public record ProducerOptions(
     ProducerListener listener,
     boolean direct,
     String producerId) {
-  private static final int BATCH_BYTES_MAX = 3 << 20;
+  private static final int BATCH_BYTES_MAX = 10 << 20;
   private static final long BUFFER_BYTES_MAX = 1L << 30;
   private static final Pattern ID = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]{0,127}");
 
   /** Checks the values. */
   public ProducerOptions {
-    check(batchBytes >= 1 && batchBytes <= BATCH_BYTES_MAX, "batchBytes: 1 byte to 3 MiB");
+    check(batchBytes >= 1 && batchBytes <= BATCH_BYTES_MAX, "batchBytes: 1 byte to 10 MiB");
     check(!linger.isNegative() && linger.toMillis() <= 60_000, "linger: 0 to 1 min");
     check(
         bufferBytes >= batchBytes && bufferBytes <= BUFFER_BYTES_MAX,

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -79,9 +78,7 @@ final class ProducerPool {
   private synchronized boolean maybeRegister(Producer producer) {
     if (!closed && sweeper == null) {
       long pauseMs = IDLE_MAX.toMillis() / 2;
-      sweeper =
-          timer.scheduleWithFixedDelay(
-              () -> sweep(System.nanoTime()), pauseMs, pauseMs, TimeUnit.MILLISECONDS);
+      sweeper = Timers.repeat(timer, () -> sweep(System.nanoTime()), pauseMs);
     }
     return !closed && all.add(producer);
   }

@@ -299,6 +299,11 @@ final class ProducerRoutes {
     }
   }
 
+  /** Whether any lane waits for an acknowledgement. */
+  boolean hasInFlight() {
+    return home.hasInFlight() || direct.values().stream().anyMatch(each -> each.lane.hasInFlight());
+  }
+
   /** Ends all streams; what was under way waits on the home lane, in order. */
   void interrupt() {
     List<PendingBatch> taken = new ArrayList<>();

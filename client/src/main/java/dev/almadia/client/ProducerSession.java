@@ -9,6 +9,7 @@ import dev.almadia.v1.OpenProducerResponse;
 import dev.almadia.v1.ProducerPosition;
 import io.grpc.Status;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  *       prefix of the records sent to it, and the next instance can continue from the broker's
  *       position.
  *   <li>With a transient id, the producer is reopened. That fences all batches in flight and shows
- *       which are stored. The others get new sequences.
+ *       which are stored. The others get new sequences. The same happens when a partition has
+ *       evicted the producer.
  * </ul>
  */
 final class ProducerSession {
@@ -57,7 +59,8 @@ final class ProducerSession {
   private static final Set<String> ABOUT_NUMBERS =
       Set.of(
           Reasons.name(ErrorReason.ERROR_REASON_SEQUENCE_GAP),
-          Reasons.name(ErrorReason.ERROR_REASON_SEQUENCE_REGRESSED));
+          Reasons.name(ErrorReason.ERROR_REASON_SEQUENCE_REGRESSED),
+          Reasons.name(ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_EPOCH));
 
   private enum State {
     NEW,
@@ -86,6 +89,12 @@ final class ProducerSession {
 
   /** Set on leaving OPEN, and cleared by {@link #takeInterrupt}. */
   private boolean interrupts;
+
+  /** Whether a partition has evicted this transient producer since it was opened. */
+  private boolean wasEvicted;
+
+  /** Partitions with a batch that the last opening proved not to be stored. */
+  private final Set<Integer> withoutLaterBatches = new HashSet<>();
 
   private int failuresInRow;
 
@@ -151,6 +160,14 @@ final class ProducerSession {
     boolean taken = interrupts;
     interrupts = false;
     return taken;
+  }
+
+  /**
+   * Whether the batches in flight should be answered before the streams end. Other partitions may
+   * have evicted the producer too, and only these answers can say that nothing was stored there.
+   */
+  boolean awaitsAnswers() {
+    return wasEvicted && state == State.NEW;
   }
 
   /** Tries that failed since something succeeded, and the last failure: how long to pause. */
@@ -222,6 +239,8 @@ final class ProducerSession {
       positions = List.copyOf(answer.getPositionsList());
     }
     wasOpen = true;
+    wasEvicted = false;
+    withoutLaterBatches.clear();
     epoch = answer.getProducerEpoch();
     topicId = answer.getTopicId();
     // A broker that lags may not know the added partitions. It can open only while they are unused.
@@ -326,16 +345,22 @@ final class ProducerSession {
    * more.
    *
    * <p>A partition without records of a transient producer may have evicted it. A batch that may
-   * have been applied is then not resent.
+   * have been applied is then not resent, unless an earlier one is certainly missing: a log has no
+   * gaps.
    */
   void renumber(PendingBatch batch) {
-    long after = next[partitionOf(batch)];
-    if (batch.firstSequence < after) {
+    int partition = partitionOf(batch);
+    long after = next[partition];
+    if (batch.firstSequence < after || batch.unsettled) {
       return;
     }
-    if (names != null && after == 1 && batch.maybeApplied) {
+    if (names != null
+        && after == 1
+        && batch.maybeApplied
+        && !withoutLaterBatches.contains(partition)) {
       batch.unsettled = true;
     } else {
+      withoutLaterBatches.add(partition);
       batch.firstSequence = 0;
       batch.maybeApplied = false;
     }
@@ -378,11 +403,12 @@ final class ProducerSession {
       openingsInDoubt--;
       failed(failure);
       become(State.NEW);
-    } else if (ENDING.contains(failure.reason())) {
-      finish(failure);
     } else if (isAboutNumbers(failure)) {
+      wasEvicted = "0".equals(failure.metadata().get("current_epoch"));
       failed(failure);
       become(State.NEW);
+    } else if (ENDING.contains(failure.reason())) {
+      finish(failure);
     }
   }
 

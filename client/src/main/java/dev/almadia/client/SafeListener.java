@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceStreamAck;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,6 +15,8 @@ final class SafeListener {
 
   private final String topic;
   private final ProducerListener listener;
+  private final FailureLog failures =
+      new FailureLog(LoggerFactory.getLogger(Producer.class), System::nanoTime);
 
   SafeListener(String topic, ProducerListener listener) {
     this.topic = topic;
@@ -29,15 +32,25 @@ final class SafeListener {
   }
 
   void acknowledged(PendingBatch batch, ProduceStreamAck ack) {
+    for (PartitionResult result : ack.getResultsList()) {
+      if (result.hasFailure() && batch.transaction == null) {
+        log(AlmadiaException.ofPart(result.getFailure(), Outcome.UNKNOWN, "ProduceStream", ""));
+      }
+    }
     guarded(() -> listener.batchEnded(batch.report(topic, ack)));
   }
 
   void failed(PendingBatch batch, AlmadiaException error) {
+    // A transaction reports the failures of its records when it commits.
+    if (batch.transaction == null) {
+      log(error);
+    }
     guarded(() -> listener.batchEnded(batch.report(topic, error)));
   }
 
   /** A record failed before it was in a batch. */
   void failed(EarlyRecords.Early given, AlmadiaException error) {
+    log(error);
     int notApplied = error.outcome() == Outcome.NOT_APPLIED ? 1 : 0;
     long nanos = System.nanoTime() - given.sinceNanos();
     guarded(
@@ -49,6 +62,13 @@ final class SafeListener {
 
   void streamFailed(AlmadiaException failure) {
     guarded(() -> listener.streamFailed(topic, failure));
+  }
+
+  private void log(AlmadiaException error) {
+    failures.warn(
+        "records for topic '" + topic + "' failed",
+        error,
+        "The future that send returns has each record's outcome; check it");
   }
 
   private static void guarded(Runnable call) {

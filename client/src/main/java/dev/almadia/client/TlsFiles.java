@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import dev.almadia.codec.tls.Identity;
 import dev.almadia.codec.tls.Pem;
+import dev.almadia.codec.tls.Trust;
 import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,7 +18,6 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,17 +39,23 @@ record TlsFiles(@Nullable Path ca, @Nullable Path certificate, @Nullable Path ke
 
   /** Loads the files for gRPC, which prefers netty-tcnative to the JDK's slower TLS. */
   SslContext loadForGrpc() throws IOException {
+    List<X509Certificate> cas = cas();
     try {
-      return GrpcSslContexts.forClient().trustManager(trust()).keyManager(identity()).build();
+      return GrpcSslContexts.forClient()
+          .trustManager(Trust.managers(cas))
+          .keyManager(identity(cas, OpenSsl.isAvailable()))
+          .build();
     } catch (GeneralSecurityException e) {
       throw unusable(e);
     }
   }
 
   SSLContext loadForJdk() throws IOException {
+    List<X509Certificate> cas = cas();
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(identity().getKeyManagers(), trust().getTrustManagers(), null);
+      context.init(
+          identity(cas, false).getKeyManagers(), Trust.managers(cas).getTrustManagers(), null);
       return context;
     } catch (GeneralSecurityException e) {
       throw unusable(e);
@@ -58,27 +66,22 @@ record TlsFiles(@Nullable Path ca, @Nullable Path certificate, @Nullable Path ke
     return new IOException("TLS cannot use " + paths() + ": " + e.getMessage(), e);
   }
 
-  private TrustManagerFactory trust() throws IOException, GeneralSecurityException {
-    KeyStore store = null;
-    if (ca != null) {
-      store = emptyStore();
-      for (X509Certificate each : Pem.certificates(ca)) {
-        store.setCertificateEntry("ca-" + store.size(), each);
-      }
-    }
-    TrustManagerFactory factory =
-        TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init(store);
-    return factory;
+  private List<X509Certificate> cas() throws IOException {
+    return ca == null ? List.of() : Pem.certificates(ca);
   }
 
-  private KeyManagerFactory identity() throws IOException, GeneralSecurityException {
-    KeyStore store = emptyStore();
+  private KeyManagerFactory identity(List<X509Certificate> cas, boolean isBoringSsl)
+      throws IOException, GeneralSecurityException {
+    KeyStore store = Trust.emptyStore();
     if (certificate != null && key != null) {
-      List<X509Certificate> chain = Pem.certificates(certificate);
-      checkValidity(chain.get(0));
+      Identity own = Identity.read(certificate, key, cas);
+      checkValidity(own.certificate());
+      own.checkClientUsage(certificate);
+      if (isBoringSsl) {
+        own.checkKeyType(certificate);
+      }
       store.setKeyEntry(
-          "client", Pem.key(key, chain.get(0)), NO_PASSWORD, chain.toArray(X509Certificate[]::new));
+          "client", own.key(), NO_PASSWORD, own.chain().toArray(X509Certificate[]::new));
     }
     KeyManagerFactory factory =
         KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
@@ -93,12 +96,5 @@ record TlsFiles(@Nullable Path ca, @Nullable Path certificate, @Nullable Path ke
       throw new IOException(
           "the certificate '" + certificate + "' expired at " + end + "; renew it");
     }
-  }
-
-  /** JKS, because PKCS12 would encrypt the key with a deliberately slow algorithm. */
-  private static KeyStore emptyStore() throws IOException, GeneralSecurityException {
-    KeyStore store = KeyStore.getInstance("JKS");
-    store.load(null, null);
-    return store;
   }
 }

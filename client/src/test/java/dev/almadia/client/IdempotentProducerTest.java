@@ -297,7 +297,7 @@ class IdempotentProducerTest {
   }
 
   @Test
-  void aForgottenTransientProducerEndsAndDoublesNothing() throws Exception {
+  void anEvictedTransientProducerGoesOnAndDoublesNothing() throws Exception {
     cluster.script.set(
         batch -> {
           if (valueOf(batch).equals("b")) {
@@ -311,10 +311,11 @@ class IdempotentProducerTest {
         var producer = client.producer("t", EACH_ALONE)) {
       assertThat(producer.send(record("a"), 0)).succeedsWithin(HANG);
       AlmadiaException failure = failureOf(producer.send(record("b"), 0));
-      assertThat(failure.reason()).isEqualTo("UNKNOWN_PRODUCER_EPOCH");
+      assertThat(failure).hasMessageContaining("may have forgotten");
       assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
+      assertThat(producer.send(record("c"), 0)).succeedsWithin(HANG);
     }
-    assertThat(cluster.log(0)).containsExactly("a", "b");
+    assertThat(cluster.log(0)).containsExactly("a", "b", "c");
   }
 
   @Test

@@ -26,11 +26,7 @@ public final class KafkaGateway implements KafkaModule {
     var host = new BrokerHost(parts);
     var port =
         new KafkaPort(
-            listen,
-            "almadia-" + config.brokerId() + "-kafka",
-            host,
-            PortLimits.of(
-                config.memory().inflightBytes(), config.limits().maxConnectionsPerAddress()));
+            listen, "almadia-" + config.brokerId() + "-kafka", host, PortLimits.of(config));
     try {
       var cluster =
           new ClusterView(

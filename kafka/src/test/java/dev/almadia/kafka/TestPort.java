@@ -38,7 +38,12 @@ public final class TestPort implements PortHost {
   public volatile Charge charge = Charge.FREE;
 
   public static KafkaPort start(List<Api> apis) throws IOException {
-    return new TestPort().start(apis, PortLimits.of(64 << 20, 0));
+    return new TestPort().start(apis, limits(64 << 20));
+  }
+
+  /** The limits of a broker, with so much memory. */
+  public static PortLimits limits(long memoryBytes) {
+    return new PortLimits(10_000, 0, memoryBytes + (64 << 20), 1000, 600);
   }
 
   public KafkaPort start(List<Api> apis, PortLimits limits) throws IOException {

@@ -5,7 +5,7 @@ import dev.almadia.broker.cluster.core.AdminPlan;
 import dev.almadia.broker.cluster.core.AdminPlanner;
 import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.Operations;
-import dev.almadia.broker.cluster.core.RaftGroupReport;
+import dev.almadia.broker.cluster.core.PlanEffects;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -14,12 +14,16 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.OperationRecord;
+import dev.almadia.raft.core.Role;
+import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.Operation;
 import dev.almadia.v1.OperationResponse;
 import dev.almadia.v1.OperationState;
 import dev.almadia.v1.ReplicaMove;
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -59,63 +63,69 @@ final class AdminRequests {
 
   /** Starts an operation, or only returns its plan. */
   <Q> CompletableFuture<OperationResponse> begin(Request<Q> asked) {
-    AtomicReference<@Nullable AdminPlan> made = new AtomicReference<>();
-    String requestedBy = CallContext.current().requestedBy();
+    // Only the leader plans. Other brokers forward the request, and need no sizes.
+    GroupView metadata = context.groups().view(MetadataImage.METADATA_GROUP);
+    CompletableFuture<Map<Long, Long>> sizes =
+        metadata != null && metadata.role() == Role.LEADER
+            ? collector.sizes()
+            : CompletableFuture.completedFuture(Map.of());
+    return sizes.thenComposeAsync(
+        known -> begin(asked, known), Context.current().fixedContextExecutor(context.timers()));
+  }
+
+  /** A plan with the metadata that it was made from. */
+  private record Made(MetadataImage image, AdminPlan plan) {}
+
+  private <Q> CompletableFuture<OperationResponse> begin(Request<Q> asked, Map<Long, Long> sizes) {
+    AtomicReference<@Nullable Made> made = new AtomicReference<>();
+    var caller = new AdminPlanner.Caller(CallContext.current().requestedBy(), asked.throttle());
     return changes
         .start(
             new MetadataChange<>(
                 asked.method(),
                 asked.request(),
                 image ->
-                    check(
-                        image, asked, new AdminPlanner.Caller(requestedBy, asked.throttle()), made),
+                    asked
+                        .make()
+                        .apply(new AdminPlanner(image, collector.now(), caller, sizes))
+                        .map(
+                            plan -> {
+                              made.set(new Made(image, plan));
+                              return plan.command();
+                            }),
                 asked.validateOnly(),
                 true,
                 (image, command, index) -> answer(image, index, made.get(), asked.validateOnly()),
                 (image, response) -> shows(image, response.getOperation().getName())))
-        .thenCompose(answer -> withBytes(answer, made.get()));
+        .thenCompose(answer -> withMoves(answer, made.get(), sizes));
   }
 
-  /** Adds the bytes that each move copies, if this broker made the plan. */
-  private CompletableFuture<OperationResponse> withBytes(
-      OperationResponse answer, @Nullable AdminPlan plan) {
-    if (plan == null || plan.moves().isEmpty()) {
+  /**
+   * Adds the plan, if this broker made it. It has no sizes yet if it has only just begun to lead.
+   */
+  private CompletableFuture<OperationResponse> withMoves(
+      OperationResponse answer, @Nullable Made made, Map<Long, Long> known) {
+    if (made == null) {
       return CompletableFuture.completedFuture(answer);
     }
-    return collector
-        .gather(plan.moves().stream().map(OperationImage.Move::groupId).toList())
-        .thenApply(facts -> withBytes(answer, plan, facts));
-  }
-
-  private OperationResponse withBytes(
-      OperationResponse answer, AdminPlan plan, ClusterFacts facts) {
-    OperationResponse.Builder filled = answer.toBuilder().clearPlan();
-    long totalBytes = 0;
-    for (OperationImage.Move move : plan.moves()) {
-      ReplicaMove shown = show(context.image(), facts, move);
-      totalBytes += shown.getBytes();
-      filled.addPlan(shown);
-    }
-    if (answer.getOperation().getTotalBytes() == 0) {
-      filled.getOperationBuilder().setTotalBytes(totalBytes);
-    }
-    return filled.build();
-  }
-
-  private <Q> Decision<MetadataCommand> check(
-      MetadataImage image,
-      Request<Q> asked,
-      AdminPlanner.Caller caller,
-      AtomicReference<@Nullable AdminPlan> made) {
-    AdminPlanner planner = new AdminPlanner(image, collector.now(), caller);
-    return asked
-        .make()
-        .apply(planner)
-        .map(
-            plan -> {
-              made.set(plan);
-              return plan.command();
-            });
+    CompletableFuture<Map<Long, Long>> sizes =
+        known.isEmpty() ? collector.sizes() : CompletableFuture.completedFuture(known);
+    return sizes.thenApply(
+        bytes -> {
+          OperationResponse.Builder filled =
+              answer.toBuilder()
+                  .clearPlan()
+                  .clearBrokers()
+                  .addAllBrokers(PlanEffects.of(made.image(), made.plan(), bytes));
+          made.plan().moves().forEach(move -> filled.addPlan(show(made.image(), bytes, move)));
+          if (answer.getOperation().getTotalBytes() == 0) {
+            filled
+                .getOperationBuilder()
+                .setTotalBytes(
+                    filled.getPlanList().stream().mapToLong(ReplicaMove::getBytes).sum());
+          }
+          return filled.build();
+        });
   }
 
   private static boolean shows(MetadataImage image, String name) {
@@ -124,15 +134,12 @@ final class AdminRequests {
 
   /** An operation's id is the log index of its command. */
   private OperationResponse answer(
-      MetadataImage image, long index, @Nullable AdminPlan plan, boolean validateOnly) {
+      MetadataImage image, long index, @Nullable Made made, boolean validateOnly) {
+    AdminPlan plan = made == null ? null : made.plan();
     ClusterFacts facts = collector.now();
     OperationResponse.Builder answer = OperationResponse.newBuilder();
     OperationImage begun = validateOnly ? null : begunBy(image, index, plan);
-    if (plan != null) {
-      for (OperationImage.Move move : plan.moves()) {
-        answer.addPlan(show(image, facts, move));
-      }
-    }
+
     if (begun != null) {
       return answer.setOperation(Operations.describe(image, facts, begun)).build();
     }
@@ -167,16 +174,16 @@ final class AdminRequests {
   }
 
   private static ReplicaMove show(
-      MetadataImage image, ClusterFacts facts, OperationImage.Move move) {
+      MetadataImage image, Map<Long, Long> sizes, OperationImage.Move move) {
     ReplicaMove.Builder shown =
         ReplicaMove.newBuilder().addAllBrokerIds(move.after()).addAllFromBrokerIds(move.before());
     PartitionOfTopic placed = image.partitionOf(move.groupId());
     if (placed != null) {
       shown.setTopic(placed.topic().name()).setPartition(placed.partition().partition());
     }
-    RaftGroupReport report = facts.reports().get(move.groupId());
+
     List<Integer> added = move.after().stream().filter(id -> !move.before().contains(id)).toList();
-    return shown.setBytes(report == null ? 0 : report.logBytes() * added.size()).build();
+    return shown.setBytes(sizes.getOrDefault(move.groupId(), 0L) * added.size()).build();
   }
 
   /** Changes the metadata, and responds once the local image shows the change. */

@@ -33,6 +33,8 @@ import dev.almadia.internal.v1.HandOverGroupsResponse;
 import dev.almadia.internal.v1.MeasureRetentionRequest;
 import dev.almadia.internal.v1.MeasureRetentionResponse;
 import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.ReadSegmentRequest;
+import dev.almadia.internal.v1.ReadSegmentResponse;
 import dev.almadia.internal.v1.RecordRecoveryRequest;
 import dev.almadia.internal.v1.RecordRecoveryResponse;
 import dev.almadia.internal.v1.RegisterBrokerRequest;
@@ -300,6 +302,11 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   public void measureRetention(
       MeasureRetentionRequest request, StreamObserver<MeasureRetentionResponse> out) {
     Answers.sendWhenDone(out, impacts.here(request));
+  }
+
+  @Override
+  public void readSegment(ReadSegmentRequest request, StreamObserver<ReadSegmentResponse> out) {
+    Answers.sendWhenDone(out, StateTransfers.serve(context.groups(), request));
   }
 
   @Override

@@ -11,6 +11,7 @@ import dev.almadia.internal.v1.GetBrokerStatusRequest;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.raft.store.StoreSpace;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -21,6 +22,7 @@ public final class BrokerStatuses {
   private final DiskGuard disk;
   private final LoadSampler load;
   private final SecurityState security;
+  private final Map<String, String> sharedSettings;
 
   /** Creates the collector. */
   public BrokerStatuses(ControlParts parts) {
@@ -29,6 +31,7 @@ public final class BrokerStatuses {
     this.disk = parts.disk();
     this.load = parts.load();
     this.security = parts.security();
+    this.sharedSettings = parts.facts().sharedSettings();
   }
 
   /** This broker's own status. */
@@ -42,7 +45,8 @@ public final class BrokerStatuses {
             .setReserveBytes(disk.reserveBytes())
             .setStopping(context.isShuttingDown())
             .setCertificate(security.certificate())
-            .setOpenToNetwork(security.isOpenToNetwork());
+            .setOpenToNetwork(security.isOpenToNetwork())
+            .putAllSharedSettings(sharedSettings);
     if (request.getIncludeLoad()) {
       List<Integer> unreachable =
           context.image().brokers().keySet().stream()

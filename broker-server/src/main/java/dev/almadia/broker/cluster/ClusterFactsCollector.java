@@ -8,9 +8,12 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.raft.core.config.GroupConfigCodec;
+import dev.almadia.v1.ReplicaRole;
+import io.grpc.Context;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -21,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 final class ClusterFactsCollector {
   /** Maximum number of Raft groups in one query; the rest count as unknown. */
   private static final int REPORTS_MAX = 2000;
+
+  private static final long SIZES_WAIT_MS = 2_000;
 
   private final BrokerContext context;
   private final Router router;
@@ -88,6 +94,30 @@ final class ClusterFactsCollector {
     List<Long> few = groups.stream().limit(REPORTS_MAX).toList();
     MetadataImage image = context.image();
     return ask(byLeader(few)).thenApply(found -> facts(image, found));
+  }
+
+  /** The current bytes of all partitions whose leaders answer, by Raft group. */
+  CompletableFuture<Map<Long, Long>> sizes() {
+    Map<Long, Long> sizes = new ConcurrentHashMap<>();
+    List<CompletableFuture<Void>> calls = new ArrayList<>();
+    // These queries are the broker's own, and no forwards of the caller's request.
+    Context.ROOT.run(
+        () ->
+            byLeader(context.image().partitionsByGroup().keySet())
+                .forEach((leader, groups) -> calls.add(addSizes(leader, groups, sizes))));
+    // This broker's own disk may hang, which is a reason to drain it.
+    return CompletableFuture.anyOf(Later.all(calls), Later.pause(context, SIZES_WAIT_MS))
+        .thenApply(done -> Map.copyOf(sizes));
+  }
+
+  private CompletableFuture<Void> addSizes(int leader, List<Long> groups, Map<Long, Long> sizes) {
+    return reports
+        .askSizes(List.of(leader), groups)
+        .thenAccept(
+            answer ->
+                answer.allOf(leader).stream()
+                    .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_LEADER)
+                    .forEach(report -> sizes.put(report.getGroupId(), report.getLogBytes())));
   }
 
   private CompletableFuture<NavigableMap<Long, RaftGroupReport>> ask(

@@ -8,11 +8,14 @@ import dev.almadia.broker.cluster.monitor.MonitorQueries;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.OperationImage;
+import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.SetClusterConfig;
@@ -372,9 +375,12 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
             .addAllFeatures(Features.namesOf(context.image()))
             .setLimits(
                 ServerLimits.newBuilder()
-                    .setMaxBatchBytes(server.maxBatchBytes())
-                    .setMaxRecordBytes(server.maxRecordBytes())
-                    .setMaxMessageBytes(server.maxMessageBytes())
+                    .setMaxBatchBytes(server.maxBatchBytes(context.image()))
+                    .setMaxRecordBytes(
+                        Features.isUsed(Feature.LARGE_BATCHES, context.image())
+                            ? server.maxBatchBytes()
+                            : Math.min(server.maxBatchBytes(), RecordSetScanner.RECORD_BYTES_MAX))
+                    .setMaxMessageBytes(GrpcServers.RECORDS_MESSAGE_BYTES_MAX)
                     .setMaxPartitions(server.maxPartitions())
                     .setMaxCallsPerConnection(server.maxCallsPerConnection()))
             .build());

@@ -3,6 +3,9 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
+import dev.almadia.broker.config.Setting;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ImageWaits;
@@ -10,7 +13,9 @@ import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.peer.PeerAddresses;
 import dev.almadia.v1.BrokerSetting;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
@@ -45,9 +50,7 @@ public record ControlParts(
    * What does not change while the broker runs.
    *
    * @param version version of the software
-   * @param maxMessageBytes largest message taken from a client
-   * @param maxBatchBytes largest batch that a topic may allow
-   * @param maxRecordBytes largest record
+   * @param maxBatchBytes the setting max-batch-bytes
    * @param maxPartitions partitions of the cluster
    * @param maxCallsPerConnection calls at once on one connection of a client
    * @param defaultReplicationFactor of topics that do not say; 0 for 3, or the number of brokers if
@@ -58,12 +61,30 @@ public record ControlParts(
    */
   public record ServerFacts(
       String version,
-      long maxMessageBytes,
       long maxBatchBytes,
-      long maxRecordBytes,
       int maxPartitions,
       int maxCallsPerConnection,
       int defaultReplicationFactor,
       Set<Integer> initialBrokers,
-      List<BrokerSetting> settings) {}
+      List<BrokerSetting> settings) {
+    /** The largest batch that a topic may allow at the cluster's feature level. */
+    long maxBatchBytes(MetadataImage image) {
+      return Math.min(maxBatchBytes, TopicConfigs.batchBytesMax(image));
+    }
+
+    /**
+     * The values that must be equal on all brokers. Node ids matter only where Kafka's clients go
+     * to the leaders.
+     */
+    Map<String, String> sharedSettings() {
+      Map<String, String> values = new HashMap<>();
+      settings.forEach(setting -> values.put(setting.getName(), setting.getValue().strip()));
+      if (values.getOrDefault(Setting.KAFKA_LISTEN.key(), "off").equalsIgnoreCase("off")
+          || values.getOrDefault(Setting.KAFKA_ROUTE.key(), "").equalsIgnoreCase("proxy")) {
+        return Map.of();
+      }
+      values.keySet().retainAll(Set.of(Setting.KAFKA_FIRST_NODE_ID.key()));
+      return values;
+    }
+  }
 }

@@ -162,10 +162,13 @@ final class HealthCheck {
   private void checkPartitions() {
     List<PartitionOfTopic> leaderless = new ArrayList<>();
     List<PartitionOfTopic> underReplicated = new ArrayList<>();
+    List<PartitionOfTopic> waiting = new ArrayList<>();
     for (PartitionOfTopic partition : image.partitionsByGroup().values()) {
       ReplicaReport leader = Partitions.leaderOf(partition, reports);
       if (leader == null) {
         leaderless.add(partition);
+      } else if (leader.getUnsentStateBytes() > 0) {
+        waiting.add(partition);
       }
 
       for (int broker : partition.partition().replicas()) {
@@ -186,6 +189,12 @@ final class HealthCheck {
         "has no leader; it takes no writes and serves no reads",
         "start the brokers of its replicas; if their disks are lost for good: almadia partitions"
             + " unsafe-recover --help");
+    addAll(
+        waiting,
+        "STATE_TOO_LARGE",
+        Severity.SEVERITY_WARNING,
+        "has a replica that cannot catch up, because the leader's state exceeds 16 MiB",
+        "finish the upgrade, which lets the state travel in pieces: almadia cluster upgrade status");
     addAll(
         underReplicated,
         "UNDER_REPLICATED",

@@ -71,6 +71,9 @@ final class ReplicaDigests {
         throw notInLog(from, to);
       }
       context.groups().report(groupId, e);
+      if (e.reason() == StoreException.Reason.EXHAUSTED) {
+        throw new BrokerException(Errors.throttled("table of open files", 0));
+      }
       throw new BrokerException(
           BrokerError.of(
               ErrorReason.ERROR_REASON_DATA_CORRUPTION,

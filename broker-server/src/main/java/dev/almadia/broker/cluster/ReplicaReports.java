@@ -245,7 +245,8 @@ final class ReplicaReports {
           .setDurableIndex(view.durableIndex())
           .setCommitIndex(view.commitIndex())
           .setLogStartOffset(view.logStartOffset())
-          .setHighWatermark(view.highWatermark());
+          .setHighWatermark(view.highWatermark())
+          .setUnsentStateBytes(context.groups().unsentStateBytes(group));
     }
     answer.addReplicas(report);
   }

@@ -3,10 +3,14 @@ package dev.almadia.broker.config;
 
 import dev.almadia.broker.config.BrokerConfig.LogFormat;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
+import dev.almadia.codec.tls.Pem;
 import dev.almadia.v1.BrokerSetting;
 import io.smallrye.config.SmallRyeConfig;
+import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -230,7 +234,22 @@ final class ConfigValues {
     if (keys.contains("://") && !KEYS_URL.matcher(keys).matches()) {
       throw wrong(Setting.JWT_KEYS, "is neither a file nor an https URL");
     }
-    return new SecurityConfig.Jwt(issuer, required(Setting.JWT_AUDIENCE), keys, consoleClient);
+    return new SecurityConfig.Jwt(
+        issuer,
+        required(Setting.JWT_AUDIENCE),
+        keys,
+        consoleClient,
+        String.join(" ", required(Setting.JWT_SCOPE).split("[,\\s]+", -1)),
+        required(Setting.JWT_GROUPS_CLAIM),
+        issuerCas());
+  }
+
+  private List<X509Certificate> issuerCas() throws ConfigException {
+    try {
+      return text(Setting.JWT_CA).isEmpty() ? List.of() : Pem.certificates(path(Setting.JWT_CA));
+    } catch (IOException e) {
+      throw wrong(Setting.JWT_CA, "is unusable: " + e.getMessage());
+    }
   }
 
   private static List<String> items(String list) {
@@ -275,7 +294,7 @@ final class ConfigValues {
   private BrokerConfig.Limits limits() throws ConfigException {
     return new BrokerConfig.Limits(
         (int) number(Setting.MAX_PARTITIONS, 1, 1_000_000),
-        (int) bytes(Setting.MAX_BATCH_BYTES, KIB, 3 * MIB),
+        (int) bytes(Setting.MAX_BATCH_BYTES, KIB, TopicConfigs.MAX_BATCH_BYTES_MAX),
         (int) number(Setting.MAX_CALLS_PER_CONNECTION, 10, 100_000),
         (int) number(Setting.DEFAULT_REPLICATION_FACTOR, 0, INITIAL_BROKERS_MAX),
         required(Setting.DISK_RESERVE_BYTES).equals("auto")
@@ -318,17 +337,25 @@ final class ConfigValues {
     for (String part : required(Setting.INITIAL_BROKERS).split(",", -1)) {
       int equals = part.indexOf('=');
       if (equals < 0) {
+        throw wrong(
+            Setting.INITIAL_BROKERS,
+            "is not of the form 1=host:port,2=host:port"
+                + (part.contains("@") ? "; write = in place of @" : ""));
+      }
+      String number = part.substring(0, equals).strip();
+      if (!number.matches("[+-]?[0-9]{1,9}")) {
         throw wrong(Setting.INITIAL_BROKERS, "is not of the form 1=host:port,2=host:port");
       }
-      int id;
+      int id = Integer.parseInt(number);
+      if (id < 1 || id > BROKER_ID_MAX || brokers.containsKey(id)) {
+        throw wrong(Setting.INITIAL_BROKERS, "names broker id " + id + " twice or out of range");
+      }
       try {
-        id = Integer.parseInt(part.substring(0, equals).strip());
-        if (id < 1 || id > BROKER_ID_MAX || brokers.containsKey(id)) {
-          throw wrong(Setting.INITIAL_BROKERS, "names broker id " + id + " twice or out of range");
-        }
         brokers.put(id, Endpoint.parse(part.substring(equals + 1).strip()));
       } catch (IllegalArgumentException e) {
-        throw wrong(Setting.INITIAL_BROKERS, "is not of the form 1=host:port,2=host:port");
+        throw wrong(
+            Setting.INITIAL_BROKERS,
+            "is not of the form 1=host:port,2=host:port: " + e.getMessage());
       }
     }
     if (brokers.size() > INITIAL_BROKERS_MAX) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.config;
 
+import dev.almadia.codec.text.Addresses;
 import java.net.InetSocketAddress;
 
 /**
@@ -18,8 +19,17 @@ public record Endpoint(String host, int port) {
    * @throws IllegalArgumentException if it is neither; the message says what is wrong
    */
   public static Endpoint parse(String text) {
+    Addresses.mistakeIn(text)
+        .ifPresent(
+            mistake -> {
+              throw new IllegalArgumentException(mistake);
+            });
     int colon = text.lastIndexOf(':');
-    if (colon <= 0) {
+    if (colon == 0) {
+      throw new IllegalArgumentException(
+          "not of the form host:port; 0.0.0.0 stands for all addresses");
+    }
+    if (colon < 0) {
       throw new IllegalArgumentException("not of the form host:port");
     }
     String host = text.substring(0, colon).strip();

@@ -2,6 +2,7 @@
 package dev.almadia.broker.config;
 
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,28 @@ public record SecurityConfig(
    * @param audience a value of their aud claim
    * @param keys file or URL of the issuer's keys; empty for OpenID discovery
    * @param consoleClientId the console's OAuth client; empty if it has none
+   * @param scope the scopes that the console asks for
+   * @param groupsClaim the name or path of the claim with the groups
+   * @param cas the CAs of the issuer's certificate; empty for the JVM's trust store
    */
-  public record Jwt(String issuer, String audience, String keys, String consoleClientId) {}
+  public record Jwt(
+      String issuer,
+      String audience,
+      String keys,
+      String consoleClientId,
+      String scope,
+      String groupsClaim,
+      List<X509Certificate> cas) {
+    /** With the default scope, claim and CAs. */
+    public Jwt(String issuer, String audience, String keys, String consoleClientId) {
+      this(
+          issuer,
+          audience,
+          keys,
+          consoleClientId,
+          Setting.JWT_SCOPE.defaultValue(),
+          Setting.JWT_GROUPS_CLAIM.defaultValue(),
+          List.of());
+    }
+  }
 }

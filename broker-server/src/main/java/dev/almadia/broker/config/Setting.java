@@ -75,6 +75,16 @@ public enum Setting {
       "file or https URL of the issuer's keys (JWKS); default: found by OpenID discovery"),
   JWT_CONSOLE_CLIENT(
       "jwt-console-client", "", "OAuth client id with which the console logs in at the issuer"),
+  JWT_SCOPE(
+      "jwt-scope", "openid", "scopes that the console asks the issuer for, such as: openid groups"),
+  JWT_GROUPS_CLAIM(
+      "jwt-groups-claim",
+      "groups",
+      "claim with a JWT's groups: its name, or a path such as realm_access.roles"),
+  JWT_CA(
+      "jwt-ca",
+      "",
+      "file with the CA of the issuer's https certificate; default: the JVM's trust store"),
   METRICS_OPEN(
       "metrics-open", "false", "whether /metrics needs no credentials when security is enforced"),
   LOG_FORMAT("log-format", "text", "text or json"),
@@ -97,7 +107,10 @@ public enum Setting {
   READ_THREADS("read-threads", "4", "threads that read from the store for clients"),
   READ_QUEUE_MAX("read-queue-max", "1000", "maximum number of reads that wait for a read thread"),
   MAX_PARTITIONS("max-partitions", "10000", "maximum number of partitions in the cluster"),
-  MAX_BATCH_BYTES("max-batch-bytes", "3MiB", "largest batch that a topic may allow"),
+  MAX_BATCH_BYTES(
+      "max-batch-bytes",
+      "10MiB",
+      "largest batch that a topic may allow; at most 3MiB below feature level 2"),
   MAX_PRODUCERS_PER_PARTITION(
       "max-producers-per-partition", "10000", "producers that each partition remembers"),
   MAX_RECORD_IDS_PER_PARTITION(
@@ -175,6 +188,7 @@ public enum Setting {
       case GRPC_REFLECTION, HTTP_API, HTTP_ORIGINS, HTTP_HOSTS, TRANSACTION_TIMEOUT_MAX_MS -> true;
       case CERTS, INSECURE, ADMINS, BROKER_NAMES, METRICS_OPEN -> true;
       case JWT_ISSUER, JWT_AUDIENCE, JWT_KEYS, JWT_CONSOLE_CLIENT -> true;
+      case JWT_SCOPE, JWT_GROUPS_CLAIM, JWT_CA -> true;
       case MAX_CLIENT_CONNECTIONS, MAX_CONNECTIONS_PER_ADDRESS -> true;
       case KAFKA_LISTEN, KAFKA_ADVERTISE, KAFKA_ROUTE, KAFKA_AUTO_CREATE_PARTITIONS -> true;
       case KAFKA_FIRST_NODE_ID, KAFKA_SESSION_TIMEOUT_MIN_MS -> true;

@@ -199,12 +199,15 @@ final class ActiveCoordinator {
     waiting.add(new Watch(request.getMemberId(), request.getMemberEpoch(), answer));
   }
 
-  ReadGroupsResponse describe(GroupMachine machine, ReadGroupsRequest request) {
-    ReadGroupsResponse.Builder answer = ReadGroupsResponse.newBuilder();
+  ReadGroupsResponse describe(
+      GroupMachine machine, ReadGroupsRequest request, MetadataImage image) {
+    ReadGroupsResponse.Builder answer =
+        ReadGroupsResponse.newBuilder()
+            .setFull(machine.groupCount() >= FrozenLimits.GROUPS_OF_COORDINATOR_MAX);
     if (request.getGroupsCount() == 0) {
       long topicId = request.getTopicId();
       return answer
-          .addAllGroups(KafkaDescriptions.summaries(machine, kafka(machine), topicId))
+          .addAllGroups(KafkaDescriptions.summaries(machine, kafka(machine), topicId, image))
           .build();
     }
     for (String name : request.getGroupsList()) {

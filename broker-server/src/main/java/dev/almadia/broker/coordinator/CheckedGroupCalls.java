@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator;
 import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.NearNames;
 import dev.almadia.broker.security.Visibility;
@@ -86,10 +87,16 @@ final class CheckedGroupCalls {
         .read(group, deadline)
         .thenApply(this::withVisibleTopics)
         .thenApply(
-            read ->
-                read.getGroupsCount() > 0
-                    ? read.getGroups(0)
-                    : GroupRecord.newBuilder().setGroup(group).build());
+            read -> {
+              if (read.getGroupsCount() == 0 && read.getFull()) {
+                throw new BrokerException(
+                    GroupErrors.limit(
+                        group, "groups of a coordinator", FrozenLimits.GROUPS_OF_COORDINATOR_MAX));
+              }
+              return read.getGroupsCount() > 0
+                  ? read.getGroups(0)
+                  : GroupRecord.newBuilder().setGroup(group).build();
+            });
   }
 
   /** The summaries of all groups and their last measured lags, by name. */

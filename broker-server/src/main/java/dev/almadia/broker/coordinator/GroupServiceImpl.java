@@ -25,6 +25,8 @@ import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.CommitOffsetsResponse;
 import dev.almadia.v1.DeleteGroupRequest;
 import dev.almadia.v1.DeleteGroupResponse;
+import dev.almadia.v1.DeleteOffsetsRequest;
+import dev.almadia.v1.DeleteOffsetsResponse;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
 import dev.almadia.v1.GetCommittedOffsetsResponse;
 import dev.almadia.v1.GetGroupRequest;
@@ -257,6 +259,13 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
                     .setRemove(
                         RemoveGroupMember.newBuilder().setMemberId(member).setCause("removed")))
             .thenApply(done -> RemoveMemberResponse.getDefaultInstance()));
+  }
+
+  @Override
+  public void deleteOffsets(
+      DeleteOffsetsRequest request, StreamObserver<DeleteOffsetsResponse> out) {
+    Answers.sendWhenDone(
+        out, new OffsetDeletes(broker, groups()).delete(request, CallContext.current()));
   }
 
   @Override

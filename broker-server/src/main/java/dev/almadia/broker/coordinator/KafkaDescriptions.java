@@ -22,7 +22,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Adds Kafka members to the descriptions of groups. Stateless. */
@@ -55,16 +57,30 @@ final class KafkaDescriptions {
   }
 
   /** The current summaries of all groups, or of those of a topic, by name. Shard thread only. */
-  static List<GroupRecord> summaries(GroupMachine machine, KafkaCoordinator kafka, long topicId) {
-    Map<String, @Nullable GroupRecord> stored = new TreeMap<>();
-    if (topicId == 0) {
-      kafka.names().forEach(name -> stored.put(name, null));
+  static List<GroupRecord> summaries(
+      GroupMachine machine, KafkaCoordinator kafka, long topicId, MetadataImage image) {
+    Map<String, GroupRecord> found = new TreeMap<>();
+    for (GroupRecord stored : topicId == 0 ? machine.summaries() : machine.summariesOf(topicId)) {
+      found.put(stored.getGroup(), stored);
     }
-    for (GroupRecord group : topicId == 0 ? machine.summaries() : machine.summariesOf(topicId)) {
-      stored.put(group.getGroup(), group);
+    // Kafka's assignments are not in the stored partitions.
+    Set<String> names = new TreeSet<>(machine.withMembers());
+    kafka.names().forEach(names::add);
+    for (String name : names) {
+      GroupRecord group = current(name, machine.group(name), kafka);
+      if (group == null || !group.hasKafka()) {
+        continue;
+      }
+      List<PartitionRecord> partitions = asSessions(group, image).getPartitionsList();
+      if (topicId == 0
+          || partitions.stream().anyMatch(one -> one.getSource().getTopicId() == topicId)) {
+        GroupRecord stored =
+            found.getOrDefault(name, GroupRecord.newBuilder().setGroup(name).build());
+        found.put(name, stored.toBuilder().setPartitionCount(partitions.size()).build());
+      }
     }
-    return stored.keySet().stream()
-        .map(name -> current(name, stored.get(name), kafka))
+    return found.values().stream()
+        .map(stored -> current(stored.getGroup(), stored, kafka))
         .filter(Objects::nonNull)
         .map(
             group ->

@@ -7,7 +7,6 @@ import dev.almadia.broker.metrics.GroupLagMeters;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.internal.v1.GroupRecord;
-import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.v1.GroupLag;
@@ -16,10 +15,8 @@ import io.grpc.Context;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -180,42 +177,18 @@ final class LagWatch {
 
     private CompletableFuture<Void> measureBatch(ReadGroupsResponse read) {
       MetadataImage image = broker.image();
-      Map<String, List<PartitionRecord>> groups = new LinkedHashMap<>();
-      read.getGroupsList()
-          .forEach(one -> groups.put(one.getGroup(), GroupDescriptions.partitionsOf(one, image)));
-      return lags.of(groups.values().stream().flatMap(List::stream).toList(), image, Context.ROOT)
+      List<GroupSums> groups =
+          read.getGroupsList().stream().map(one -> new GroupSums(one, image)).toList();
+      return lags.of(
+              groups.stream().flatMap(one -> one.partitions().stream()).toList(),
+              image,
+              Context.ROOT)
           .thenAccept(
               found -> {
                 Iterator<GroupLag> next = found.iterator();
-                groups.forEach((group, partitions) -> sum(group, partitions, next));
+                long nowMs = broker.wallMillis();
+                groups.forEach(one -> byGroup.put(one.name(), one.sum(next, nowMs, byTopic::add)));
               });
-    }
-
-    private void sum(String group, List<PartitionRecord> partitions, Iterator<GroupLag> found) {
-      LagSummary.Builder total = LagSummary.newBuilder();
-      Map<String, LagSummary.Builder> topics = new TreeMap<>();
-      for (PartitionRecord partition : partitions) {
-        GroupLag lag = found.next();
-        if (lag.hasFailure()) {
-          total.setUnknownPartitions(total.getUnknownPartitions() + 1);
-        } else {
-          add(total, lag);
-          add(
-              topics.computeIfAbsent(
-                  partition.getSource().getTopic(), unused -> LagSummary.newBuilder()),
-              lag);
-        }
-      }
-      byGroup.put(group, total.build());
-      topics.forEach(
-          (topic, lag) ->
-              byTopic.add(
-                  new GroupLagMeters.Lag(group, topic, lag.getRecords(), lag.getTimeMs() / 1e3)));
-    }
-
-    private static void add(LagSummary.Builder sum, GroupLag lag) {
-      sum.setRecords(sum.getRecords() + lag.getRecords())
-          .setTimeMs(Math.max(sum.getTimeMs(), lag.getTimeMs()));
     }
   }
 }

@@ -286,7 +286,7 @@ final class LocalCoordinators implements GroupMachines.Events {
     read(
         groupIdOf(request.getCoordinator()),
         answer,
-        (present, machine) -> answer.complete(present.describe(machine, request)));
+        (present, machine) -> answer.complete(present.describe(machine, request, broker.image())));
     return answer;
   }
 

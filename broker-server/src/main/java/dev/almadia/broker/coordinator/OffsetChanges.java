@@ -24,7 +24,7 @@ final class OffsetChanges {
    * reset twice.
    */
   static Decision<Ok> checkRequestId(ResetOffsetsRequest request, MetadataImage image) {
-    return request.getRequestId().isEmpty() || request.getValidateOnly()
+    return request.getRequestId().isEmpty()
         ? Decision.ok()
         : Features.check(Feature.RESET_REQUEST_IDS, image);
   }

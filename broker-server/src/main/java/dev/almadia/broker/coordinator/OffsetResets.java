@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
+import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.NamePattern;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.read.OffsetLookup;
@@ -17,6 +20,7 @@ import dev.almadia.internal.v1.FoundPlace;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.OffsetResult;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.PartitionRecord;
@@ -32,6 +36,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -164,11 +169,15 @@ final class OffsetResets {
       GroupRecord other) {
     Map<Long, Committed> committed = committed(group);
     Map<Long, Committed> followed = committed(other);
+    if (group.getKafka().getMembersCount() > 0) {
+      throw new BrokerException(GroupErrors.groupKind(group.getGroup()));
+    }
     Collection<PartitionOfTopic> partitions =
-        request.getTopicsCount() > 0
-            ? partitionsOf(request, named.values())
-            : (request.hasFromGroup() ? followed : committed)
-                .values().stream().map(Committed::partition).toList();
+        partitionsOf(
+            request,
+            request.getTopicsCount() > 0
+                ? named.values()
+                : topicsOf(request.hasFromGroup() ? other : group));
     List<Move> moves = new ArrayList<>();
     for (PartitionOfTopic partition : partitions) {
       long groupId = partition.partition().groupId();
@@ -191,7 +200,33 @@ final class OffsetResets {
           moves.size() + " partitions",
           "must have at most " + NamedPartitions.PARTITIONS_MAX + " partitions in all");
     }
+    checkRoom(group, moves);
     return moves;
+  }
+
+  /** The coordinator would set the offsets that fit, and refuse the rest. */
+  private static void checkRoom(GroupRecord group, List<Move> moves) {
+    Set<GroupSource> all = new HashSet<>();
+    group.getPartitionsList().forEach(one -> all.add(one.getSource()));
+    int before = all.size();
+    moves.forEach(move -> all.add(GroupDescriptions.sourceOf(move.partition())));
+    if (all.size() > Math.max(before, FrozenLimits.PARTITIONS_OF_GROUP_MAX)) {
+      throw new BrokerException(
+          GroupErrors.limit(group.getGroup(), "partitions", FrozenLimits.PARTITIONS_OF_GROUP_MAX));
+    }
+  }
+
+  /** The topics in which a group has a committed offset or an owner, by name. */
+  private List<TopicImage> topicsOf(GroupRecord group) {
+    MetadataImage image = broker.image();
+    Map<String, TopicImage> topics = new TreeMap<>();
+    for (PartitionRecord one : group.getPartitionsList()) {
+      PartitionOfTopic partition = GroupDescriptions.partitionOf(one.getSource(), image);
+      if (partition != null) {
+        topics.put(partition.topic().name(), partition.topic());
+      }
+    }
+    return List.copyOf(topics.values());
   }
 
   /** A group's committed offset in a partition. */

@@ -9,15 +9,17 @@ import java.util.function.Supplier;
 
 /** Holds the last measured lag of the groups that this broker coordinates. Any thread. */
 public final class GroupLagMeters {
-  /** Pairs of group and topic that are served; each costs Prometheus two series. */
+  /** Pairs of group and topic that are served; each costs Prometheus two or three series. */
   static final int SERVED_MAX = 1_000;
 
   /**
-   * The longest lags come first, so the bound cannot hide a late group behind healthy ones. Only
-   * whole minutes count; otherwise healthy groups would swap places at every measurement.
+   * Topics that members read come first, then those with the newest commits. Among the former the
+   * longest lags come first, so the bound cannot hide a late group behind healthy ones. Only whole
+   * minutes count; otherwise healthy groups would swap places at every measurement.
    */
   private static final Comparator<Lag> ORDER =
-      Comparator.comparingLong((Lag lag) -> -TimeUnit.SECONDS.toMinutes((long) lag.seconds()))
+      Comparator.comparingDouble(Lag::idleSeconds)
+          .thenComparingLong(lag -> -TimeUnit.SECONDS.toMinutes((long) lag.seconds()))
           .thenComparing(Lag::group)
           .thenComparing(Lag::topic);
 
@@ -26,8 +28,9 @@ public final class GroupLagMeters {
    *
    * @param records the sum over the topic's partitions
    * @param seconds the maximum over the topic's partitions
+   * @param idleSeconds the time since the last commit; 0 while a member reads the topic
    */
-  public record Lag(String group, String topic, long records, double seconds) {}
+  public record Lag(String group, String topic, long records, double seconds, double idleSeconds) {}
 
   private record Served(List<Lag> lags, int omitted) {}
 
@@ -58,6 +61,12 @@ public final class GroupLagMeters {
     page.begin(Metric.GROUP_LAG_TIME);
     lags.forEach(
         lag -> page.sample(Metric.GROUP_LAG_TIME, lag.seconds(), lag.group(), lag.topic()));
+    page.begin(Metric.GROUP_IDLE_TIME);
+    lags.stream()
+        .filter(lag -> lag.idleSeconds() > 0)
+        .forEach(
+            lag ->
+                page.sample(Metric.GROUP_IDLE_TIME, lag.idleSeconds(), lag.group(), lag.topic()));
     page.single(Metric.GROUP_LAGS_OMITTED, now.omitted());
   }
 }

@@ -355,6 +355,13 @@ public enum Metric {
       "Time by which the group is behind in the topic's slowest partition",
       "group",
       "topic"),
+  GROUP_IDLE_TIME(
+      Kind.GAUGE,
+      "almadia.group.idle.seconds",
+      "seconds",
+      "Time since the group's last commit in a topic that none of its members reads",
+      "group",
+      "topic"),
   GROUP_LAGS_OMITTED(
       Kind.GAUGE,
       "almadia.group.lags.omitted",

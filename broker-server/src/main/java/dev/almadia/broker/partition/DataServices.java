@@ -36,6 +36,7 @@ import dev.almadia.internal.v1.OpaqueProduceStreamRequest;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.internal.v1.OpeningServiceGrpc;
 import dev.almadia.internal.v1.PlaceServiceGrpc;
+import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.ProduceStreamResponse;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -43,9 +44,11 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 
 /**
  * Wires ProducerService and ConsumerService, which a broker serves on its public and internal
@@ -56,6 +59,7 @@ public final class DataServices implements AutoCloseable {
 
   private final BrokerContext broker;
   private final DataLimits limits;
+  private final PartitionAppender writer;
   private final ProduceHandler producing;
   private final OpenProducerHandler openings;
   private final ProducerQueries queries;
@@ -76,7 +80,7 @@ public final class DataServices implements AutoCloseable {
     TopicLookup topics = new TopicLookup(broker);
     LogReader reader = new LogReader(broker);
     ByteBudget budget = new ByteBudget(limits.produceBytesMax());
-    PartitionAppender writer = new PartitionAppender(leaders);
+    writer = new PartitionAppender(leaders);
     seals = new SealCalls(leaders, topics);
     openings = new OpenProducerHandler(leaders, topics, seals);
     var router = new BatchRouter(leaders, new GrownTopics(seals, openings));
@@ -216,5 +220,11 @@ public final class DataServices implements AutoCloseable {
                         (ServerCallStreamObserver<OpaqueConsumeResponse>) out)))
         .addMethod(DataMethods.RESOLVE, Answers.unary(reads.offsets()::resolve))
         .build();
+  }
+
+  /** Sets the check that a transaction's handle must pass before records are staged with it. */
+  public void checkHandlesWith(
+      BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> check) {
+    writer.checkHandlesWith(check);
   }
 }

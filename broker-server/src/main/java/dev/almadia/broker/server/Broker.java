@@ -6,6 +6,7 @@ import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.BrokerConfig.LogFormat;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.config.FileBudget;
 import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.config.Version;
 import dev.almadia.broker.core.Errors;
@@ -204,7 +205,7 @@ public final class Broker {
     RepairingLogStore store = null;
     try {
       directory = DataDirectory.open(config.data(), config.brokerId());
-      store = RepairingLogStore.open(directory, storeOptions(config.memory()));
+      store = RepairingLogStore.open(directory, storeOptions(config));
     } catch (StoreException e) {
       boolean isSecured = directory != null && directory.securedRevision() > 0;
       if (directory != null) {
@@ -226,14 +227,16 @@ public final class Broker {
     }
   }
 
-  private static StoreOptions storeOptions(BrokerConfig.Memory memory) {
+  private static StoreOptions storeOptions(BrokerConfig config) {
     return StoreOptions.defaults()
-        .withMemtableBytes(memory.memtableBytes())
-        .withBlockCacheBytes(memory.blockCacheBytes());
+        .withMemtableBytes(config.memory().memtableBytes())
+        .withBlockCacheBytes(config.memory().blockCacheBytes())
+        .withOpenFilesMax(FileBudget.of(config).tableFiles());
   }
 
   private void open() throws StartupException {
     SecurityState.checkStart(config, running.identity());
+    FileBudget files = FileBudget.of(config);
     BrokerConfig.Network network = config.network();
     GrpcServers servers =
         new GrpcServers(meters, running::checkMethod, config.limits().maxCallsPerConnection());
@@ -241,14 +244,14 @@ public final class Broker {
         servers.startInternal(
             network.internalListen(),
             services.forBrokers(),
-            grpcSecurity.internalPort(),
+            grpcSecurity.internalPort(files.internalPort()),
             peerLoops);
     publicServer =
         servers.startPublic(
             network.listen(),
             network.servesReflection() ? services.withReflection() : services.forClients(),
             health,
-            grpcSecurity.publicPort(config.limits()));
+            grpcSecurity.publicPort(config.limits(), files.publicPort()));
     Endpoint httpListen = network.httpListen();
     if (httpListen != null) {
       http =
@@ -257,7 +260,7 @@ public final class Broker {
               "almadia-" + config.brokerId() + "-",
               network.httpAccess(),
               httpContent(servers),
-              HttpLimits.DEFAULT);
+              HttpLimits.DEFAULT.within(files.httpPort()));
     }
     openKafka(servers);
     running.start(registration());
@@ -300,6 +303,7 @@ public final class Broker {
               }
             },
             "almadia-" + config.brokerId() + "-certificates");
+    watcher.setUncaughtExceptionHandler((thread, thrown) -> onFatal(thread.getName(), thrown));
     watcher.setDaemon(true);
     watcher.start();
   }

@@ -17,7 +17,6 @@ import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.partition.DataServices;
 import dev.almadia.broker.partition.KafkaData;
-import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.partition.retention.RetentionLoop;
@@ -25,7 +24,6 @@ import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.server.gate.AccessGate;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.QuotaGate;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
@@ -104,7 +102,7 @@ public final class BrokerServices implements AutoCloseable {
   }
 
   private static ControlParts controlParts(BrokerConfig config, RunningBroker running) {
-    long batchBytes = config.limits().maxBatchBytes();
+
     return new ControlParts(
         running,
         running.router(),
@@ -118,9 +116,7 @@ public final class BrokerServices implements AutoCloseable {
         running.leaders()::revision,
         new ControlParts.ServerFacts(
             Version.current(),
-            GrpcServers.PUBLIC_MESSAGE_BYTES_MAX,
-            batchBytes,
-            Math.min(batchBytes, RecordSetScanner.RECORD_BYTES_MAX),
+            config.limits().maxBatchBytes(),
             config.limits().maxPartitions(),
             config.limits().maxCallsPerConnection(),
             config.limits().defaultReplicationFactor(),

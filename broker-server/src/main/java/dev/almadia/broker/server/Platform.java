@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import dev.almadia.broker.cluster.StateTransfers;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.transport.peer.PeerContext;
@@ -59,6 +60,11 @@ public interface Platform extends AutoCloseable {
    */
   default RaftNodeConfig limits(RaftNodeConfig configured) {
     return configured;
+  }
+
+  /** The size above which a checkpoint travels in pieces; the simulator makes it small. */
+  default int statePieceBytes() {
+    return StateTransfers.PIECE_BYTES;
   }
 
   /** The links of Raft; called once. */

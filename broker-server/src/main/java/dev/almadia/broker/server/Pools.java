@@ -3,11 +3,13 @@ package dev.almadia.broker.server;
 
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.transport.grpc.IncidentLog;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -15,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * The broker's thread pools besides shards and event loops. Blocking reads have a bounded pool and
@@ -22,11 +25,13 @@ import org.jspecify.annotations.Nullable;
  * task can delay a reconnect.
  *
  * <p>An Error, such as exhausted direct memory, ends the broker. Otherwise it would silently stop a
- * periodic task or leave a call unanswered.
+ * periodic task or leave a call unanswered. An exception is logged, and a periodic task runs again.
+ * All threads start at once, because a later start could fail at a limit of threads.
  */
 final class Pools implements AutoCloseable {
   private static final long CLOSE_MS = 2000;
 
+  private final IncidentLog incidents = new IncidentLog(LoggerFactory.getLogger(Pools.class));
   private final ThreadPoolExecutor reads;
   private final ScheduledThreadPoolExecutor timers;
   private final ScheduledThreadPoolExecutor links;
@@ -52,6 +57,7 @@ final class Pools implements AutoCloseable {
             check(thrown);
           }
         };
+    reads.prestartAllCoreThreads();
     timers = timer(prefix + "timer-");
     links = timer(prefix + "links-");
     Metric.READ_QUEUE.read(meters, reads, pool -> pool.getQueue().size());
@@ -60,14 +66,40 @@ final class Pools implements AutoCloseable {
   }
 
   private void check(@Nullable Throwable thrown) {
+    String thread = Thread.currentThread().getName();
     if (thrown instanceof Error) {
-      onError.accept(Thread.currentThread().getName(), thrown);
+      onError.accept(thread, thrown);
+    } else if (thrown != null && !timers.isShutdown()) {
+      var unused = incidents.report(thread, thrown);
     }
+  }
+
+  /** An exception would cancel all later runs of a periodic task. */
+  private Runnable enduring(Runnable task) {
+    return () -> {
+      try {
+        task.run();
+      } catch (RuntimeException e) {
+        check(e);
+      }
+    };
   }
 
   private ScheduledThreadPoolExecutor timer(String name) {
     ScheduledThreadPoolExecutor timer =
         new ScheduledThreadPoolExecutor(1, named(name)) {
+          @Override
+          public ScheduledFuture<?> scheduleWithFixedDelay(
+              Runnable task, long first, long delay, TimeUnit unit) {
+            return super.scheduleWithFixedDelay(enduring(task), first, delay, unit);
+          }
+
+          @Override
+          public ScheduledFuture<?> scheduleAtFixedRate(
+              Runnable task, long first, long period, TimeUnit unit) {
+            return super.scheduleAtFixedRate(enduring(task), first, period, unit);
+          }
+
           @Override
           protected void afterExecute(Runnable task, @Nullable Throwable unused) {
             if (task instanceof Future<?> done && done.isDone() && !done.isCancelled()) {
@@ -81,6 +113,7 @@ final class Pools implements AutoCloseable {
             }
           }
         };
+    timer.prestartCoreThread();
     timer.setRemoveOnCancelPolicy(true);
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     return timer;

@@ -2,6 +2,7 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.broker.cluster.DiskGuard;
+import dev.almadia.broker.cluster.StateTransfers;
 import dev.almadia.broker.cluster.membership.BrokerClocks;
 import dev.almadia.broker.cluster.membership.LeaderHandover;
 import dev.almadia.broker.cluster.membership.Readiness;
@@ -191,6 +192,7 @@ public final class RunningBroker implements BrokerContext {
         store,
         peers.raftLinks(),
         platform.reads(),
+        StateTransfers.pieces(this, peers.forwarder(), platform.statePieceBytes()),
         new RaftNodeServices.Callbacks(platform::waker, onFatal::accept, this::onLeaderships));
   }
 

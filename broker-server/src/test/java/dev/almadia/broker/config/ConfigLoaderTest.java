@@ -398,4 +398,19 @@ class ConfigLoaderTest {
     assertThatThrownBy(() -> ConfigLoader.load(null, with("kafka-route", "any"), Map.of()))
         .hasMessageContaining("neither leaders nor proxy");
   }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "PLAINTEXT://host:9092|the scheme PLAINTEXT://",
+        "SASL_SSL://:9093|the scheme SASL_SSL://",
+        "a:9092,b:9092|is a list",
+        "INSIDE://a:1,OUTSIDE://b:2|without a scheme"
+      })
+  void anAddressInKafkasFormGetsAMessageThatFits(String address, String words) {
+    assertThatThrownBy(() -> ConfigLoader.load(null, with("kafka-listen", address), Map.of()))
+        .hasMessageContaining(words)
+        .hasMessageNotContaining("IPv6");
+  }
 }

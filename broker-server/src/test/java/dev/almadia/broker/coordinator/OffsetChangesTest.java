@@ -83,8 +83,11 @@ class OffsetChangesTest {
     assertThat(refused.reason()).isEqualTo(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED);
     assertThat(refused.metadata()).containsEntry("feature", "reset-request-ids");
     assertThat(OffsetChanges.checkRequestId(plain, old)).isEqualTo(Decision.ok());
-    assertThat(OffsetChanges.checkRequestId(named.toBuilder().setValidateOnly(true).build(), old))
-        .isEqualTo(Decision.ok());
+    assertThat(
+            OffsetChanges.checkRequestId(named.toBuilder().setValidateOnly(true).build(), old)
+                .error())
+        .as("a dry run")
+        .isEqualTo(refused);
   }
 
   @Test

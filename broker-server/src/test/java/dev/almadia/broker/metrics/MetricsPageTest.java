@@ -84,7 +84,7 @@ class MetricsPageTest {
   void seriesEndWithTheirTopicEvenIfACallOutlivesIt() {
     TopicImage orders = create("orders");
     traffic.written(orders, 2, 20);
-    measurements.groupLag().replace(List.of(new Lag("billing", "orders", 2, 1)));
+    measurements.groupLag().replace(List.of(new Lag("billing", "orders", 2, 1, 0)));
 
     topics.clear();
     traffic.removeDeletedTopics();
@@ -127,9 +127,9 @@ class MetricsPageTest {
     create("orders");
     List<Lag> lags = new ArrayList<>();
     for (int i = 0; i < GroupLagMeters.SERVED_MAX; i++) {
-      lags.add(new Lag("healthy-" + i, "orders", 9_000, 1));
+      lags.add(new Lag("healthy-" + i, "orders", 9_000, 1, 0));
     }
-    lags.add(new Lag("late", "orders", 1, 400.5));
+    lags.add(new Lag("late", "orders", 1, 400.5, 0));
 
     measurements.groupLag().replace(lags);
 
@@ -143,7 +143,7 @@ class MetricsPageTest {
   void labelValuesAreEscaped() {
     create("t");
 
-    measurements.groupLag().replace(List.of(new Lag("a\"\\\n", "t", 3, 0)));
+    measurements.groupLag().replace(List.of(new Lag("a\"\\\n", "t", 3, 0, 0)));
 
     assertThat(lines("almadia_group_lag_records"))
         .containsExactly("almadia_group_lag_records{group=\"a\\\"\\\\\\n\",topic=\"t\"} 3");
@@ -164,5 +164,25 @@ class MetricsPageTest {
     }
 
     assertThat((threads.getCurrentThreadAllocatedBytes() - before) / rounds).isZero();
+  }
+
+  @Test
+  void abandonedGroupsGiveWayToThoseWithMembersOrNewerCommits() {
+    create("orders");
+    List<Lag> lags = new ArrayList<>();
+    for (int i = 0; i < GroupLagMeters.SERVED_MAX; i++) {
+      lags.add(new Lag("abandoned-" + i, "orders", 9_000, 90_000, 90_000));
+    }
+    lags.add(new Lag("stuck", "orders", 1, 400, 0));
+    lags.add(new Lag("crashed", "orders", 1, 400, 400));
+
+    measurements.groupLag().replace(lags);
+
+    assertThat(lines("almadia_group_lag_seconds"))
+        .anyMatch(line -> line.contains("stuck"))
+        .anyMatch(line -> line.contains("crashed"));
+    assertThat(lines("almadia_group_idle_seconds"))
+        .contains("almadia_group_idle_seconds{group=\"crashed\",topic=\"orders\"} 400")
+        .noneMatch(line -> line.contains("stuck"));
   }
 }

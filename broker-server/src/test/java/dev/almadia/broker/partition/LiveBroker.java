@@ -39,6 +39,7 @@ import dev.almadia.raft.shard.RaftNodeServices;
 import dev.almadia.raft.shard.RaftTimings;
 import dev.almadia.raft.shard.ShardEnvironment;
 import dev.almadia.raft.shard.StateMachine;
+import dev.almadia.raft.shard.StatePieces;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.storage.RocksLogStore;
@@ -124,6 +125,7 @@ final class LiveBroker implements BrokerContext {
                 store,
                 (to, lane, batch) -> cluster.pass(brokerId, to, batch),
                 readPool,
+                StatePieces.NEVER,
                 new RaftNodeServices.Callbacks(
                     name -> () -> LockSupport.unpark(threads.get(name)),
                     (agent, cause) -> cause.printStackTrace(),

@@ -13,6 +13,7 @@ import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.CommittedOffset;
 import dev.almadia.v1.DeleteGroupRequest;
+import dev.almadia.v1.DeleteOffsetsRequest;
 import dev.almadia.v1.Earliest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
@@ -442,5 +443,39 @@ class GroupServiceTest {
         .extracting(one -> one.getGroup())
         .contains("one")
         .doesNotContain("selector");
+  }
+
+  @Test
+  void aResetWithoutTopicsCoversTheWholeTopicsThatTheGroupHasRead() throws Exception {
+    topic("whole", 3, 10);
+    commit(1, "whole", offset("whole", 1, 4));
+
+    List<OffsetChange> changes =
+        reset(
+            2,
+            ResetOffsetsRequest.newBuilder()
+                .setGroup("whole")
+                .setPosition(Position.newBuilder().setLatest(Latest.getDefaultInstance())));
+
+    assertThat(changes).extracting(OffsetChange::getToOffset).containsExactly(10L, 10L, 10L);
+  }
+
+  @Test
+  void theOffsetsOfOneTopicCanBeRemoved() throws Exception {
+    topic("given-up", 2, 1);
+    commit(
+        1, "moved-on", offset("given-up", 0, 1), offset("given-up", 1, 1), offset("first", 0, 1));
+    var request = DeleteOffsetsRequest.newBuilder().setGroup("moved-on").setTopic("given-up");
+
+    assertThat(groups(2).deleteOffsets(request.setValidateOnly(true).build()).getPartitions())
+        .isEqualTo(2);
+    assertThat(committed(3, "moved-on")).hasSize(3);
+    assertThat(groups(2).deleteOffsets(request.setValidateOnly(false).build()).getPartitions())
+        .isEqualTo(2);
+
+    assertThat(committed(3, "moved-on"))
+        .extracting(CommittedOffset::getSource)
+        .containsExactly(at("first", 0));
+    assertThat(groups(3).deleteOffsets(request.build()).getPartitions()).isZero();
   }
 }

@@ -34,6 +34,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -203,7 +204,7 @@ class MembershipTest {
   }
 
   @Test
-  void leadersOfADrainedBrokerGoToTheNextReplicaInOrder() throws Exception {
+  void leadersOfADrainedBrokerAreSpreadOverTheOthers() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       cluster.createTopic("orders", 60);
       // The first elections may have chosen other leaders than the preferred ones.
@@ -214,18 +215,13 @@ class MembershipTest {
       }
       cluster.awaitSettled();
       awaitHealthy(cluster.channel(1));
-      Map<Integer, Integer> heirs = new TreeMap<>();
-      for (Partition partition : partitions(cluster.channel(1))) {
-        if (partition.getLeaderBrokerId() == 2) {
-          int heir =
-              partition.getTargetBrokerIdsList().stream()
-                  .filter(broker -> broker != 2)
-                  .findFirst()
-                  .orElseThrow();
-          heirs.put(partition.getPartition(), heir);
-        }
-      }
-      assertThat(heirs).hasSizeGreaterThan(16);
+      // More than one round of hand-overs.
+      List<Integer> led =
+          partitions(cluster.channel(1)).stream()
+              .filter(one -> one.getLeaderBrokerId() == 2 && one.getTargetBrokerIds(0) == 2)
+              .map(Partition::getPartition)
+              .toList();
+      assertThat(led).hasSize(20);
 
       Operation drained =
           done(
@@ -238,7 +234,9 @@ class MembershipTest {
       for (Partition partition : partitions(cluster.channel(3))) {
         leaders.put(partition.getPartition(), partition.getLeaderBrokerId());
       }
-      assertThat(leaders).containsAllEntriesOf(heirs).doesNotContainValue(2);
+      assertThat(leaders).doesNotContainValue(2);
+      assertThat(led.stream().collect(Collectors.groupingBy(leaders::get, Collectors.counting())))
+          .isEqualTo(Map.of(1, 10L, 3, 10L));
     }
   }
 

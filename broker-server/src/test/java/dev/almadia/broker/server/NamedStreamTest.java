@@ -370,4 +370,19 @@ class NamedStreamTest {
       assertThat(log(cluster, 0)).hasSize(100);
     }
   }
+
+  @Test
+  void aPartitionThatDoesNotKnowATransientProducerSaysWhichLaterBatchesAreInDoubt()
+      throws Exception {
+    try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
+      cluster.createTopic("orders", 1);
+      NamedStream stream = NamedStream.attach(cluster, 1, "~evicted", 1);
+
+      send(stream, 7, 5);
+
+      assertThat(stream.awaitRefusal(ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_EPOCH))
+          .containsEntry("batch_id", "1")
+          .containsEntry("later_batches_in_doubt", "");
+    }
+  }
 }

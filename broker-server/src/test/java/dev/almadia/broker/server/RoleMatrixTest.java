@@ -10,6 +10,7 @@ import com.google.protobuf.TextFormat;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.server.gate.Protos;
 import dev.almadia.broker.transport.grpc.ForwardedCallers;
+import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.AccessServiceGrpc;
 import dev.almadia.v1.CreateApiKeyRequest;
 import dev.almadia.v1.TransactionState;
@@ -423,6 +424,27 @@ class RoleMatrixTest {
     }
     assertThat(writer.get(handle).getState()).isEqualTo(TransactionState.TRANSACTION_STATE_OPEN);
     assertThat(call("Oa", "AbortTransaction", byId)).startsWith("OK");
+  }
+
+  @Test
+  void aMadeUpHandleGivesNoRightOnItsDecidingPartition() {
+    TransactionCalls admin = new TransactionCalls(cluster.channel(1));
+    long log =
+        TransactionCalls.logOf(
+            admin.begin(TransactionCalls.options().setOnly(TransactionCalls.first("c.t"))));
+    String handle =
+        quoted(
+            TransactionCalls.madeUp(
+                log,
+                System.currentTimeMillis() + 60_000,
+                TransactionHandle.newBuilder().setTimeoutMs(60_000)));
+
+    for (String method : List.of("AbortTransaction", "CommitTransaction", "GetTransaction")) {
+      assertThat(call("Wa", method, "transaction: " + handle))
+          .startsWith("ACCESS_DENIED")
+          .doesNotContain("c.t");
+    }
+    assertThat(call("Wa", "BeginTransaction", "like: " + handle)).startsWith("ACCESS_DENIED");
   }
 
   @Test

@@ -4,6 +4,7 @@ package dev.almadia.broker.server;
 import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.jwk.JWK;
@@ -20,8 +21,10 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import javax.net.SocketFactory;
@@ -162,6 +165,26 @@ class SecuredHttpTest {
     for (int connection = 0; connection < 2; connection++) {
       await().until(() -> call(tls, WHO, "", bearer("one")).status() == 200);
     }
+  }
+
+  @Test
+  void aSenderThatTakesOnlyAUrlLogsInWithAnApiKey() throws Exception {
+    String token =
+        JsonParser.parseString(administer("CreateApiKey", "{'name':'hook'}"))
+            .getAsJsonObject()
+            .get("token")
+            .getAsString();
+
+    for (String pair : List.of("anybody:" + token, token + ":")) {
+      assertThat(call(tls, WHO, "", basic(pair)).text()).contains("key:hook");
+      assertThat(call(PLAIN, WHO, "", basic(pair)).text()).contains("TLS_REQUIRED");
+    }
+    assertThat(call(tls, WHO, "", basic("hook:wrong")).status()).isEqualTo(401);
+  }
+
+  private static String basic(String pair) {
+    return "authorization: Basic "
+        + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8));
   }
 
   private static String administer(String method, String json) throws IOException {

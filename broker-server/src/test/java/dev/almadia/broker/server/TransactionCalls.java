@@ -8,7 +8,10 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.partition.core.transaction.Handles;
+import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.AbortTransactionRequest;
 import dev.almadia.v1.BeginTransactionRequest;
 import dev.almadia.v1.CommitTransactionRequest;
@@ -169,5 +172,16 @@ record TransactionCalls(Channel channel) {
         .startsWith(reason + ":")
         .contains(advice);
     return error;
+  }
+
+  /** A handle as anybody can make it up. */
+  static ByteString madeUp(long log, long deadlineMs, TransactionHandle.Builder rest) {
+    ByteString secret = ByteString.copyFrom(new byte[Handles.SECRET_BYTES]);
+    return Handles.encode(
+        rest.setSecret(secret).setId(Handles.idOf(deadlineMs, log, secret).toString()).build());
+  }
+
+  static long logOf(ByteString handle) {
+    return TransactionId.of(Handles.decode(handle).value().getId()).log();
   }
 }

@@ -13,6 +13,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.transaction.Receipt;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.internal.v1.StagedRange;
+import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.AtomicPart;
 import dev.almadia.v1.BeginTransactionResponse;
 import dev.almadia.v1.CommitTransactionRequest;
@@ -47,6 +48,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -542,6 +544,30 @@ class TransactionTest {
     for (int writer = 2; writer > 0; writer--) {
       calls.commit(commits.get(writer));
       log.addAll(values.get(writer));
+    }
+  }
+
+  @Test
+  void noCallTakesAHandleThatNoBrokerCanHaveIssued() {
+    cluster.createTopic("made-up", 1);
+    long partition =
+        TransactionCalls.logOf(calls.begin(options().setOnly(TransactionCalls.first("made-up"))));
+    long coordinator = TransactionCalls.logOf(calls.begin(options().setGroup("g")));
+    long soonMs = System.currentTimeMillis() + 60_000;
+    long lateMs = soonMs + TimeUnit.DAYS.toMillis(3_650);
+    TransactionHandle usual = TransactionHandle.newBuilder().setTimeoutMs(60_000).build();
+
+    for (ByteString handle :
+        List.of(
+            TransactionCalls.madeUp(partition, lateMs, usual.toBuilder()),
+            TransactionCalls.madeUp(coordinator, lateMs, usual.toBuilder()),
+            TransactionCalls.madeUp(
+                coordinator, soonMs, usual.toBuilder().setTimeoutMs(Integer.MAX_VALUE)),
+            TransactionCalls.madeUp(partition, soonMs, usual.toBuilder().setGroup("g")))) {
+      TransactionCalls.assertRefused("INVALID_ARGUMENT", "transaction", () -> calls.abort(handle));
+      TransactionCalls.assertRefused("INVALID_ARGUMENT", "transaction", () -> calls.commit(handle));
+      TransactionCalls.assertRefused(
+          "INVALID_ARGUMENT", "transaction", () -> calls.stage(handle, "made-up", 0, "a"));
     }
   }
 }

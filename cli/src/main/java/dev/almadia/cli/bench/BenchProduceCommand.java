@@ -189,8 +189,8 @@ final class BenchProduceCommand implements Callable<Integer> {
     if (producers < 1 || producers > PRODUCERS_MAX) {
       throw CliException.usage("--producers must be from 1 to " + PRODUCERS_MAX);
     }
-    if (recordBytes < 0 || recordBytes > 3 << 20 || batchBytes < 1 || batchBytes > 3 << 20) {
-      throw CliException.usage("--record-bytes and --batch-bytes may be at most 3MiB");
+    if (recordBytes < 0 || recordBytes > 10 << 20 || batchBytes < 1 || batchBytes > 10 << 20) {
+      throw CliException.usage("--record-bytes and --batch-bytes may be at most 10MiB");
     }
     if (rate < 0 || records < 0) {
       throw CliException.usage("--rate and --records may not be negative");

@@ -26,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Lists certificates, and checks their directories as a broker does. */
 final class CertificateReport {
@@ -39,10 +40,15 @@ final class CertificateReport {
 
   private CertificateReport() {}
 
-  /** Prints the directories' certificates and CAs, and returns the exit code. */
-  static int print(List<Path> directories, Console console, GlobalOptions.Format format) {
+  /**
+   * Prints the directories' certificates and CAs, and returns the exit code.
+   *
+   * @param host checks them as those of a broker with this internal host; null if unknown
+   */
+  static int print(
+      List<Path> directories, @Nullable String host, Console console, GlobalOptions.Format format) {
     CertificateReport report = new CertificateReport();
-    directories.forEach(report::addDirectory);
+    directories.forEach(directory -> report.addDirectory(directory, host));
     report.cas.forEach((ca, directory) -> report.add("ca", directory, ca));
     JsonObject tree = new JsonObject();
     tree.add("certificates", report.certificates);
@@ -58,18 +64,23 @@ final class CertificateReport {
     return table.render(isSingle ? Integer.MAX_VALUE : columns);
   }
 
-  private void addDirectory(Path directory) {
+  private void addDirectory(Path directory, @Nullable String host) {
     Path certificate = directory.resolve(CertificateFiles.CERTIFICATE);
     try {
       if (Files.exists(certificate)) {
-        add("certificate", directory, Pem.certificates(certificate).get(0));
+        List<X509Certificate> all = Pem.certificates(certificate);
+        add(
+            "certificate",
+            directory,
+            all.stream()
+                .filter(one -> one.getBasicConstraints() < 0)
+                .findFirst()
+                .orElse(all.get(0)));
       }
       Pem.certificates(directory.resolve(CertificateFiles.CA))
           .forEach(ca -> cas.putIfAbsent(ca, directory));
       if (Files.exists(certificate) || Files.exists(directory.resolve(CertificateFiles.KEY))) {
-        CertificateFiles files = CertificateFiles.read(directory);
-        Instant unusedExpiry = files.verify(now);
-        Caller unusedOwner = files.owner();
+        CertificateFiles.read(directory).check(now, host);
       }
     } catch (IOException | CertificateException e) {
       problems.add(String.valueOf(e.getMessage()));

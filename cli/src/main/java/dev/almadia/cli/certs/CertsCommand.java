@@ -69,7 +69,7 @@ public final class CertsCommand {
 
     /** Lists the written directories, and says what to do with them. */
     int report(Console console, List<Path> written, String next) {
-      int exitCode = CertificateReport.print(written, console, format);
+      int exitCode = CertificateReport.print(written, null, console, format);
       console.say("almadia: " + next);
       return exitCode;
     }
@@ -204,6 +204,12 @@ public final class CertsCommand {
             "One certificate directory, from any CA, or a directory of them (default: --dir)")
     private @Nullable Path named;
 
+    @Option(
+        names = "--host",
+        paramLabel = "HOST",
+        description = "Check it as a broker with this internal host would")
+    private @Nullable String host;
+
     @Mixin private Common common;
 
     Show(Console console) {
@@ -224,7 +230,7 @@ public final class CertsCommand {
                 + directory
                 + "' is not a directory with ca.crt, tls.crt and tls.key; 'almadia certs init' creates them");
       }
-      return CertificateReport.print(found, console, common.format);
+      return CertificateReport.print(found, host, console, common.format);
     }
   }
 

@@ -32,7 +32,7 @@ public final class Errors {
           "MALFORMED_RECORDS");
 
   /** What brokers take whatever their topics allow. */
-  private static final long RECORD_BYTES_MAX = 1 << 20;
+  private static final long RECORD_BYTES_MAX = 10 << 20;
 
   private Errors() {}
 
@@ -140,11 +140,13 @@ public final class Errors {
       return "";
     }
     if (isRefusedByTopic(e)) {
+      long mebibytes =
+          -Math.floorDiv(-Long.parseLong(e.metadata().getOrDefault("size", "0")), 1 << 20);
       return "raise it with: almadia topics alter "
           + oneLine(e.metadata().getOrDefault("topic", "TOPIC"))
           + " --config "
           + MAX_BATCH_BYTES
-          + "=2MiB";
+          + ("=" + Math.max(2, mebibytes) + "MiB");
     }
     if (!e.reason().isEmpty()) {
       String now = Explanations.find(e.reason()).map(Explanations.Entry::now).orElse("");

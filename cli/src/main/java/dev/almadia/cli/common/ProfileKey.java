@@ -11,6 +11,7 @@ public enum ProfileKey {
   TLS,
   TOKEN_FILE,
   OIDC,
+  OIDC_CA,
   CLIENT_ID,
   SCOPE,
   AUDIENCE;
@@ -22,6 +23,6 @@ public enum ProfileKey {
 
   /** Whether its value names a file or directory. */
   public boolean isPath() {
-    return this == CERTS || this == CA || this == TOKEN_FILE;
+    return this == CERTS || this == CA || this == OIDC_CA || this == TOKEN_FILE;
   }
 }

@@ -119,7 +119,7 @@ public final class Profiles {
           HostAndPort.parseList(value).stream()
               .map(HostAndPort::toString)
               .collect(Collectors.joining(","));
-      case CERTS, CA, TOKEN_FILE ->
+      case CERTS, CA, TOKEN_FILE, OIDC_CA ->
           (value.startsWith("~/") ? home.resolve(value.substring(2)) : directory.resolve(value))
               .toString();
       case TLS ->
@@ -129,7 +129,7 @@ public final class Profiles {
             default ->
                 throw new IllegalArgumentException("'tls' is true or false, not '" + value + "'");
           };
-      case OIDC -> new Issuer(value, CLIENT_ID_DEFAULT).url();
+      case OIDC -> new Issuer(value, CLIENT_ID_DEFAULT, "", null).url();
       case CLIENT_ID, SCOPE, AUDIENCE -> value;
     };
   }
@@ -181,7 +181,13 @@ public final class Profiles {
     }
     return new Login(
         name,
-        new Issuer(url, settings.getOrDefault(ProfileKey.CLIENT_ID, CLIENT_ID_DEFAULT)),
+        new Issuer(
+            url,
+            settings.getOrDefault(ProfileKey.CLIENT_ID, CLIENT_ID_DEFAULT),
+            settings.getOrDefault(ProfileKey.AUDIENCE, ""),
+            settings.containsKey(ProfileKey.OIDC_CA)
+                ? Path.of(settings.get(ProfileKey.OIDC_CA))
+                : null),
         loginFile(name),
         InstantSource.system());
   }

@@ -15,6 +15,7 @@ import dev.almadia.v1.LagSummary;
 import dev.almadia.v1.MemberState;
 import dev.almadia.v1.OffsetChange;
 import dev.almadia.v1.WaitReason;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -167,7 +168,7 @@ final class GroupTables {
       boolean isKnown = !lag.hasFailure();
       table.row(
           one.getSource().getTopic() + "/" + one.getSource().getPartition(),
-          one.hasCommittedOffset() ? one.getCommittedOffset() : "-",
+          one.hasCommittedOffset() ? one.getCommittedOffset() : "no commit",
           isKnown ? lag.getHighWatermark() : "-",
           isKnown ? Units.count(lag.getRecords()) : "-",
           isKnown ? Units.bytes(lag.getBytes()) : "-",
@@ -190,18 +191,30 @@ final class GroupTables {
 
   /** Members that are not at work, in one sentence each. */
   static List<String> remarks(Group group) {
-    return group.getMembersList().stream()
-        .filter(member -> member.getState() != MemberState.MEMBER_STATE_CONNECTED)
-        .map(
-            member ->
-                member.getState() == MemberState.MEMBER_STATE_STALLED
-                    ? "member "
-                        + member.getMemberId()
-                        + " holds records and has not committed for a minute or more"
-                    : "member "
-                        + member.getMemberId()
-                        + " is disconnected; it keeps its partitions until its resume window ends")
-        .collect(Collectors.toList());
+    List<String> remarks =
+        group.getMembersList().stream()
+            .filter(member -> member.getState() != MemberState.MEMBER_STATE_CONNECTED)
+            .map(
+                member ->
+                    member.getState() == MemberState.MEMBER_STATE_STALLED
+                        ? "member "
+                            + member.getMemberId()
+                            + " holds records and has not committed for a minute or more"
+                        : "member "
+                            + member.getMemberId()
+                            + " is disconnected; it keeps its partitions until its resume window ends")
+            .collect(Collectors.toCollection(ArrayList::new));
+    long uncommitted =
+        group.getPartitionsList().stream()
+            .filter(one -> !one.hasCommittedOffset() && one.getLag().getRecords() > 0)
+            .count();
+    if (uncommitted > 0) {
+      remarks.add(
+          "no commit in "
+              + Units.count(uncommitted, "partition")
+              + "; there the lag counts from the log start");
+    }
+    return remarks;
   }
 
   /** What a reset does: a line for each partition, or for each topic if they are many. */
@@ -269,6 +282,11 @@ final class GroupTables {
   private static String noteOn(LagSummary lag) {
     if (lag.getUnknownPartitions() > 0) {
       return Units.count(lag.getUnknownPartitions(), "partition") + " unknown";
+    }
+    if (lag.getPartitionsWithoutCommit() > 0) {
+      return (lag.getRising() ? "rising; " : "")
+          + "no commit in "
+          + Units.count(lag.getPartitionsWithoutCommit(), "partition");
     }
     return lag.getRising() ? "rising" : "-";
   }

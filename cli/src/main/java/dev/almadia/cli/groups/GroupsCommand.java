@@ -48,7 +48,9 @@ import picocli.CommandLine.Parameters;
       GroupsCommand.Pause.class,
       GroupsCommand.Resume.class,
       GroupsCommand.Kick.class,
-      GroupsCommand.Delete.class
+      GroupsCommand.Delete.class,
+      GroupCleanupCommands.DeleteOffsets.class,
+      GroupCleanupCommands.Prune.class
     })
 @SuppressWarnings("unused") // Read by picocli.
 public final class GroupsCommand {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads lines as bytes, so that values which are not UTF-8 pass unchanged. One thread. */
 public final class LineReader {
   /** Above any record that a broker takes. */
-  private static final int LINE_BYTES_MAX = 4 << 20;
+  private static final int LINE_BYTES_MAX = 16 << 20;
 
   private final InputStream in;
   private final byte[] buffer = new byte[64 << 10];

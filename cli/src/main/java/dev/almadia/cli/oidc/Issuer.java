@@ -7,15 +7,21 @@ import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import dev.almadia.client.HostAndPort;
 import dev.almadia.codec.text.Excerpts;
+import dev.almadia.codec.tls.Pem;
+import dev.almadia.codec.tls.Trust;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Calls an OpenID Connect issuer as a public client: the device grant of RFC 8628, and refreshes.
@@ -23,8 +29,10 @@ import java.util.stream.Collectors;
  *
  * @param url the issuer, as in the brokers' jwt-issuer
  * @param clientId the client that is registered there for this command
+ * @param audience the brokers' jwt-audience; empty if the profile does not name it
+ * @param ca the CA of the issuer's certificate; null for the JVM's trust store
  */
-public record Issuer(String url, String clientId) {
+public record Issuer(String url, String clientId, String audience, @Nullable Path ca) {
   private static final int TIMEOUT_MS = 10_000;
   private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
@@ -48,8 +56,7 @@ public record Issuer(String url, String clientId) {
   }
 
   /** Runs the device grant, and returns the issuer's token response. */
-  JsonObject login(String scope, String audience, User user)
-      throws IOException, InterruptedException {
+  JsonObject login(String scope, User user) throws IOException, InterruptedException {
     JsonObject metadata = discover();
     URI tokenEndpoint = endpoint(metadata, "token_endpoint");
     JsonObject device =
@@ -142,7 +149,7 @@ public record Issuer(String url, String clientId) {
 
   /** Posts the form's non-empty fields; without a form it sends a GET. */
   private JsonObject call(URI uri, Map<String, String> form) throws IOException {
-    HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+    HttpURLConnection connection = Trust.open(uri, ca == null ? List.of() : Pem.certificates(ca));
     try {
       connection.setConnectTimeout(TIMEOUT_MS);
       connection.setReadTimeout(TIMEOUT_MS);
@@ -167,6 +174,14 @@ public record Issuer(String url, String clientId) {
             uri + " answered with HTTP status " + status + " and no JSON; check the issuer's URL");
       }
       return response;
+    } catch (SSLHandshakeException e) {
+      throw new IOException(
+          "TLS with the issuer "
+              + url
+              + " failed: "
+              + e.getMessage()
+              + "; if it has a private CA, create the profile with --oidc-ca",
+          e);
     } catch (IOException e) {
       throw new IOException("the issuer " + url + " is unavailable: " + e.getMessage(), e);
     } finally {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.oidc;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.almadia.client.TokenSource;
 import dev.almadia.codec.text.SmallFiles;
@@ -13,6 +15,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
 import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** A profile's tokens, which are kept in a file and renewed before they expire. Thread-safe. */
 public final class Login implements TokenSource {
@@ -39,9 +43,9 @@ public final class Login implements TokenSource {
    *
    * @throws IOException if the issuer is unavailable
    */
-  public synchronized void start(String scope, String audience, Issuer.User user)
+  public synchronized void start(String scope, Issuer.User user)
       throws IOException, InterruptedException {
-    save(issuer.login(scope, audience, user), "");
+    save(issuer.login(scope, user), "");
   }
 
   @Override
@@ -96,16 +100,17 @@ public final class Login implements TokenSource {
   }
 
   private void save(JsonObject response, String previousRefreshToken) {
-    // Some issuers' access tokens are opaque, and brokers take only JWTs.
-    boolean isOpaque = expiryOf(Issuer.text(response, "access_token")) == 0;
-    String token = Issuer.text(response, isOpaque ? "id_token" : "access_token");
+    boolean takesIdToken =
+        fitOf(Issuer.text(response, "id_token"), false)
+            > fitOf(Issuer.text(response, "access_token"), true);
+    String token = Issuer.text(response, takesIdToken ? "id_token" : "access_token");
     if (expiryOf(token) == 0) {
       throw new LoginException(
           issuer.url() + " gave no JWT with an expiry; check the profile's scope and audience");
     }
     long now = nowSeconds();
     long byClaim = expiryOf(token) - now;
-    long lifetimeSeconds = isOpaque ? byClaim : Issuer.number(response, "expires_in", byClaim);
+    long lifetimeSeconds = takesIdToken ? byClaim : Issuer.number(response, "expires_in", byClaim);
     String refreshToken = Issuer.text(response, "refresh_token");
     saved = new JsonObject();
     saved.addProperty("issuer", issuer.url());
@@ -122,14 +127,43 @@ public final class Login implements TokenSource {
     }
   }
 
-  /** The exp claim, unverified; 0 if the token is not a JWT. */
+  /**
+   * How likely brokers take this token. Some issuers' access tokens are opaque, and those of others
+   * are for the issuer's own API.
+   */
+  private int fitOf(String token, boolean isAccessToken) {
+    if (expiryOf(token) == 0) {
+      return 0;
+    }
+    JsonElement claim = claimsOf(token).get("aud");
+    List<String> audiences =
+        (claim instanceof JsonArray array ? array.asList().stream() : Stream.ofNullable(claim))
+            .filter(JsonElement::isJsonPrimitive)
+            .map(JsonElement::getAsString)
+            .toList();
+    if (audiences.contains(issuer.audience())) {
+      return 3;
+    }
+    boolean isForIssuer =
+        !audiences.isEmpty()
+            && audiences.stream()
+                .allMatch(name -> name.startsWith(issuer.url().replaceFirst("/$", "")));
+    return isAccessToken && isForIssuer ? 1 : 2;
+  }
+
+  /** The exp claim; 0 if the token is not a JWT. */
   private static long expiryOf(String token) {
+    return Issuer.number(claimsOf(token), "exp", 0);
+  }
+
+  /** The unverified claims; none if the token is not a JWT. */
+  private static JsonObject claimsOf(String token) {
     String[] parts = token.split("\\.", -1);
     try {
       byte[] claims = Base64.getUrlDecoder().decode(parts.length == 3 ? parts[1] : "");
-      return Issuer.number(Issuer.object(new String(claims, StandardCharsets.UTF_8)), "exp", 0);
+      return Issuer.object(new String(claims, StandardCharsets.UTF_8));
     } catch (IllegalArgumentException e) {
-      return 0;
+      return new JsonObject();
     }
   }
 

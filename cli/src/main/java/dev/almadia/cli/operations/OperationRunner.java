@@ -107,6 +107,13 @@ public final class OperationRunner {
         console.say("… and " + (moves.size() - shown) + " more; all of them with -o json");
       }
     }
+    if (plan.getBrokersCount() > 0) {
+      console
+          .out()
+          .print(
+              (moves.isEmpty() ? "" : "\n") + OperationView.shares(plan.getBrokersList()).render());
+      boolean unused = console.flush();
+    }
     Operation operation = plan.getOperation();
     long bytes = moves.stream().mapToLong(ReplicaMove::getBytes).sum();
     StringBuilder line = new StringBuilder("plan: ").append(title);

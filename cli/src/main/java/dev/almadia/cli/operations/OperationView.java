@@ -6,6 +6,7 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.v1.Blocker;
+import dev.almadia.v1.BrokerChange;
 import dev.almadia.v1.Operation;
 import dev.almadia.v1.OperationState;
 import dev.almadia.v1.ReplicaMove;
@@ -130,6 +131,20 @@ public final class OperationView {
           brokers(move.getFromBrokerIdsList()),
           brokers(move.getBrokerIdsList()),
           move.getBytes() == 0 ? "-" : Units.bytes(move.getBytes()));
+    }
+    return table;
+  }
+
+  /** What each broker has before and after a plan. */
+  static Table shares(List<BrokerChange> changes) {
+    Table table = new Table("BROKER", "REPLICAS", "LEADERS", "BYTES BEFORE", "BYTES AFTER");
+    for (BrokerChange one : changes) {
+      table.row(
+          one.getBrokerId(),
+          one.getBefore().getReplicas() + " -> " + one.getAfter().getReplicas(),
+          one.getBefore().getLeaders() + " -> " + one.getAfter().getLeaders(),
+          Units.bytes(one.getBefore().getBytes()),
+          Units.bytes(one.getAfter().getBytes()));
     }
     return table;
   }

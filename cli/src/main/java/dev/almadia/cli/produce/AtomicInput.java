@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the whole input into one batch for one partition. One thread. */
 final class AtomicInput {
-  private static final int BYTES_MAX = 3 << 20;
+  private static final int BYTES_MAX = 10 << 20;
   private static final int FRAME_BYTES = 6;
 
   private final int partitions;

@@ -126,7 +126,7 @@ public final class ProduceCommand implements Callable<Integer> {
 
   @Option(
       names = "--atomic",
-      description = "Send the whole input as one batch to one partition, at most 3MiB")
+      description = "Send the whole input as one batch to one partition, at most 10MiB")
   private boolean atomic;
 
   @Option(
@@ -255,8 +255,8 @@ public final class ProduceCommand implements Callable<Integer> {
     }
     codec = TopicConfigs.codec(compression);
     var unused = base();
-    if (batchBytes < 1 || batchBytes > 3 << 20) {
-      throw CliException.usage("--batch-bytes must be from 1 to 3MiB");
+    if (batchBytes < 1 || batchBytes > 10 << 20) {
+      throw CliException.usage("--batch-bytes must be from 1 to 10MiB");
     }
   }
 

@@ -54,12 +54,8 @@ public final class LoginCommand implements Callable<Integer>, Issuer.User {
     String name = chosen(console, profile);
     Map<ProfileKey, String> settings = profiles.read(name);
     try {
-      profiles
-          .login(name)
-          .start(
-              settings.getOrDefault(ProfileKey.SCOPE, SCOPE_DEFAULT),
-              settings.getOrDefault(ProfileKey.AUDIENCE, ""),
-              this);
+      profiles.login(name).start(settings.getOrDefault(ProfileKey.SCOPE, SCOPE_DEFAULT), this);
+
     } catch (LoginException e) {
       throw new CliException(ExitCode.AUTH, "login failed: " + e.getMessage());
     } catch (IOException e) {

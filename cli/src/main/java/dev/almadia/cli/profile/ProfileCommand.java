@@ -104,8 +104,14 @@ public final class ProfileCommand {
     @Option(
         names = "--audience",
         paramLabel = "NAME",
-        description = "Audience to request, if the issuer needs that")
+        description = "The brokers' jwt-audience; it is requested, and chooses the token")
     private String audience = "";
+
+    @Option(
+        names = "--oidc-ca",
+        paramLabel = "FILE",
+        description = "CA of the issuer's certificate, if it is a private one")
+    private String oidcCa = "";
 
     @Option(names = "--replace", description = "Replace the profile if it exists")
     private boolean replace;
@@ -121,11 +127,12 @@ public final class ProfileCommand {
         throw new CliException(
             ExitCode.PRECONDITION, "profile '" + name + "' exists; add --replace to replace it");
       }
-      if (oidc.isEmpty() && !(clientId + scope + audience).isEmpty()) {
-        throw CliException.usage("--client-id, --scope and --audience need --oidc");
+      if (oidc.isEmpty() && !(clientId + scope + audience + oidcCa).isEmpty()) {
+        throw CliException.usage("--client-id, --scope, --audience and --oidc-ca need --oidc");
       }
       Map<ProfileKey, String> settings = credentials.settings();
       settings.put(ProfileKey.OIDC, oidc);
+      settings.put(ProfileKey.OIDC_CA, oidcCa);
       settings.put(ProfileKey.CLIENT_ID, clientId);
       settings.put(ProfileKey.SCOPE, scope);
       settings.put(ProfileKey.AUDIENCE, audience);

@@ -8,6 +8,7 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.FakeCluster;
 import dev.almadia.cli.testing.FakeGroups;
+import dev.almadia.v1.DeleteGroupRequest;
 import dev.almadia.v1.Group;
 import dev.almadia.v1.GroupLag;
 import dev.almadia.v1.GroupMember;
@@ -272,5 +273,31 @@ class GroupsCommandTest {
     cli.run("consume a --from end").refuses(ExitCode.USAGE, "need a group");
     cli.run("consume -g g a --from 5:9").refuses(ExitCode.USAGE, "one position");
     cli.run("consume -g g no-topic").refuses(ExitCode.NOT_FOUND, "no-topic");
+  }
+
+  @Test
+  void pruneDeletesOnlyGroupsWithoutMembersAndWithoutNewCommits() {
+    Group.Builder empty =
+        billing().clearMembers().clearPartitions().setState(GroupState.GROUP_STATE_EMPTY);
+    groups.groups.put("billing", billing().build());
+    groups.groups.put("abandoned", empty.setGroup("abandoned").build());
+    groups.groups.put(
+        "nightly",
+        empty
+            .setGroup("nightly")
+            .addPartitions(
+                partition("orders", 0, 1, 1).toBuilder()
+                    .setCommitTime(Timestamps.fromMillis(System.currentTimeMillis())))
+            .build());
+
+    assertThat(cli.run("groups prune --idle-for 1d --dry-run").succeeds().out())
+        .contains("abandoned")
+        .doesNotContain("billing", "nightly");
+    assertThat(cli.run("groups prune --idle-for 1d").exitCode()).isNotZero();
+    assertThat(groups.orders).isEmpty();
+
+    cli.run("groups prune --idle-for 1d --yes").succeeds();
+    assertThat(groups.orders)
+        .containsExactly(DeleteGroupRequest.newBuilder().setGroup("abandoned").build());
   }
 }

@@ -159,6 +159,6 @@ class CsvRecordsTest {
     assertThatThrownBy(() -> read(csv(endless, null, null)))
         .isInstanceOfSatisfying(
             BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(2))
-        .hasMessageContaining("longer than 4.0 MiB");
+        .hasMessageContaining("longer than 16.0 MiB");
   }
 }

@@ -210,11 +210,11 @@ class RecordInputTest {
     assertThatThrownBy(() -> lines(endless("a\nb"), null))
         .isInstanceOfSatisfying(
             BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(2))
-        .hasMessageContaining("longer than 4.0 MiB");
+        .hasMessageContaining("longer than 16.0 MiB");
     assertThatThrownBy(() -> read(new JsonRecords(new TextReader(endless("{}\n{\"value\":\"")))))
         .isInstanceOfSatisfying(
             BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(2))
-        .hasMessageContaining("longer than 4.0 MiB");
+        .hasMessageContaining("longer than 16.0 MiB");
   }
 
   /** The start, then one letter for ever. */

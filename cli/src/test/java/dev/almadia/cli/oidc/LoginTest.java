@@ -111,10 +111,11 @@ class LoginTest implements Issuer.User {
   void trustsOnlyTheConfiguredIssuer() throws Exception {
     logIn(tokens("a"));
     assertThatThrownBy(login(url + "/other")::token).hasMessageContaining("not logged in");
-    assertThatThrownBy(() -> login(url + "/other").start("", "", this))
+    assertThatThrownBy(() -> login(url + "/other").start("", this))
         .hasMessageContaining("another issuer");
-    assertThatThrownBy(() -> login(url + "/none").start("", "", this)).hasMessageContaining("404");
-    assertThatThrownBy(() -> new Issuer("http://id.invalid", "c")).hasMessageContaining("https://");
+    assertThatThrownBy(() -> login(url + "/none").start("", this)).hasMessageContaining("404");
+    assertThatThrownBy(() -> new Issuer("http://id.invalid", "c", "", null))
+        .hasMessageContaining("https://");
   }
 
   @Test
@@ -148,14 +149,14 @@ class LoginTest implements Issuer.User {
   private Login logIn(String... script) throws Exception {
     answers.addAll(List.of(script));
     Login login = login(url);
-    login.start("openid", "", this);
+    login.start("openid", this);
     return login;
   }
 
   private Login login(String issuer) {
     return new Login(
         "me",
-        new Issuer(issuer, "cli"),
+        new Issuer(issuer, "cli", "", null),
         folder.resolve("me.login"),
         () -> Instant.ofEpochSecond(nowSeconds));
   }

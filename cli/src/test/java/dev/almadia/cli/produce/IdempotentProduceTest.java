@@ -92,14 +92,14 @@ class IdempotentProduceTest {
     Cli.Run again = run("a\nb\nc", with(produce, "--idempotent", "x", "--resume"));
     Cli.Run other = run("a\nb\nc\nd", with(produce, "--idempotent", "x", "--resume"));
     Cli.Run apart = run("a:1\nb:1\nc:1\nd:1", with(produce, "--key-separator", ":"));
-    Cli.Run big = run("x".repeat(1 << 20).concat("\n").repeat(4), produce);
+    Cli.Run big = run("x".repeat(1 << 20).concat("\n").repeat(11), produce);
     Cli.Run plain = run("e\nf", with(produce, "-p", "1"));
 
     assertThat(first.succeeds().err()).contains("3 records acknowledged");
     assertThat(again.succeeds().err()).contains("0 records acknowledged, 3 skipped");
     other.refuses(ExitCode.FAILED, "3 records of producer 'x'", "does not match this input");
     apart.refuses(ExitCode.FAILED, "belongs to partition", "nothing was sent");
-    big.refuses(ExitCode.FAILED, "--atomic", "above 3.0 MiB");
+    big.refuses(ExitCode.FAILED, "--atomic", "above 10.0 MiB");
     assertThat(plain.succeeds().err()).contains("2 records acknowledged");
     assertThat(values("whole")).containsExactlyInAnyOrder("a", "b", "c", "e", "f");
   }

@@ -22,6 +22,11 @@ public final class SmallFiles {
    * @throws IOException with one line that names the file and quotes none of its text
    */
   public static String read(Path file) throws IOException {
+    return text(file, bytes(file));
+  }
+
+  /** Reads a file or pipe as it is. */
+  public static byte[] bytes(Path file) throws IOException {
     byte[] bytes;
     try (InputStream in = Files.newInputStream(file)) {
       bytes = in.readNBytes(BYTES_MAX + 1);
@@ -35,6 +40,11 @@ public final class SmallFiles {
     if (bytes.length > BYTES_MAX) {
       throw new IOException("'" + file + "' is larger than 1 MiB");
     }
+    return bytes;
+  }
+
+  /** Decodes the bytes of this file. */
+  public static String text(Path file, byte[] bytes) throws IOException {
     try {
       return TextReader.all(new ByteArrayInputStream(bytes));
     } catch (BadInputException e) {

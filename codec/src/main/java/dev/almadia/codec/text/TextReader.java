@@ -15,8 +15,8 @@ import java.nio.charset.StandardCharsets;
  * records too large for any broker, so that an unclosed quote cannot fill the memory. One thread.
  */
 public final class TextReader extends Reader {
-  /** Of one record: a broker takes 1 MiB, and escapes make it several times as long. */
-  public static final int RECORD_CHARS_MAX = 4 << 20;
+  /** Of one record: a broker takes 10 MiB, and base64 or escapes make it longer. */
+  public static final int RECORD_CHARS_MAX = 16 << 20;
 
   private static final int BUFFER_CHARS = 64 << 10;
 

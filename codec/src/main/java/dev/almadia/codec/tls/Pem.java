@@ -29,6 +29,7 @@ public final class Pem {
   private static final int SEQUENCE = 0x30;
   private static final int OCTET_STRING = 0x04;
   private static final byte[] VERSION_ZERO = {2, 1, 0};
+  private static final byte[] VERSION_THREE = {2, 1, 3};
 
   private Pem() {}
 
@@ -71,7 +72,7 @@ public final class Pem {
   private static List<MatchResult> blocks(Path file, String kind) throws IOException {
     List<MatchResult> blocks =
         BLOCK
-            .matcher(SmallFiles.read(file))
+            .matcher(text(file, kind))
             .results()
             .filter(block -> block.group(1).endsWith(kind))
             .toList();
@@ -82,6 +83,27 @@ public final class Pem {
       throw new IOException("'" + file + "' is cut off; copy it again");
     }
     return blocks;
+  }
+
+  /** Binary files are refused with the command that converts them. */
+  private static String text(Path file, String kind) throws IOException {
+    byte[] bytes = SmallFiles.bytes(file);
+    if (bytes.length > 4
+        && bytes[0] == SEQUENCE
+        && (bytes[1] < 0 || bytes[1] == bytes.length - 2)) {
+      int first = bytes[1] < 0 ? Math.min(2 + (bytes[1] & 0x7f), bytes.length - 3) : 2;
+      boolean isPkcs12 = Arrays.equals(bytes, first, first + 3, VERSION_THREE, 0, 3);
+      String command = kind.equals("CERTIFICATE") ? "x509" : "pkey";
+      throw new IOException(
+          "'"
+              + file
+              + "' is in the format "
+              + (isPkcs12 ? "PKCS#12" : "DER")
+              + ", not PEM; convert it with 'openssl "
+              + (isPkcs12 ? "pkcs12 -nodes" : command + " -inform der")
+              + " -in FILE'");
+    }
+    return SmallFiles.text(file, bytes);
   }
 
   private static byte[] decode(MatchResult block) {

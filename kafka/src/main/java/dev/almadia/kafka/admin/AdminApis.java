@@ -8,6 +8,7 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_MANAGE;
 
 import dev.almadia.broker.cluster.KafkaAdminGate;
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
 import java.util.ArrayList;
@@ -59,7 +60,12 @@ public final class AdminApis {
   }
 
   private static List<Api> basic(ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate) {
-    var configs = new TopicConfigMapping(settings.limits().maxBatchBytes());
+    var configs =
+        new TopicConfigMapping(
+            () ->
+                Math.min(
+                    settings.limits().maxBatchBytes(),
+                    TopicConfigs.batchBytesMax(cluster.image())));
     var topics = new TopicHandlers(cluster, settings, gate, configs);
     var metadata = new MetadataHandler(cluster, topics);
     var brokers = new ClusterHandlers(cluster, settings, gate);

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.config.ConfigDef;
@@ -35,7 +36,7 @@ final class TopicConfigMapping {
       ToLongFunction<TopicConfig> read,
       ObjLongConsumer<TopicConfig.Builder> write) {}
 
-  TopicConfigMapping(long batchBytesMax) {
+  TopicConfigMapping(LongSupplier batchBytesMax) {
     mapped =
         List.of(
             new Mapped(
@@ -60,7 +61,7 @@ final class TopicConfigMapping {
                 TopicConfig.Builder::setRetentionBytes),
             new Mapped(
                 TopicConfigKeys.MAX_MESSAGE_BYTES,
-                overrides -> batchBytes(overrides, batchBytesMax),
+                overrides -> batchBytes(overrides, batchBytesMax.getAsLong()),
                 TopicConfig::getMaxBatchBytes,
                 TopicConfig.Builder::setMaxBatchBytes));
   }
@@ -131,6 +132,22 @@ final class TopicConfigMapping {
     return changed.build();
   }
 
+  /** The limit that holds, where that is not the one that was asked for. */
+  private String valueInEffect(Topic topic, Map<String, String> overrides, String name) {
+    TopicConfig settings = TopicConfigs.withDefaults(topic.getConfig());
+    long limit =
+        name.equals(TopicConfigKeys.MAX_MESSAGE_BYTES)
+            ? Math.min(settings.getMaxBatchBytes(), TopicConfigs.recordBytesMax(settings))
+            : mapped.stream()
+                .filter(config -> config.name.equals(name))
+                .mapToLong(config -> config.read.applyAsLong(settings))
+                .findAny()
+                .orElse(TopicConfigs.UNLIMITED);
+    return limit == TopicConfigs.UNLIMITED
+        ? TopicConfigKeys.valueOf(overrides, name)
+        : Long.toString(limit);
+  }
+
   /** Every config of the topic. */
   List<ConfigRow> describe(Topic topic) {
     Map<String, String> overrides = overridesOf(topic);
@@ -140,7 +157,7 @@ final class TopicConfigMapping {
             key ->
                 new ConfigRow(
                     key.name,
-                    TopicConfigKeys.valueOf(overrides, key.name),
+                    valueInEffect(topic, overrides, key.name),
                     key.type,
                     overrides.containsKey(key.name)
                         ? ConfigSource.TOPIC_CONFIG

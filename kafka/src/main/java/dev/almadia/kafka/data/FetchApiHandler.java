@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -49,27 +48,25 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
   /** Each takes about 200 bytes. */
   private static final int SESSION_PARTITIONS_MAX = 100_000;
 
-  /**
-   * Records in unread responses. A response gets a quarter of what is free, and at least one batch.
-   */
-  private static final long HELD_BYTES_MAX = 64 << 20;
+  /** For records in unread responses; a small heap lowers it. */
+  private static final long RESPONSE_BYTES_MAX = 64 << 20;
 
-  private static final int SHARE = 4;
-
-  /** At this level, responses lose their records and are delayed. */
-  private static final long EXHAUSTED_BYTES = 2 * HELD_BYTES_MAX;
-
+  /** Delays a response that has lost its records for lack of memory. */
   private static final long EXHAUSTED_PAUSE_MS = 100;
 
   private final ClusterView cluster;
   private final KafkaData data;
   private final Semaphore sessionRoom = new Semaphore(SESSION_PARTITIONS_MAX);
-  private final AtomicLong heldBytes = new AtomicLong();
+  private final ResponseMemory memory;
 
   FetchApiHandler(ClusterView cluster, KafkaData data) {
     this.cluster = cluster;
     this.data = data;
-    Metric.KAFKA_FETCH_HELD_BYTES.read(data.broker().meters(), heldBytes, AtomicLong::get);
+    memory =
+        new ResponseMemory(
+            Math.min(RESPONSE_BYTES_MAX, Runtime.getRuntime().maxMemory() / 8),
+            data.broker()::nanoTime);
+    Metric.KAFKA_FETCH_HELD_BYTES.read(data.broker().meters(), memory, ResponseMemory::heldBytes);
   }
 
   @Override
@@ -95,12 +92,15 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
   private final class Fetch {
     private final RequestContext context;
     private final FetchSession session;
+    private final ResponseMemory.Account account;
     private final List<Part> parts = new ArrayList<>();
     private final FetchResponseData response = new FetchResponseData();
 
     private Fetch(RequestContext context, FetchSession session) {
       this.context = context;
       this.session = session;
+      account = context.connectionState(ResponseMemory.Account.class, () -> memory.new Account());
+      var unused = context.finished().thenRun(account::release);
     }
 
     private CompletableFuture<FetchResponseData> start(FetchRequestData request) {
@@ -109,11 +109,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
       FetchKafkaRequest.Builder fetch =
           FetchKafkaRequest.newBuilder()
               .setMinBytes(request.minBytes())
-              .setMaxBytes(
-                  (int)
-                      Math.max(
-                          1,
-                          Math.min(request.maxBytes(), (HELD_BYTES_MAX - heldBytes.get()) / SHARE)))
+              .setMaxBytes(Math.max(1, request.maxBytes()))
               .setMaxWaitMs(Math.max(0, Math.min(request.maxWaitMs(), WAIT_MS_MAX)));
       Map<FetchSession.TopicKey, RequestedTopic> topics = new HashMap<>();
       session
@@ -141,7 +137,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
         fetch.clearMaxWaitMs();
       }
       return data.fetches()
-          .fetch(fetch.build(), context.call(), context.executor())
+          .fetch(fetch.build(), account, context.call(), context.executor())
           .thenCompose(this::hold)
           .thenApplyAsync(this::respond, context.executor());
     }
@@ -154,14 +150,12 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
 
     /** Counts the records until the response has left. Any thread. */
     private CompletableFuture<List<KafkaReadResult>> hold(List<KafkaReadResult> results) {
-      long bytes = KafkaFetches.bytesOf(results);
-      if (bytes > 0 && heldBytes.get() >= EXHAUSTED_BYTES) {
+      if (!account.tryHold(KafkaFetches.bytesOf(results))) {
         List<KafkaReadResult> empty =
             results.stream().map(result -> result.toBuilder().clearPieces().build()).toList();
         return Later.pause(data.broker(), EXHAUSTED_PAUSE_MS).thenApply(unused -> empty);
       }
-      heldBytes.addAndGet(bytes);
-      var unused = context.finished().thenRun(() -> heldBytes.addAndGet(-bytes));
+
       return CompletableFuture.completedFuture(results);
     }
 

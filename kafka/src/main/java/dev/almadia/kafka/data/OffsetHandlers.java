@@ -116,8 +116,9 @@ final class OffsetHandlers {
   }
 
   /**
-   * Consumers ask this to detect truncation. Readable records are never truncated, so every past
-   * epoch ends at the high watermark.
+   * Consumers ask this to detect truncation, which they see when a topic was created again. An
+   * epoch ends at the first offset of a higher one. Epoch 0 ends at the high watermark, because
+   * some clients commit it in place of an unknown epoch.
    */
   CompletableFuture<OffsetForLeaderEpochResponseData> offsetForLeaderEpoch(
       RequestContext context, OffsetForLeaderEpochRequestData request) {
@@ -136,7 +137,9 @@ final class OffsetHandlers {
         answers.partitions().add(answer);
         if (error == Errors.NONE) {
           queries.add(
-              about(topic, one.partition()).setTimestampMs(KafkaOffsets.LATEST),
+              about(topic, one.partition())
+                  .setTimestampMs(KafkaOffsets.LATEST)
+                  .setEndOfEpoch(Math.max(0, one.leaderEpoch())),
               answer::setErrorCode,
               end -> {
                 if (one.leaderEpoch() >= 0 && one.leaderEpoch() <= end.getLeaderEpoch()) {

@@ -47,7 +47,9 @@ import org.slf4j.LoggerFactory;
 final class Connection extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
-  private static final int REQUEST_BYTES_MAX = 8 << 20;
+  /** A request must leave most of the heap to the broker. */
+  private static final int REQUEST_BYTES_MAX =
+      (int) Math.min(LargeRequests.BYTES_MAX, Runtime.getRuntime().maxMemory() * 2 / 5);
 
   /** The limit until a client of a secured cluster has authenticated. */
   private static final int HANDSHAKE_BYTES_MAX = 16 << 10;
@@ -96,6 +98,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** This connection's part of {@link PortMemory}. */
   private long heldBytes;
+
+  /**
+   * Its part of {@link LargeRequests}: the size of its one large request, until that is answered.
+   */
+  private int largeBytes;
 
   private long transferredBytes;
   private long seenShortages;
@@ -206,7 +213,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     if (isDraining && running.isEmpty()) {
       channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     }
-    channel.config().setAutoRead(hasMemory() && next == null && !isDraining);
+    channel
+        .config()
+        .setAutoRead(hasMemory() && next == null && !isDraining && input.largeBytes() == 0);
   }
 
   private void account() {
@@ -257,6 +266,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private RequestParser.@Nullable Parsed readRequest() {
     ByteBuffer frame =
         input.poll(session.needsCredentials() ? HANDSHAKE_BYTES_MAX : REQUEST_BYTES_MAX);
+    int announcedBytes = input.largeBytes();
+    if (announcedBytes > 0
+        && largeBytes == 0
+        && port.largeRequests().tryTake(announcedBytes, resume)) {
+      largeBytes = announcedBytes;
+      stalledTicks = 0;
+      input.admitLarge();
+      frame = input.poll(REQUEST_BYTES_MAX);
+    }
     if (frame == null) {
       return null;
     }
@@ -296,6 +314,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     runningBytes += exchange.heldBytes();
     CompletableFuture<? extends ApiMessage> response;
     try {
+      request.checkSize();
       response =
           api == null
               ? handshake(request.body())
@@ -348,6 +367,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
     ApiMessage body = thrown == null ? result : exchange.responseTo(thrown);
     Errors error = body == null ? Errors.UNKNOWN_SERVER_ERROR : Responses.errorOf(body);
     port.host().onAnswered(api, error, exchange.ageNanos());
+    if (exchange.isOversized() && (body == null || error == Errors.NONE)) {
+      throw new Refusal(
+          Refusal.Reason.TOO_LARGE,
+          "a request is too large, and its response has no place for that error");
+    }
     exchange.checkStillReadable();
     if (api == ApiKeys.SASL_AUTHENTICATE && error.exception() instanceof RetriableException) {
       // Clients take any error of this API as final, but they retry after a disconnect.
@@ -398,6 +422,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
     runningBytes -= exchange.heldBytes();
     exchange.finish();
     leaveQueue();
+    if (exchange.isLarge()) {
+      releaseLarge();
+    }
+  }
+
+  private void releaseLarge() {
+    port.largeRequests().release(largeBytes, resume);
+    largeBytes = 0;
   }
 
   private void tick() {
@@ -405,19 +437,21 @@ final class Connection extends ChannelInboundHandlerAdapter {
     boolean awaitsBroker = oldest != null && !oldest.isAnswered();
     // Closing the connection would not free the bytes of a running write.
     boolean isWriting = oldest != null && awaitsBroker && oldest.isWrite();
+    long allBytes = heldBytes + largeBytes;
     boolean isStalled =
-        heldBytes > PortMemory.FREE_BYTES
+        allBytes > PortMemory.FREE_BYTES
             && !isWriting
-            && transferredBytes < heldBytes / PROGRESS_DIVISOR;
+            && transferredBytes < allBytes / PROGRESS_DIVISOR;
     stalledTicks = isStalled ? stalledTicks + 1 : 0;
     idleTicks = transferredBytes > 0 || awaitsBroker ? 0 : idleTicks + 1;
     transferredBytes = 0;
-    boolean isMemoryShort = memory.shortages() != seenShortages;
+    boolean isMemoryShort =
+        memory.shortages() != seenShortages || (largeBytes > 0 && port.largeRequests().isWanted());
     seenShortages = memory.shortages();
     if ((isMemoryShort && stalledTicks >= STALLED_TICKS_MAX)
         || (oldest != null && idleTicks >= UNREAD_TICKS_MAX)) {
       throw new Refusal(
-          Refusal.Reason.STALLED, "it holds " + heldBytes + " bytes and makes no progress");
+          Refusal.Reason.STALLED, "it holds " + allBytes + " bytes and makes no progress");
     }
     if (idleTicks >= port.limits().idleTicksMax()) {
       close();
@@ -457,6 +491,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     input.release();
     while (!running.isEmpty() && running.element().isAnswered()) {
       finish(running.remove());
+    }
+    if (running.stream().noneMatch(Exchange::isLarge)) {
+      releaseLarge();
     }
     account();
     // A producer with acks=0 may disconnect right after its last request, which must still be

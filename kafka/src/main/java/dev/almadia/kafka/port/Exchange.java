@@ -69,6 +69,14 @@ final class Exchange implements RequestContext {
     return api() == ApiKeys.PRODUCE || api() == ApiKeys.OFFSET_COMMIT;
   }
 
+  boolean isLarge() {
+    return request.frameBytes() > LargeRequests.BYTES_MIN;
+  }
+
+  boolean isOversized() {
+    return request.isOversized();
+  }
+
   boolean expectsResponse() {
     return !(request.body().data() instanceof ProduceRequestData produce && produce.acks() == 0);
   }

@@ -18,6 +18,9 @@ final class FrameReader {
   private long heldBytes;
   private int frameBytes = UNREAD;
 
+  /** A large frame while it arrives; it does not count as held. */
+  private @Nullable ByteBuffer large;
+
   /**
    * Takes ownership of a buffer. Small pieces are joined, so a trickle does not hold many buffers.
    */
@@ -40,7 +43,7 @@ final class FrameReader {
    */
   @Nullable ByteBuffer poll(int bytesMax) {
     if (frameBytes == UNREAD && readableBytes >= Integer.BYTES) {
-      frameBytes = take(Integer.BYTES).getInt();
+      frameBytes = fill(ByteBuffer.allocate(Integer.BYTES)).getInt(0);
       if (frameBytes < 0 || frameBytes > bytesMax) {
         throw new Refusal(
             Refusal.Reason.TOO_LARGE,
@@ -51,28 +54,44 @@ final class FrameReader {
                 + "; is the client's security.protocol right?");
       }
     }
-    if (frameBytes == UNREAD || readableBytes < frameBytes) {
+    ByteBuffer frame = large;
+    if (frame != null) {
+      fill(frame);
+    } else if (frameBytes != UNREAD && readableBytes >= frameBytes && largeBytes() == 0) {
+      frame = fill(ByteBuffer.allocate(frameBytes));
+    }
+    if (frame == null || frame.hasRemaining()) {
       return null;
     }
-    ByteBuffer frame = take(frameBytes);
+    large = null;
     frameBytes = UNREAD;
-    return frame;
+    return frame.flip();
   }
 
-  private ByteBuffer take(int count) {
-    byte[] bytes = new byte[count];
-    for (int filled = 0; filled < count; ) {
+  /** The announced size of a large frame that waits for {@link #admitLarge}; otherwise 0. */
+  int largeBytes() {
+    return large == null && frameBytes > LargeRequests.BYTES_MIN ? frameBytes : 0;
+  }
+
+  /** Copies the announced frame from now on as it arrives, so that it is in memory only once. */
+  void admitLarge() {
+    large = ByteBuffer.allocate(frameBytes);
+  }
+
+  /** Moves as many bytes as there are, or as fit. */
+  private ByteBuffer fill(ByteBuffer target) {
+    while (target.hasRemaining() && !buffers.isEmpty()) {
       ByteBuf first = buffers.element();
-      int piece = Math.min(first.readableBytes(), count - filled);
-      first.readBytes(bytes, filled, piece);
-      filled += piece;
+      int piece = Math.min(first.readableBytes(), target.remaining());
+      first.readBytes(target.array(), target.arrayOffset() + target.position(), piece);
+      target.position(target.position() + piece);
+      readableBytes -= piece;
       if (!first.isReadable()) {
         heldBytes -= first.capacity();
         buffers.remove().release();
       }
     }
-    readableBytes -= count;
-    return ByteBuffer.wrap(bytes);
+    return target;
   }
 
   long heldBytes() {
@@ -82,6 +101,8 @@ final class FrameReader {
   void release() {
     buffers.forEach(ByteBuf::release);
     buffers.clear();
+    large = null;
+    frameBytes = UNREAD;
     readableBytes = 0;
     heldBytes = 0;
   }

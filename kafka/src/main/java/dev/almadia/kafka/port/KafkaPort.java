@@ -42,6 +42,7 @@ public final class KafkaPort implements KafkaModule.Port {
   private final PortHost host;
   private final PortLimits limits;
   private final PortMemory memory;
+  private final LargeRequests largeRequests;
   private final ConnectionLimits admission;
   private final EventLoopGroup loops;
   private final Channel listener;
@@ -63,6 +64,7 @@ public final class KafkaPort implements KafkaModule.Port {
     admission =
         new ConnectionLimits(limits.connectionsMax(), limits.perAddressMax(), host.hasTls());
     memory = new PortMemory(limits.heldBytesMax());
+    largeRequests = new LargeRequests(limits.heldBytesMax());
     apis = new ApiTable(List.of(), host);
     loops =
         new MultiThreadIoEventLoopGroup(
@@ -152,6 +154,10 @@ public final class KafkaPort implements KafkaModule.Port {
     return memory;
   }
 
+  LargeRequests largeRequests() {
+    return largeRequests;
+  }
+
   ApiTable apis() {
     return apis;
   }
@@ -168,7 +174,7 @@ public final class KafkaPort implements KafkaModule.Port {
 
   /** The bytes of requests and responses in memory. */
   public long heldBytes() {
-    return memory.heldBytes();
+    return memory.heldBytes() + largeRequests.heldBytes();
   }
 
   @Override

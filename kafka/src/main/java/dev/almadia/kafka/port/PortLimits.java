@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.port;
 
-import com.sun.management.UnixOperatingSystemMXBean;
-import java.lang.management.ManagementFactory;
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.FileBudget;
 
 /**
  * The bounds of the Kafka port that depend on the machine or on settings, or that tests shorten.
@@ -14,7 +14,6 @@ import java.lang.management.ManagementFactory;
  */
 public record PortLimits(
     int connectionsMax, int perAddressMax, long heldBytesMax, long tickMs, int idleTicksMax) {
-  private static final int CONNECTIONS_MAX = 10_000;
 
   /** The room for responses to fetches. */
   private static final long RESPONSE_BYTES = 64 << 20;
@@ -22,19 +21,13 @@ public record PortLimits(
   /** Ten minutes, as in Kafka. Its clients close idle connections after nine. */
   private static final int IDLE_SECONDS = 600;
 
-  /**
-   * The limits of a broker. A small heap lowers the bytes. Half of the process's file descriptors
-   * stay free for the store and the other ports.
-   */
-  public static PortLimits of(long inflightBytes, int perAddressMax) {
-    long files =
-        ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-            ? unix.getMaxFileDescriptorCount()
-            : Long.MAX_VALUE;
+  /** The limits of a broker. A small heap lowers the bytes. */
+  public static PortLimits of(BrokerConfig config) {
     return new PortLimits(
-        (int) Math.min(CONNECTIONS_MAX, files / 2),
-        perAddressMax,
-        Math.min(inflightBytes + RESPONSE_BYTES, Runtime.getRuntime().maxMemory() / 4),
+        FileBudget.of(config).kafkaPort(),
+        config.limits().maxConnectionsPerAddress(),
+        Math.min(
+            config.memory().inflightBytes() + RESPONSE_BYTES, Runtime.getRuntime().maxMemory() / 4),
         1000,
         IDLE_SECONDS);
   }

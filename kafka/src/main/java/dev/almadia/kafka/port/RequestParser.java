@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -28,6 +29,7 @@ import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +77,7 @@ final class RequestParser extends ByteBufferAccessor {
   private long startNanos;
 
   private int fields;
+  private long textBytes;
   private boolean isKeyed;
   private int keys;
 
@@ -85,9 +88,24 @@ final class RequestParser extends ByteBufferAccessor {
    * A parsed request.
    *
    * @param frameBytes its size on the wire
-   * @param heapBytes its estimated size in memory
+   * @param heapBytes its estimated size in memory, without a frame that {@link LargeRequests}
+   *     counts
+   * @param isOversized it exceeds the limits of its API, and an empty body stands for it
    */
-  record Parsed(RequestHeaderData header, AbstractRequest body, int frameBytes, long heapBytes) {}
+  record Parsed(
+      RequestHeaderData header,
+      AbstractRequest body,
+      int frameBytes,
+      long heapBytes,
+      boolean isOversized) {
+    /** Clients retry after a disconnect, so a permanent limit must be an error code. */
+    void checkSize() {
+      if (isOversized) {
+        throw new InvalidRequestException(
+            "A request may have " + FIELDS_MAX + " fields, and 8 MiB unless it is Produce");
+      }
+    }
+  }
 
   private RequestParser(ByteBuffer frame) {
     super(frame);
@@ -128,14 +146,35 @@ final class RequestParser extends ByteBufferAccessor {
     isKeyed = KEYED.contains(api);
     boolean isKnown = api.isVersionSupported(version);
     var header = new RequestHeaderData(this, isKnown ? api.requestHeaderVersion(version) : 1);
+    boolean isLarge = frameBytes > LargeRequests.BYTES_MIN;
     AbstractRequest body =
         isKnown
-            ? AbstractRequest.parseRequest(api, version, this).request
+            ? readBody(api, version, isLarge)
             : new ApiVersionsRequest(new ApiVersionsRequestData(), (short) 0, version);
+    if (body == null) {
+      var empty = MessageUtil.toByteBufferAccessor(api.messageType.newRequest(), version);
+      return new Parsed(
+          header, AbstractRequest.parseRequest(api, version, empty).request, frameBytes, 0, true);
+    }
     if (originals != null) {
       restoreKeys(body.data());
     }
-    return new Parsed(header, body, frameBytes, frameBytes + (long) fields * FIELD_BYTES);
+    return new Parsed(
+        header, body, frameBytes, (isLarge ? 0 : frameBytes) + (long) fields * FIELD_BYTES, false);
+  }
+
+  /** Null if it is oversized. Only records stay in the frame; all other fields are copied. */
+  private @Nullable AbstractRequest readBody(ApiKeys api, short version, boolean isLarge) {
+    try {
+      return isLarge && api != ApiKeys.PRODUCE
+          ? null
+          : AbstractRequest.parseRequest(api, version, this).request;
+    } catch (Refusal tooManyFields) {
+      if (api == ApiKeys.PRODUCE) {
+        throw tooManyFields;
+      }
+      return null;
+    }
   }
 
   /** Restores every text and topic id that lies in or behind a keyed collection. */
@@ -198,6 +237,10 @@ final class RequestParser extends ByteBufferAccessor {
 
   @Override
   public String readString(int length) {
+    textBytes += length;
+    if (textBytes > LargeRequests.BYTES_MIN) {
+      throw new Refusal(Refusal.Reason.TOO_LARGE, "a request has too much text");
+    }
     return maskIfMany(super.readString(length), Long::toString);
   }
 

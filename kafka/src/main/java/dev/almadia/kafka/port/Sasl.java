@@ -64,7 +64,8 @@ final class Sasl {
     var body =
         new SaslAuthenticateRequest(
             new SaslAuthenticateRequestData().setAuthBytes(token), (short) 0);
-    return new RequestParser.Parsed(new RequestHeaderData(), body, token.length, token.length);
+    return new RequestParser.Parsed(
+        new RequestHeaderData(), body, token.length, token.length, false);
   }
 
   SaslHandshakeResponseData handshake(SaslHandshakeRequestData request, short version) {

@@ -382,7 +382,7 @@ class AdminClientTest {
             TopicConfig::getRetentionTimeMs,
             TopicConfig::getMaxBatchBytes,
             TopicConfig::getDedupWindowMs)
-        .containsExactly(604_800_000L, 3L << 20, 2000L);
+        .containsExactly(604_800_000L, 10L << 20, 2000L);
   }
 
   @Test

@@ -10,10 +10,16 @@ import static dev.almadia.kafka.data.TestTopic.only;
 import static dev.almadia.kafka.data.TestTopic.partitions;
 import static dev.almadia.kafka.data.TestTopic.values;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
+import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -21,6 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -30,6 +38,8 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -94,6 +104,83 @@ class DataApisTest {
       ListOffsetsResponseData response = client.call(topic.listOffsets(-1), version);
       assertThat(response.topics().get(0).partitions().get(0).offset()).isEqualTo(count);
     }
+  }
+
+  @Test
+  void anEpochFromBeforeTheTopicEndsAtTheStartOfItsLog() throws Exception {
+    topic.write(client, numbered(-1, -1, 0, 5));
+    int epoch = topic.offsetAt(client, -1).leaderEpoch();
+
+    assertThat(topic.endOfEpoch(client, epoch, -1).endOffset()).isEqualTo(5);
+    assertThat(topic.endOfEpoch(client, epoch - 2, -1).endOffset()).isZero();
+    assertThat(topic.endOfEpoch(client, 0, -1).endOffset())
+        .as("some clients commit epoch 0")
+        .isEqualTo(5);
+    assertThat(topic.offsetAt(client, -2).leaderEpoch()).isEqualTo(-1);
+  }
+
+  @Test
+  void aProduceRequestOfManyMegabytesIsServed() throws Exception {
+    TestTopic wide = TestTopic.create(cluster.brokers().channel(1), "wide", 20, Map.of());
+    MemoryRecords batch =
+        MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[900_000]));
+    ProduceRequestData request = wide.produce(0, batch);
+    request
+        .topicData()
+        .iterator()
+        .next()
+        .setPartitionData(
+            IntStream.range(0, 20)
+                .mapToObj(
+                    index ->
+                        new ProduceRequestData.PartitionProduceData()
+                            .setIndex(index)
+                            .setRecords(batch))
+                .toList());
+
+    ProduceResponseData response = client.call(request);
+
+    assertThat(response.responses().iterator().next().partitionResponses())
+        .map(one -> Errors.forCode(one.errorCode()))
+        .hasSize(20)
+        .containsOnly(Errors.NONE);
+  }
+
+  @Test
+  void aTopicCanAllowRecordsOfTenMebibytesOnAllPorts() throws Exception {
+    var created =
+        cluster
+            .admin()
+            .createTopics(
+                List.of(
+                    new NewTopic("large", 1, (short) 1)
+                        .configs(Map.of("max.message.bytes", "10485760"))));
+    TestTopic large = new TestTopic("large", created.topicId("large").get());
+    SimpleRecord record = new SimpleRecord(Twins.TIME_MS, new byte[10 * MIB - 200]);
+    MemoryRecords batch = MemoryRecords.withRecords(Compression.NONE, record);
+
+    assertError(topic.write(client, batch).errorCode(), Errors.MESSAGE_TOO_LARGE);
+    await().untilAsserted(() -> assertError(large.write(client, batch).errorCode(), Errors.NONE));
+
+    assertThat(large.readAll(client, 0, MIB).equals(List.of(record))).isTrue();
+    var reader = ConsumerServiceGrpc.newBlockingStub(cluster.brokers().channel(1));
+    var fetch =
+        FetchRequest.newBuilder()
+            .setTopic("large")
+            .setPosition(Position.newBuilder().setOffset(0))
+            .build();
+    assertThat(reader.withMaxInboundMessageSize(16 * MIB).fetch(fetch).getSerializedSize())
+        .isGreaterThan(9 * MIB);
+    var limit = new Metadata();
+    limit.put(
+        Metadata.Key.of("almadia-max-message-bytes", Metadata.ASCII_STRING_MARSHALLER),
+        String.valueOf(4 * MIB));
+    assertThatThrownBy(
+            () ->
+                reader
+                    .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(limit))
+                    .fetch(fetch))
+        .hasMessageContaining("maximum receive message size");
   }
 
   @Test

@@ -12,12 +12,15 @@ import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.ConsumeRequest;
 import dev.almadia.v1.ConsumeResponse;
 import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.DeleteOffsetsRequest;
 import dev.almadia.v1.GetGroupRequest;
 import dev.almadia.v1.Group;
 import dev.almadia.v1.GroupMember;
 import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.ListGroupsRequest;
+import dev.almadia.v1.Position;
 import dev.almadia.v1.RemoveMemberRequest;
+import dev.almadia.v1.ResetOffsetsRequest;
 import io.grpc.stub.BlockingClientCall;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -128,6 +131,39 @@ class KafkaGroupsTest {
     assertThat(get(group).getPartitionsList()).isEmpty();
     cluster.admin().deleteConsumerGroups(List.of(group)).all().get();
     assertThatThrownBy(() -> describe(group)).hasCauseInstanceOf(GroupIdNotFoundException.class);
+  }
+
+  @Test
+  void aConsumerWithoutACommitCountsInEveryViewAndDryRunsKnowOfIt() throws Exception {
+    var silent = subscribe("silent", Map.of());
+    pollUntil(() -> silent.assignment().size() == 4, silent);
+    ListGroupsRequest readers =
+        ListGroupsRequest.newBuilder()
+            .setTopic("orders")
+            .setFilter("silent")
+            .setIncludeLag(true)
+            .build();
+
+    pollUntil(
+        () -> groups().listGroups(readers).getGroups(0).getLag().getPartitionsWithoutCommit() == 4,
+        silent);
+
+    assertThat(groups().listGroups(readers).getGroups(0).getPartitions()).isEqualTo(4);
+    var seek =
+        ResetOffsetsRequest.newBuilder()
+            .setGroup("silent")
+            .addTopics("orders")
+            .setPosition(Position.newBuilder().setOffset(0))
+            .setValidateOnly(true);
+    assertThatThrownBy(() -> groups().resetOffsets(seek.build()))
+        .hasMessageContaining("are Kafka clients");
+    var delete =
+        DeleteOffsetsRequest.newBuilder()
+            .setGroup("silent")
+            .setTopic("orders")
+            .setValidateOnly(true);
+    assertThatThrownBy(() -> groups().deleteOffsets(delete.build()))
+        .hasMessageContaining("read topic 'orders'");
   }
 
   @Test

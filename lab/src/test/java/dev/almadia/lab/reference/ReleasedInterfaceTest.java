@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
@@ -17,6 +18,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** What users wrote for a release goes on working: docs/compatibility.md. */
 class ReleasedInterfaceTest {
+  /** Limits whose default has risen. All that worked below the old one still works. */
+  private static final Map<String, String> RAISED =
+      Map.of("setting max-batch-bytes = 3MiB", "setting max-batch-bytes = 10MiB");
+
   private static Collection<String> today;
 
   @BeforeAll
@@ -34,6 +39,7 @@ class ReleasedInterfaceTest {
   private static List<String> linesOf(Path release) throws IOException {
     return Files.readAllLines(release.resolve("interface.txt")).stream()
         .map(InterfaceLines::sameWhenEmpty)
+        .map(line -> RAISED.getOrDefault(line, line))
         .toList();
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.lab.reference;
 
+import static org.awaitility.Awaitility.await;
+
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -18,6 +20,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -71,9 +74,7 @@ final class ServedLines {
             "kafka-listen", any);
     Broker broker = Broker.start(ConfigLoader.load(null, settings));
     try {
-      while (!broker.isReady()) {
-        Thread.sleep(10);
-      }
+      await().atMost(Duration.ofMinutes(5)).until(broker::isReady);
       ServedLines served = new ServedLines(broker);
       served.addPages();
       served.addRecordRoute();

@@ -4,6 +4,7 @@ package dev.almadia.raft.core;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.LogStart;
+import dev.almadia.raft.core.log.StateName;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -171,6 +172,7 @@ public sealed interface Message {
    * @param configIndex index of its entry
    * @param checkpoint the leader's state at the log start or later; the core leaves it null and the
    *     owner adds it
+   * @param stateName instead of a large checkpoint; the receiver's owner fetches that first
    */
   record ResetLog(
       int from,
@@ -179,8 +181,26 @@ public sealed interface Message {
       LogStart start,
       GroupConfig config,
       long configIndex,
-      @Nullable Checkpoint checkpoint)
+      @Nullable Checkpoint checkpoint,
+      @Nullable StateName stateName)
       implements Message {
+    /** A reset that names no state. */
+    public ResetLog(
+        int from,
+        int to,
+        long term,
+        LogStart start,
+        GroupConfig config,
+        long configIndex,
+        @Nullable Checkpoint checkpoint) {
+      this(from, to, term, start, config, configIndex, checkpoint, null);
+    }
+
+    /** The same with only the name of the state. */
+    public ResetLog naming(StateName name) {
+      return new ResetLog(from, to, term, start, config, configIndex, null, name);
+    }
+
     /** The same with the state of the sender's machine. */
     public ResetLog with(Checkpoint added) {
       return new ResetLog(from, to, term, start, config, configIndex, added);

@@ -14,6 +14,7 @@ import dev.almadia.raft.core.SteadyState;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.core.log.RestoredLog;
+import dev.almadia.raft.core.log.StateName;
 import dev.almadia.raft.link.Leadership;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -181,8 +182,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   }
 
   void receive(Message message) {
-    if (message instanceof Message.ResetLog reset && !canTake(reset)) {
-      // Of a log that is never trimmed, or with a state that cannot be read here.
+    if (message instanceof Message.ResetLog reset && !isComplete(reset)) {
       context.mailbox.release(message);
       return;
     }
@@ -190,6 +190,28 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     context.ready(this);
   }
 
+  /** Whether the core can take the reset now. If it only names its state, that is fetched first. */
+  private boolean isComplete(Message.ResetLog reset) {
+    StateName name = reset.stateName();
+    if (name == null) {
+      return canTake(reset);
+    }
+    // The core only answers a reset below its commit index, and needs no state for that.
+    boolean isStale = reset.start().index() <= core.commitIndex();
+    if (!isStale && !applier.keepsLog() && isAddressee(reset.to(), reset.term())) {
+      context.fetches.want(this, reset, name, context.turnNanos);
+    }
+    return isStale;
+  }
+
+  /** Takes a reset whose state has been fetched. */
+  void receiveFetched(Message.ResetLog reset) {
+    if (canTake(reset)) {
+      input(new RaftInput.PeerMessage(reset));
+    }
+  }
+
+  /** False for a log that is never trimmed, and for a state that cannot be read here. */
   private boolean canTake(Message.ResetLog reset) {
     try {
       return applier.canTake(reset);
@@ -216,10 +238,12 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
 
   /**
    * Loads the entry's header, then asks the core to trim up to it. Does nothing if the state
-   * machine needs the whole log.
+   * machine needs the whole log, or a follower is fetching an older state.
    */
   void advanceLogStart(long index) {
-    if (!applier.keepsLog() && leads()) {
+    if (!applier.keepsLog()
+        && leads()
+        && !context.offers.holdsBack(groupId, index, context.turnNanos)) {
       loads.header(
           index,
           header ->
@@ -489,7 +513,11 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   /** Sends nothing if the local state is unusable: another replica must lead. */
   private void sendReset(Message.ResetLog reset) {
     if (applier.appliedIndex() >= reset.start().index()) {
-      context.outboxes.add(groupId, reset.with(applier.checkpoint()));
+      Message.ResetLog complete =
+          context.offers.complete(groupId, reset, applier::checkpoint, context.turnNanos);
+      if (complete != null) {
+        context.outboxes.add(groupId, complete);
+      }
     }
   }
 
@@ -514,6 +542,8 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     requests.failAll(notAppended);
     force.end(ForceResult.NO_SUCH_GROUP);
     context.outboxes.forget(groupId);
+    context.offers.remove(groupId);
+    context.fetches.remove(this);
     context.lateCheckpoints.remove(this);
     leadership.close();
     context.parts.cache().close(groupId);

@@ -6,7 +6,9 @@ import java.nio.channels.ClosedByInterruptException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,6 +21,17 @@ import org.slf4j.LoggerFactory;
 final class GroupViews {
   private static final Logger LOG = LoggerFactory.getLogger(GroupViews.class);
 
+  /**
+   * A device error gives up a replica once it has recurred for so long, without a pause as long.
+   */
+  static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** A run of failed reads. */
+  private record Failures(long firstNanos, long lastNanos) {}
+
+  private final LongSupplier nanoTime;
+  private final ConcurrentHashMap<Long, Failures> failures = new ConcurrentHashMap<>();
+
   private final ConcurrentHashMap<Long, AtomicReference<@Nullable GroupView>> cells =
       new ConcurrentHashMap<>();
   private final ConcurrentHashMap<Long, Problem> problems = new ConcurrentHashMap<>();
@@ -30,6 +43,10 @@ final class GroupViews {
    */
   private record Problem(String what, boolean isNewer) {}
 
+  GroupViews(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
+
   /** A group starts: the shard keeps the cell and writes to it. */
   AtomicReference<@Nullable GroupView> open(long groupId) {
     AtomicReference<@Nullable GroupView> cell = new AtomicReference<>();
@@ -39,6 +56,7 @@ final class GroupViews {
 
   void close(long groupId) {
     cells.remove(groupId);
+    failures.remove(groupId);
   }
 
   @Nullable GroupView view(long groupId) {
@@ -65,12 +83,34 @@ final class GroupViews {
     }
   }
 
-  /** Absence may be a race with a write, and a stopping broker interrupts its reads. */
+  /**
+   * Only wrong bytes and lasting device errors are a problem. Absence may be a race with a write,
+   * and a stopping broker interrupts its reads.
+   */
   void report(long groupId, StoreException failure) {
-    if (failure.reason() != StoreException.Reason.NOT_FOUND
-        && !(failure.getCause() instanceof ClosedByInterruptException)) {
+    StoreException.Reason reason = failure.reason();
+    if (reason == StoreException.Reason.NOT_FOUND
+        || failure.getCause() instanceof ClosedByInterruptException) {
+      return;
+    }
+    if (reason == StoreException.Reason.CORRUPT || hasLasted(groupId, failure)) {
       problem(groupId, String.valueOf(failure.getMessage()));
     }
+  }
+
+  private boolean hasLasted(long groupId, StoreException failure) {
+    long nowNanos = nanoTime.getAsLong();
+    Failures before = failures.get(groupId);
+    if (before == null || nowNanos - before.lastNanos() >= LASTING_NANOS) {
+      LOG.warn(
+          "a read of Raft group {} failed and will be retried: {}", groupId, failure.getMessage());
+      before = new Failures(nowNanos, nowNanos);
+    }
+    // A lack of file descriptors says nothing about the device, however long it lasts.
+    long firstNanos =
+        failure.reason() == StoreException.Reason.EXHAUSTED ? nowNanos : before.firstNanos();
+    failures.put(groupId, new Failures(firstNanos, nowNanos));
+    return nowNanos - firstNanos >= LASTING_NANOS;
   }
 
   /** The replica is gone, or another one begins in its place. */

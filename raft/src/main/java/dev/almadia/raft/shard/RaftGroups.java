@@ -4,8 +4,10 @@ package dev.almadia.raft.shard;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.core.config.MemberTarget;
+import dev.almadia.raft.core.log.StateName;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -103,10 +105,24 @@ public interface RaftGroups {
   }
 
   /**
-   * Records a failed read as a {@link #problem}. If a newer version wrote the entry, the replica
-   * stops. NOT_FOUND is ignored, because the read may have raced with a write, trim or truncation.
+   * Records a failed read. Wrong bytes and lasting device errors become a {@link #problem}. If a
+   * newer version wrote the entry, the replica stops. NOT_FOUND is ignored, because the read may
+   * have raced with a write, trim or truncation.
    */
   void report(long groupId, StoreException failure);
+
+  /**
+   * The piece of a large state that starts at this byte, for a follower that was told its name.
+   *
+   * @return completed on the shard's thread; empty if this replica no longer offers that state
+   */
+  CompletableFuture<ByteBuffer> readState(long groupId, StateName name, int position);
+
+  /**
+   * The size of a state that a follower needs and that fits into no message, as long as pieces are
+   * not allowed; 0 if there is none.
+   */
+  int unsentStateBytes(long groupId);
 
   /** All groups that run here. */
   List<GroupView> views();

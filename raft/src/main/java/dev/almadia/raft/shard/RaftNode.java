@@ -4,12 +4,14 @@ package dev.almadia.raft.shard;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.core.config.MemberTarget;
+import dev.almadia.raft.core.log.StateName;
 import dev.almadia.raft.link.GroupMessage;
 import dev.almadia.raft.link.NewerMessage;
 import dev.almadia.raft.link.PeerBatch;
 import dev.almadia.raft.link.PeerInbox;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +29,7 @@ public final class RaftNode implements RaftGroups, PeerInbox {
   private final TailCache cache;
   private final EntryLoader loader;
   private final CatchUpRate catchUp = new CatchUpRate();
-  private final GroupViews views = new GroupViews();
+  private final GroupViews views;
   private final DiskFullFlag room = new DiskFullFlag();
   private final LogWriter writer;
   private final BatchChecks checks;
@@ -36,6 +38,7 @@ public final class RaftNode implements RaftGroups, PeerInbox {
   /** Creates the node. Nothing happens until its agents run. */
   public RaftNode(RaftNodeConfig config, RaftNodeServices services) {
     this.services = services;
+    this.views = new GroupViews(services.environment()::nanoTime);
     this.checks = new BatchChecks(config.selfId());
     this.cache = new TailCache(config.shardLimits().cacheBytesMax());
     this.loader = new EntryLoader(services.store(), services.readExecutor(), config.shardLimits());
@@ -214,6 +217,20 @@ public final class RaftNode implements RaftGroups, PeerInbox {
     } else {
       views.report(groupId, failure);
     }
+  }
+
+  @Override
+  public CompletableFuture<ByteBuffer> readState(long groupId, StateName name, int position) {
+    CompletableFuture<ByteBuffer> piece = new CompletableFuture<>();
+    post(
+        groupId,
+        shard -> piece.complete(shard.offers().read(groupId, name, position, shard.turnNanos())));
+    return piece;
+  }
+
+  @Override
+  public int unsentStateBytes(long groupId) {
+    return shard(groupId).offers().unsentBytes(groupId);
   }
 
   @Override

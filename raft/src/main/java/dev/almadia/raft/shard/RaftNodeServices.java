@@ -14,6 +14,7 @@ import java.util.function.Function;
  * @param links connections to other brokers
  * @param readExecutor runs reads of the store, which may block. It may refuse by {@code
  *     RejectedExecutionException}; at most {@link ShardLimits#loadsMax} are given to it at once
+ * @param statePieces how large states travel
  * @param callbacks what the node tells the broker
  */
 public record RaftNodeServices(
@@ -21,6 +22,7 @@ public record RaftNodeServices(
     LogStore store,
     PeerLinks links,
     Executor readExecutor,
+    StatePieces statePieces,
     Callbacks callbacks) {
   /**
    * The node's callbacks into the broker.

@@ -125,6 +125,14 @@ public final class RaftShard implements RaftAgent {
     return number;
   }
 
+  long turnNanos() {
+    return context.turnNanos;
+  }
+
+  StateOffers offers() {
+    return context.offers;
+  }
+
   int groupCount() {
     return slots.size();
   }
@@ -164,6 +172,8 @@ public final class RaftShard implements RaftAgent {
     work += runReady();
     if (ticks > 0) {
       context.lateCheckpoints.save(context.ticks.now());
+      context.offers.expire(context.turnNanos);
+      context.fetches.expire(context.turnNanos);
     }
     context.catchUp.start(context.turnNanos);
     work += context.rounds.maybeHandOver();

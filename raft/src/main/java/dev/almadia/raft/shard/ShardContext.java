@@ -14,6 +14,8 @@ final class ShardContext {
   final Outboxes outboxes;
   final PersistRounds rounds;
   final CatchUpQueue catchUp;
+  final StateOffers offers;
+  final StateFetches fetches;
   final ShardCounters counters = new ShardCounters();
   final TickWheel ticks = new TickWheel();
   final LateCheckpoints lateCheckpoints = new LateCheckpoints();
@@ -37,6 +39,8 @@ final class ShardContext {
     this.parts = parts;
     this.mailbox = mailbox;
     this.catchUp = new CatchUpQueue(parts.catchUp());
+    this.offers = new StateOffers(parts.services().statePieces());
+    this.fetches = new StateFetches(parts.services().statePieces().source(), mailbox);
     this.outboxes = new Outboxes(parts.services().links());
     this.rounds =
         new PersistRounds(writer, parts.config().shardLimits().roundBytesMax(), mailbox::post);

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * skip list and in one queue ordered by age. The thread that removes it from the skip list
  * subtracts its bytes, so they are subtracted once.
  *
- * <p>A truncated entry leaves an empty record in the queue until eviction reaches it, so the number
- * of records is bounded too.
+ * <p>A truncated entry leaves an empty record in the queue until eviction reaches it or a group
+ * closes, so the number of records is bounded too.
  */
 final class TailCache {
   /** A few hundred bytes each at most: an upper bound for small entries and empty records. */
@@ -30,8 +30,10 @@ final class TailCache {
 
   /** An entry by age. The entry goes when it is truncated, so that its payload is freed. */
   private static final class Cached {
-    final GroupTail tail;
     final long index;
+
+    /** Null once the entry is gone, so that an empty record keeps no closed group in memory. */
+    volatile @Nullable GroupTail tail;
 
     /** Written by the shard or an evicting thread (to null, once), read by all. */
     volatile @Nullable Entry entry;
@@ -47,6 +49,7 @@ final class TailCache {
   private final ConcurrentHashMap<Long, GroupTail> tails = new ConcurrentHashMap<>();
   private final ConcurrentLinkedQueue<Cached> byAge = new ConcurrentLinkedQueue<>();
   private final AtomicInteger records = new AtomicInteger();
+  private final AtomicInteger entryCount = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
 
   TailCache(long bytesMax) {
@@ -66,6 +69,27 @@ final class TailCache {
     if (tail != null) {
       tail.truncate(0);
     }
+    dropEmptyRecords();
+  }
+
+  /** Each pass drops at least half of the records, so closing many groups takes linear time. */
+  private void dropEmptyRecords() {
+
+    if (2 * entryCount.get() < records.get()) {
+      for (int left = records.get(); left > 0; left--) {
+        Cached oldest = byAge.poll();
+        if (oldest != null && oldest.tail != null) {
+          byAge.add(oldest);
+        } else if (oldest != null) {
+          records.decrementAndGet();
+        }
+      }
+    }
+  }
+
+  /** The records in the queue, empty ones included. */
+  int records() {
+    return records.get();
   }
 
   /**
@@ -91,7 +115,10 @@ final class TailCache {
         return;
       }
       records.decrementAndGet();
-      oldest.tail.remove(oldest);
+      GroupTail tail = oldest.tail;
+      if (tail != null) {
+        tail.remove(oldest);
+      }
     }
   }
 
@@ -104,6 +131,7 @@ final class TailCache {
       Cached cached = new Cached(this, entry);
       bytes.addAndGet(entry.costBytes());
       records.incrementAndGet();
+      entryCount.incrementAndGet();
       Cached before = entries.put(cached.index, cached);
       Invariant.check(before == null, "appended over a cached entry: {}", cached.index);
       byAge.add(cached);
@@ -128,8 +156,10 @@ final class TailCache {
       if (entries.remove(cached.index, cached)) {
         Entry entry = cached.entry;
         cached.entry = null;
+        cached.tail = null;
         if (entry != null) {
           bytes.addAndGet(-entry.costBytes());
+          entryCount.decrementAndGet();
         }
       }
     }

@@ -97,4 +97,18 @@ class TailCacheTest {
       assertThat(read.get(i)).isSameAs(log.get((int) from - 1 + i));
     }
   }
+
+  @Test
+  void closedGroupsLeaveNothingBehind() {
+    TailCache cache = new TailCache(1_000 * COST);
+    for (long group = 1; group <= 100; group++) {
+      cache.open(group).append(Entries.entry(group, 1, 1, 36));
+    }
+
+    for (long group = 1; group <= 100; group++) {
+      cache.close(group);
+    }
+
+    assertThat(cache.records()).isZero();
+  }
 }

@@ -136,6 +136,7 @@ class ThreadsTest {
             new MemoryLogStore(),
             (to, lane, batch) -> false,
             Runnable::run,
+            StatePieces.NEVER,
             callbacks);
     RaftNodeConfig config =
         new RaftNodeConfig(1, 2, TIMINGS, GroupLimits.defaults(), ShardLimits.defaults());

@@ -7,6 +7,7 @@ import dev.almadia.raft.shard.RaftNode;
 import dev.almadia.raft.shard.RaftNodeConfig;
 import dev.almadia.raft.shard.RaftNodeServices;
 import dev.almadia.raft.shard.RaftShard;
+import dev.almadia.raft.shard.StatePieces;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import java.nio.charset.StandardCharsets;
@@ -33,6 +34,7 @@ public final class MemoryBroker {
   private final Map<Long, Leadership> heard = new TreeMap<>();
   private final Set<String> newer = new HashSet<>();
   private RaftNode node;
+  private StatePieces pieces = StatePieces.NEVER;
   private boolean stalled;
   private boolean fatalsExpected;
   private int readsMax = 1000;
@@ -55,7 +57,7 @@ public final class MemoryBroker {
         new RaftNode(
             config,
             new RaftNodeServices(
-                time, store, network.linksOf(brokerId), this::executeRead, callbacks));
+                time, store, network.linksOf(brokerId), this::executeRead, pieces, callbacks));
     network.up(brokerId, node);
   }
 
@@ -192,6 +194,11 @@ public final class MemoryBroker {
   /** The disk does nothing until further notice. */
   public void diskHangs() {
     diskFreeAtMillis = Long.MAX_VALUE;
+  }
+
+  /** How large states travel, from the next start. */
+  public void statePieces(StatePieces used) {
+    pieces = used;
   }
 
   /** How many reads the executor takes. */

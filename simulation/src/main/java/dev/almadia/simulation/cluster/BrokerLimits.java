@@ -101,6 +101,11 @@ public record BrokerLimits(
     return cacheBytesMax < ShardLimits.defaults().cacheBytesMax();
   }
 
+  /** With tiny limits, the checkpoint of a partition with a few producers has several pieces. */
+  int statePieceBytes() {
+    return (int) Math.max(16, appendBytesMax / 64);
+  }
+
   RaftNodeConfig applyTo(RaftNodeConfig config) {
     GroupLimits group = config.groupLimits();
     ShardLimits shard = config.shardLimits();

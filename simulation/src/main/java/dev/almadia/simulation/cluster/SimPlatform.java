@@ -165,6 +165,11 @@ final class SimPlatform implements Platform {
   }
 
   @Override
+  public int statePieceBytes() {
+    return ground.world().options().limits().statePieceBytes();
+  }
+
+  @Override
   public ManagedChannel channel(Endpoint address) {
     return new OneHopChannel(
         new SimChannel(

@@ -28,7 +28,9 @@ import dev.almadia.v1.BrokerState;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ReplicaMove;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
@@ -44,9 +46,17 @@ public final class AdminPlanner {
   private final MetadataImage image;
   private final ClusterFacts facts;
   private final Caller caller;
+  private final Map<Long, Long> sizes;
 
   /** Creates a planner for one caller. */
   public AdminPlanner(MetadataImage image, ClusterFacts facts, Caller caller) {
+    this(image, facts, caller, Map.of());
+  }
+
+  /** A planner that also spreads bytes; {@code sizes} has them by Raft group. */
+  public AdminPlanner(
+      MetadataImage image, ClusterFacts facts, Caller caller, Map<Long, Long> sizes) {
+    this.sizes = sizes;
     this.image = image;
     this.facts = facts;
     this.caller = caller;
@@ -108,33 +118,46 @@ public final class AdminPlanner {
     NavigableSet<Integer> unreachable = facts.unreachable(image.brokers().keySet());
     return BrokerStates.check(image, brokerId, state, unreachable)
         .then(
-            ok ->
-                accept(
-                    command()
-                        .setSetBrokerState(
-                            SetBrokerState.newBuilder()
-                                .setBrokerId(brokerId)
-                                .setState(state)
-                                .setOperation(record(kind).setBrokerId(brokerId))),
-                    kind == OperationKind.DECOMMISSION ? placesFor(brokerId) : List.of()));
+            ok -> {
+              List<Move> plan =
+                  kind == OperationKind.DECOMMISSION ? placesFor(brokerId) : List.of();
+              OperationRecord.Builder record =
+                  withMoves(
+                      record(kind).setBrokerId(brokerId),
+                      plan.subList(0, Math.min(plan.size(), MOVES_MAX)));
+              return accept(
+                  command()
+                      .setSetBrokerState(
+                          SetBrokerState.newBuilder()
+                              .setBrokerId(brokerId)
+                              .setState(state)
+                              .setOperation(record)),
+                  plan);
+            });
   }
 
   private List<Move> placesFor(int brokerId) {
     NavigableSet<Integer> usable = usable();
     usable.remove(brokerId);
-    ReplicaPlacement placement = new ReplicaPlacement(image, usable);
+    ReplicaPlacement placement = new ReplicaPlacement(image, usable, sizes);
     List<Move> plan = new ArrayList<>();
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    // Small partitions come last, and fill the gaps that the large ones leave.
+    List<PartitionOfTopic> largestFirst =
+        image.partitionsByGroup().values().stream()
+            .sorted(
+                Comparator.comparingLong(one -> -sizes.getOrDefault(one.partition().groupId(), 0L)))
+            .toList();
+    for (PartitionOfTopic placed : largestFirst) {
       PartitionImage partition = placed.partition();
       if (partition.wants(brokerId)) {
         List<Integer> after =
-            placement.refit(
-                partition.replicas(), placed.topic().replicationFactor(), Set.of(brokerId));
+            placement.refit(placed, placed.topic().replicationFactor(), Set.of(brokerId));
         if (after != null) {
           plan.add(new Move(partition.groupId(), partition.replicas(), after));
         }
       }
     }
+    plan.sort(Comparator.comparingLong(Move::groupId));
     return plan;
   }
 
@@ -194,11 +217,12 @@ public final class AdminPlanner {
               "topics/" + name,
               topic.partitions().size()));
     }
-    ReplicaPlacement placement = new ReplicaPlacement(image, usable());
+    ReplicaPlacement placement = new ReplicaPlacement(image, usable(), sizes);
     List<Move> plan = new ArrayList<>();
     for (PartitionImage partition : topic.partitions()) {
       List<Integer> after =
-          placement.refit(partition.replicas(), replicationFactor, decommissioning());
+          placement.refit(
+              new PartitionOfTopic(topic, partition), replicationFactor, decommissioning());
       if (after == null) {
         return Decision.refuse(tooFew(topic, replicationFactor));
       }
@@ -232,10 +256,12 @@ public final class AdminPlanner {
 
   /** Evens out replicas and preferred leaders. */
   public Decision<AdminPlan> rebalance() {
-    return start(record(OperationKind.REBALANCE), RebalancePlan.of(image, usable(), MOVES_MAX));
+    return start(
+        record(OperationKind.REBALANCE), RebalancePlan.of(image, usable(), sizes, MOVES_MAX));
   }
 
-  private Decision<AdminPlan> start(OperationRecord.Builder record, List<Move> plan) {
+  private static OperationRecord.Builder withMoves(
+      OperationRecord.Builder record, List<Move> plan) {
     for (Move move : plan) {
       record.addMoves(
           GroupTarget.newBuilder()
@@ -243,8 +269,13 @@ public final class AdminPlanner {
               .addAllBrokerIds(move.after())
               .addAllExpectedBrokerIds(move.before()));
     }
+    return record;
+  }
+
+  private Decision<AdminPlan> start(OperationRecord.Builder record, List<Move> plan) {
     return accept(
-        command().setStartOperation(StartOperation.newBuilder().setOperation(record)),
+        command()
+            .setStartOperation(StartOperation.newBuilder().setOperation(withMoves(record, plan))),
         plan.stream().filter(move -> !move.before().equals(move.after())).toList());
   }
 

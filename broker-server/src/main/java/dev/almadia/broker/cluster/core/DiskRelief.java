@@ -17,6 +17,7 @@ import dev.almadia.v1.OperationState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Set;
@@ -232,8 +233,8 @@ public final class DiskRelief {
   /** Null if none of these brokers can take it. */
   private static @Nullable List<Integer> placeOf(
       MetadataImage image, PartitionOfTopic placed, int from, NavigableSet<Integer> usable) {
-    return new ReplicaPlacement(image, usable)
-        .refit(placed.partition().replicas(), placed.topic().replicationFactor(), Set.of(from));
+    return new ReplicaPlacement(image, usable, Map.of())
+        .refit(placed, placed.topic().replicationFactor(), Set.of(from));
   }
 
   /** Non-empty replicas that no other operation moves, smallest first. */

@@ -5,7 +5,11 @@ import dev.almadia.broker.cluster.core.ClusterActions.HandOver;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.placement.LeaderSpread;
+import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.raft.core.config.ReplicaId;
+import java.util.Comparator;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses leader transfers. The current leader checks each one again before it hands over. */
@@ -14,20 +18,30 @@ final class LeaderBalance {
   private final ClusterFacts facts;
   private final long leadAfterMillis;
 
+  /** Computed when the first partition needs it. */
+  private @Nullable Map<Long, Integer> successors;
+
   LeaderBalance(MetadataImage image, ClusterFacts facts, long leadAfterMillis) {
     this.image = image;
     this.facts = facts;
     this.leadAfterMillis = leadAfterMillis;
   }
 
-  /** A transfer from a drained broker to the first eligible replica; null if there is none. */
+  /** A transfer from a drained broker to its successor, or to any eligible replica; else null. */
   @Nullable HandOver offBroker(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
     int leader = facts.leaderOf(partition.groupId());
     if (leader == 0 || image.isActive(leader)) {
       return null;
     }
-    for (int replica : partition.target()) {
+    if (successors == null) {
+      successors = LeaderSpread.successors(image, ReplicaPlacement.activeBrokers(image));
+    }
+    int successor = successors.getOrDefault(partition.groupId(), 0);
+    for (int replica :
+        partition.target().stream()
+            .sorted(Comparator.comparing(id -> ReplicaId.broker(id) != successor))
+            .toList()) {
       int broker = ReplicaId.broker(replica);
       if (broker != leader && image.isActive(broker) && canLead(partition, replica)) {
         return new HandOver(partition.groupId(), leader, broker);

@@ -190,7 +190,7 @@ public final class Operations {
             .setOperationId(operation.id())
             .setEnd(OperationEnd.OPERATION_END_CANCELLED);
     int moved = 0;
-    for (Move move : operation.moves()) {
+    for (Move move : operation.kind().hasMoves() ? operation.moves() : List.<Move>of()) {
       PartitionOfTopic placed = image.partitionOf(move.groupId());
       GroupTarget back = backOf(placed, move, operation.replicationFactorBefore() > 0);
       if (back != null) {

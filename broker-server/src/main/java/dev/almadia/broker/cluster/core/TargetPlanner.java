@@ -12,6 +12,7 @@ import dev.almadia.broker.metadata.core.TargetRules;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.raft.core.config.ReplicaId;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
@@ -36,7 +37,7 @@ final class TargetPlanner {
     this.image = image;
     NavigableSet<Integer> usable = new TreeSet<>(ReplicaPlacement.activeBrokers(image));
     usable.removeAll(facts.unreachable(image.brokers().keySet()));
-    placement = new ReplicaPlacement(image, usable);
+    placement = new ReplicaPlacement(image, usable, Map.of());
     for (BrokerImage broker : image.brokers().values()) {
       if (broker.isDecommissioning()) {
         leavers.add(broker.brokerId());
@@ -47,7 +48,13 @@ final class TargetPlanner {
         growing.add(operation.topic());
       }
       for (Move move : operation.moves()) {
-        if (isPending(image, move)) {
+        // A decommission's moves only suggest places. They yield to orders, and to lost brokers.
+        boolean yields =
+            operation.kind() == OperationKind.DECOMMISSION
+                && (pending.containsKey(move.groupId())
+                    || !move.after().stream()
+                        .allMatch(id -> usable.contains(id) || move.before().contains(id)));
+        if (isPending(image, move) && !yields) {
           pending.put(move.groupId(), move);
         }
       }
@@ -85,7 +92,7 @@ final class TargetPlanner {
     }
     NavigableSet<Integer> avoided = new TreeSet<>(leavers);
     avoided.addAll(gone);
-    return placement.refit(partition.replicas(), placed.topic().replicationFactor(), avoided);
+    return placement.refit(placed, placed.topic().replicationFactor(), avoided);
   }
 
   private boolean choseItself(PartitionOfTopic placed) {
@@ -121,6 +128,6 @@ final class TargetPlanner {
       // It may leave a damaged replica. That one would be taken back as it is.
       avoided.addAll(PartitionImage.brokersOf(partition.leaving()));
     }
-    return placement.refit(present, factor, avoided);
+    return placement.refit(placed, factor, avoided);
   }
 }

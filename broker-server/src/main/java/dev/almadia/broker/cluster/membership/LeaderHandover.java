@@ -3,6 +3,8 @@ package dev.almadia.broker.cluster.membership;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.placement.LeaderSpread;
+import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.core.Role;
@@ -10,9 +12,11 @@ import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
@@ -45,6 +49,11 @@ public final class LeaderHandover {
   /** Whether a broker with a full disk may get a group, too. */
   private final boolean mayBeFull;
 
+  /** The choice that spreads this broker's leaderships, by Raft group. */
+  private Map<Long, Integer> successors = Map.of();
+
+  private long successorsRevision = -1;
+
   public LeaderHandover(BrokerContext context, IntPredicate mayLead, boolean mayBeFull) {
     this.context = context;
     this.mayBeFull = mayBeFull;
@@ -71,7 +80,8 @@ public final class LeaderHandover {
       }
       boolean isTurn = view.groupId() != 0 || !partitionsLeft;
       if (isTurn && askedNanos.putIfAbsent(view.groupId(), now) == null) {
-        context.groups().peers(view.groupId(), peers -> transfer(view, peers));
+        int successor = successorOf(view.groupId());
+        context.groups().peers(view.groupId(), peers -> transfer(view, peers, successor));
       }
     }
     return led.isEmpty();
@@ -91,7 +101,7 @@ public final class LeaderHandover {
   }
 
   /** Shard thread. */
-  private void transfer(GroupView view, List<PeerStatus> peers) {
+  private void transfer(GroupView view, List<PeerStatus> peers, int successor) {
     MetadataImage image = context.image();
     PartitionOfTopic placed = image.partitionOf(view.groupId());
     List<Integer> order = placed == null ? List.of() : placed.partition().replicas();
@@ -102,6 +112,7 @@ public final class LeaderHandover {
             Comparator.comparing((PeerStatus peer) -> image.isActive(peer.brokerId()))
                 .thenComparing(peer -> !peer.full())
                 .thenComparing(peer -> peer.matchIndex() >= view.commitIndex())
+                .thenComparing(peer -> peer.brokerId() == successor)
                 .thenComparing(peer -> -place(order, peer.brokerId()))
                 .thenComparingLong(PeerStatus::matchIndex))
         .ifPresent(peer -> context.groups().transferLeadership(view.groupId(), peer.brokerId()));
@@ -111,5 +122,16 @@ public final class LeaderHandover {
   private static int place(List<Integer> order, int brokerId) {
     int place = order.indexOf(brokerId);
     return place < 0 ? order.size() : place;
+  }
+
+  private int successorOf(long groupId) {
+    MetadataImage image = context.image();
+    if (image.revision() != successorsRevision) {
+      Set<Integer> others = new TreeSet<>(ReplicaPlacement.activeBrokers(image));
+      others.remove(self);
+      successors = LeaderSpread.successors(image, others);
+      successorsRevision = image.revision();
+    }
+    return successors.getOrDefault(groupId, 0);
   }
 }

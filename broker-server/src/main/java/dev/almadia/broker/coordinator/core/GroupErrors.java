@@ -37,13 +37,25 @@ public final class GroupErrors {
   }
 
   /** The request is impossible while Kafka clients are the group's members. */
-  static BrokerError groupKind(String group) {
+  public static BrokerError groupKind(String group) {
     String shown = SafeText.of(group);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_GROUP_KIND,
         "The members of group '" + shown + "' are Kafka clients; stop them first",
         "group",
         shown);
+  }
+
+  /** Members of the group read a topic whose offsets were to be removed. */
+  public static BrokerError topicIsRead(String group, String topic, int members) {
+    String shown = SafeText.of(group);
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,
+        "Members of group '" + shown + "' read topic '" + topic + "'; stop them first",
+        "group",
+        shown,
+        "members",
+        members);
   }
 
   /** The group has no such member. */
@@ -120,7 +132,7 @@ public final class GroupErrors {
   }
 
   /** A limit of consumer groups was reached. */
-  static BrokerError limit(String group, String resource, long limit) {
+  public static BrokerError limit(String group, String resource, long limit) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_GROUP_LIMIT,
         "Group '"

@@ -264,6 +264,10 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
                 ConsumeOpened.newBuilder()
                     .setMemberId(context.options().getMemberId())
                     .setMemberEpoch(result.getMemberEpoch())
+                    .addAllMissingTopics(
+                        context.options().getTopicsList().stream()
+                            .filter(topic -> broker.image().topic(topic) == null)
+                            .toList())
                     .setTransaction(transaction)
                     .setResumeWindowMs(context.options().getResumeWindowMs()))
             .build());

@@ -66,6 +66,9 @@ public final class DecisionCalls {
 
   private static final int TIMEOUT_MS_DEFAULT = 60_000;
 
+  /** Allows for the difference between the clocks of two brokers. */
+  private static final long DEADLINE_SLACK_MS = 60_000;
+
   private final Leaders leaders;
   private final BrokerContext broker;
   private final LocalDecider local;
@@ -122,6 +125,63 @@ public final class DecisionCalls {
                         .setBegin(like)
                         .build(),
                     call));
+  }
+
+  /**
+   * Fails for a handle that no broker can have issued. Anybody can make one up, and a log keeps an
+   * outcome until its deadline.
+   */
+  CompletableFuture<?> checkHandle(TransactionHandle handle, CallContext call) {
+    TransactionId id = TransactionId.of(handle.getId());
+    Decision<Decision.Ok> log = checkLog(handle);
+    if (log.isRefused()) {
+      return Later.refused(log.error());
+    }
+    if (handle.getTimeoutMs() > timeoutMsMax) {
+      return Later.refused(tooLong(id));
+    }
+    if (id.deadlineMs() <= broker.wallMillis() + timeoutMsMax + DEADLINE_SLACK_MS) {
+      return CompletableFuture.completedFuture(null);
+    }
+    // A log's time never goes back, so it may be ahead of the clocks. A new handle shows it.
+    TransactionHandle longest = TransactionHandle.newBuilder().setTimeoutMs(timeoutMsMax).build();
+    return decide(DecideRequest.newBuilder().setLog(id.log()).setBegin(longest).build(), call)
+        .thenAccept(
+            begun -> {
+              if (id.deadlineMs()
+                  > TransactionId.of(begun.getHandle().getId()).deadlineMs() + DEADLINE_SLACK_MS) {
+                throw new BrokerException(tooLong(id));
+              }
+            });
+  }
+
+  /** A group or producer has one coordinator, and no other log may decide for it. */
+  Decision<Decision.Ok> checkLog(TransactionHandle handle) {
+    if (handle.getGroup().isEmpty() && handle.getProducerId().isEmpty()) {
+      return Decision.ok();
+    }
+    long log = TransactionId.of(handle.getId()).log();
+    TopicImage coordinators = broker.image().topic(TopicNames.GROUPS);
+    boolean fits =
+        coordinators == null
+            ? MetadataImage.isCoordinator(log)
+            : coordinatorFor(coordinators, handle) == log;
+    return fits
+        ? Decision.ok()
+        : Decision.refuse(
+            Errors.invalid(
+                "transaction",
+                handle.getId(),
+                "must be a handle from BeginTransaction, unchanged"));
+  }
+
+  private BrokerError tooLong(TransactionId id) {
+    return Errors.invalid(
+        "transaction",
+        id.toString(),
+        "must end within transaction-timeout-max-ms, "
+            + timeoutMsMax
+            + " ms; begin a new transaction");
   }
 
   private CompletableFuture<TopicImage> coordinators() {

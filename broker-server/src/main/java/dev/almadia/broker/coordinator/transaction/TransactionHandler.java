@@ -85,6 +85,8 @@ final class TransactionHandler {
     }
     TransactionHandle like = Handles.decode(request.getLike()).value();
     calls.timeoutMs(like.getTimeoutMs()).require();
+    // The deadline of the model does not matter: the log sets a new one.
+    calls.checkLog(like).require();
     return calls.decide(
         DecideRequest.newBuilder()
             .setLog(TransactionId.of(like.getId()).log())
@@ -124,8 +126,9 @@ final class TransactionHandler {
     List<TopicPartition> sources =
         request.getOffsetsList().stream().map(ComparedOffset::getSource).toList();
     NamedPartitions.check("offsets", sources);
-    return partitions
-        .find(sources)
+    return calls
+        .checkHandle(commit.getHandle(), call)
+        .thenCompose(checked -> partitions.find(sources))
         .thenCompose(found -> addOffsets(commit, request.getOffsetsList(), found, call))
         .thenCompose(whole -> calls.commit(whole, call));
   }
@@ -200,8 +203,17 @@ final class TransactionHandler {
       AbortTransactionRequest request, CallContext call) {
     TransactionId id =
         TransactionRequests.idOf(request.getTransaction(), request.getTransactionId()).value();
-    return calls
-        .decide(DecideRequest.newBuilder().setLog(id.log()).setAbort(id.toString()).build(), call)
+    // An operator aborts by id, whatever the deadline.
+    CompletableFuture<?> checked =
+        request.getTransaction().isEmpty()
+            ? CompletableFuture.completedFuture(null)
+            : calls.checkHandle(Handles.decode(request.getTransaction()).value(), call);
+    return checked
+        .thenCompose(
+            ok ->
+                calls.decide(
+                    DecideRequest.newBuilder().setLog(id.log()).setAbort(id.toString()).build(),
+                    call))
         .thenApply(
             answer ->
                 switch (answer.getStatuses(0).getState()) {

@@ -41,6 +41,7 @@ public final class TransactionServices {
     machines.listenToDecisions(coordinators);
     decider = new LocalDecider(broker, coordinators, new DecidingPartitions(broker, partitions));
     calls = new DecisionCalls(leaders, decider, topic, timeoutMsMax);
+    data.checkHandlesWith(calls::checkHandle);
     handler = new TransactionHandler(broker, calls, data.offsetLookup());
     atomic = new AtomicProduceHandler(broker, data.produceHandler(), handler);
     queries = new TransactionQueries(leaders, partitions, coordinators, calls);

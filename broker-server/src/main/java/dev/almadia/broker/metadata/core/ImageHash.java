@@ -118,6 +118,9 @@ public final class ImageHash {
     add(topic.config().getCompressionValue()).add(topic.config().getDedupWindowMs());
     add(topic.config().getRetentionTimeMs()).add(topic.config().getRetentionBytes());
     add(topic.config().getRetentionRecords());
+    if (topic.config().getMaxRecordBytes() > 0) {
+      add(topic.config().getMaxRecordBytes());
+    }
     add(topic.config().getRetentionGroup()).add(topic.config().getRetentionGroupMaxBytes());
     add(topic.revision()).add(topic.changeRevision()).add(topic.createTimeMs());
     add(topic.labels().size());

@@ -36,6 +36,7 @@ import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
+import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.OpaqueProduceRequest;
@@ -56,6 +57,7 @@ import dev.almadia.v1.WriteOutcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -79,6 +81,10 @@ public final class PartitionAppender {
   private final BrokerContext broker;
   private final ProduceMeters meters;
 
+  // Set once, before the broker serves. The transaction services are built after this class.
+  private BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> handleCheck =
+      (handle, call) -> Later.refused(TransactionErrors.unknownLog());
+
   public PartitionAppender(Leaders leaders) {
     this.leaders = leaders;
     this.broker = leaders.broker();
@@ -97,6 +103,11 @@ public final class PartitionAppender {
         });
   }
 
+  public void checkHandlesWith(
+      BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> check) {
+    handleCheck = check;
+  }
+
   /** One write. Its steps run one at a time, each on the thread that completed the previous one. */
   private final class Write implements LeaderCall.Steps<AppendResult> {
     private final RetryBudget budget;
@@ -113,6 +124,13 @@ public final class PartitionAppender {
     }
 
     private CompletableFuture<AppendResult> start() {
+      TransactionHandle handle = part.conditions().transaction();
+      return handle == null
+          ? atLeader()
+          : handleCheck.apply(handle, part.call()).thenCompose(checked -> atLeader());
+    }
+
+    private CompletableFuture<AppendResult> atLeader() {
       return LeaderCall.start(broker, part.call().hop(), part.call().context(), budget, this);
     }
 

@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.producer.ProducerErrors;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
 import dev.almadia.broker.routing.BrokerContext;
@@ -51,6 +52,9 @@ import org.slf4j.LoggerFactory;
 public final class ProduceStreamSession implements StreamObserver<OpaqueProduceStreamRequest> {
   private static final Logger LOG = LoggerFactory.getLogger(ProduceStreamSession.class);
 
+  /** Most batch ids in an error. gRPC limits its trailers to 8 KiB. */
+  private static final int DOUBTFUL_BATCHES_MAX = 200;
+
   /** A batch that is not acknowledged. */
   static final class Batch {
     private final long order;
@@ -77,6 +81,12 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       this.bytes = bytes;
       this.results = new ArrayList<>(Collections.nCopies(parts, List.of()));
       this.partsPending = parts;
+    }
+
+    private boolean mayBeApplied() {
+      return results.stream().anyMatch(ofPart -> !ofPart.isEmpty())
+          || (error != null
+              && AppendResult.outcomeOf(error) != WriteOutcome.WRITE_OUTCOME_NOT_APPLIED);
     }
 
     /** Number of the batch on the stream. */
@@ -497,12 +507,16 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   /** Sends what can be sent in order: acks, then the failure or the end. */
   private void sendAcks() {
     while (!ended && !pending.isEmpty() && pending.element().partsPending == 0) {
+      if (isEviction(pending.element().error)
+          && pending.stream().anyMatch(one -> one.partsPending > 0)) {
+        break; // The error tells which of the later batches were written.
+      }
       Batch first = pending.remove();
       unackedBytes -= first.holdsBudget ? first.bytes : 0;
       release(first);
       BrokerError error = first.error;
       if (error != null) {
-        end(ofBatch(first, error));
+        end(ofBatch(first, isEviction(error) ? ofEviction(error) : error));
         return;
       }
       ProduceStreamAck.Builder ack = ProduceStreamAck.newBuilder().setBatchId(first.batchId);
@@ -553,6 +567,27 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
           batch.batchId);
     }
     return error.with("batch_id", batch.batchId);
+  }
+
+  private static boolean isEviction(@Nullable BrokerError error) {
+    return error != null && ProducerErrors.isEviction(error);
+  }
+
+  /**
+   * Adds the later batches that may be stored. The producer can send all others again after it has
+   * opened, although its partitions remember nothing. Released Java clients open again only after a
+   * gap, and end with any other reason.
+   */
+  private BrokerError ofEviction(BrokerError error) {
+    List<String> doubtful =
+        pending.stream()
+            .filter(Batch::mayBeApplied)
+            .map(one -> String.valueOf(one.batchId))
+            .toList();
+    BrokerError told = call.isOfJavaClient() ? ProducerErrors.asGap(error) : error;
+    return doubtful.size() > DOUBTFUL_BATCHES_MAX
+        ? told
+        : told.with("later_batches_in_doubt", String.join(",", doubtful));
   }
 
   private void send(ProduceStreamResponse response) {

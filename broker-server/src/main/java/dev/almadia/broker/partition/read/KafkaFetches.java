@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -54,16 +55,17 @@ public final class KafkaFetches {
    *     saves a hop
    */
   public CompletableFuture<List<KafkaReadResult>> fetch(
-      FetchKafkaRequest request, CallContext call, Executor executor) {
+      FetchKafkaRequest request, FetchMemory memory, CallContext call, Executor executor) {
+    var parts = new LocalKafkaFetch.Parts(reads, cursors, executor);
     return call.hop() == Hop.PROXY && request.getReadsCount() > 0
-        ? new ProxiedFetch(request, executor).start(call.context())
-        : new LocalKafkaFetch(reads, cursors, request, call.context(), executor).start();
+        ? new ProxiedFetch(request, memory, parts).start(call.context())
+        : new LocalKafkaFetch(parts, request, memory, call.context()).start();
   }
 
   /** Serves a proxy's fetch. */
   public CompletableFuture<FetchKafkaResponse> fetchHere(
       FetchKafkaRequest request, CallContext call) {
-    return fetch(request, call, broker.readPool())
+    return fetch(request, FetchMemory.UNBOUNDED, call, broker.readPool())
         .thenApply(results -> FetchKafkaResponse.newBuilder().addAllResults(results).build());
   }
 
@@ -88,16 +90,19 @@ public final class KafkaFetches {
   /** One fetch of a proxy. One step at a time. */
   private final class ProxiedFetch {
     private final FetchKafkaRequest request;
-    private final Executor executor;
+    private final FetchMemory memory;
+    private final LocalKafkaFetch.Parts parts;
 
     /** Positions in the request by leader. Partitions without a leader wait on this broker. */
     private final Map<Integer, List<Integer>> byLeader = new TreeMap<>();
 
     private final List<KafkaReadResult> results;
 
-    private ProxiedFetch(FetchKafkaRequest request, Executor executor) {
+    private ProxiedFetch(
+        FetchKafkaRequest request, FetchMemory memory, LocalKafkaFetch.Parts parts) {
       this.request = request;
-      this.executor = executor;
+      this.memory = memory;
+      this.parts = parts;
       this.results =
           new ArrayList<>(
               Collections.nCopies(request.getReadsCount(), KafkaReadResult.getDefaultInstance()));
@@ -110,8 +115,8 @@ public final class KafkaFetches {
     }
 
     private CompletableFuture<List<KafkaReadResult>> start(Context context) {
-      if (byLeader.size() == 1) {
-        return awaitFirst(context);
+      if (byLeader.keySet().equals(Set.of(broker.brokerId()))) {
+        return new LocalKafkaFetch(parts, request, memory, context).start();
       }
       return askAllNow(context)
           .thenCompose(
@@ -131,13 +136,15 @@ public final class KafkaFetches {
     }
 
     private CompletableFuture<List<KafkaReadResult>> askAllNow(Context context) {
-      return Later.all(askAll(0, context)).thenApply(this::merge);
+      return Later.all(askAll(0, memory.reserve(request.getMaxBytes()), context))
+          .thenApply(this::merge);
     }
 
     private CompletableFuture<List<KafkaReadResult>> awaitFirst(Context context) {
       Context.CancellableContext waits = context.withCancellation();
       CompletableFuture<Answer> first = new CompletableFuture<>();
-      askAll(request.getMaxWaitMs(), waits)
+      int unused = memory.reserve(0);
+      askAll(request.getMaxWaitMs(), Math.min(request.getMaxBytes(), memory.floorBytes()), waits)
           .forEach(one -> Later.whenDone(one, (answer, thrown) -> first.complete(answer)));
       return first.thenApply(
           answer -> {
@@ -156,7 +163,7 @@ public final class KafkaFetches {
     }
 
     /** Each leader gets an equal share of the bytes. The futures never fail. */
-    private List<CompletableFuture<Answer>> askAll(int waitMs, Context context) {
+    private List<CompletableFuture<Answer>> askAll(int waitMs, int bytesMax, Context context) {
       List<CompletableFuture<Answer>> answers = new ArrayList<>();
       byLeader.forEach(
           (leader, places) -> {
@@ -164,8 +171,7 @@ public final class KafkaFetches {
                 FetchKafkaRequest.newBuilder()
                     .addAllReads(places.stream().map(request::getReads).toList())
                     .setMinBytes(-Math.floorDiv(-request.getMinBytes(), byLeader.size()))
-                    .setMaxBytes(
-                        Math.min(FORWARDED_BYTES_MAX, request.getMaxBytes() / byLeader.size()))
+                    .setMaxBytes(Math.min(FORWARDED_BYTES_MAX, bytesMax / byLeader.size()))
                     .setMaxWaitMs(waitMs)
                     .build();
             answers.add(
@@ -185,7 +191,7 @@ public final class KafkaFetches {
     private CompletableFuture<List<KafkaReadResult>> ask(
         int leader, FetchKafkaRequest part, Context context) {
       if (leader == broker.brokerId()) {
-        return new LocalKafkaFetch(reads, cursors, part, context, executor).start();
+        return new LocalKafkaFetch(parts, part, FetchMemory.UNBOUNDED, context).start();
       }
       Context before = context.attach();
       try {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.read;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
@@ -28,6 +29,8 @@ import dev.almadia.internal.v1.ResolveKafkaResponse;
 import dev.almadia.raft.shard.GroupView;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /**
  * Looks up offsets and trims logs for Kafka clients. Each leader confirms its leadership first. Any
@@ -87,15 +90,17 @@ public final class KafkaOffsets {
         : Decision.accept(result);
   }
 
-  private CompletableFuture<Decision<KafkaOffsetResult>> confirmAndAnswer(KafkaOffsetQuery query) {
+  private CompletableFuture<Decision<KafkaOffsetResult>> confirmAndAnswer(
+      KafkaOffsetQuery query, Executor reads) {
     return LeaderReads.read(broker, query.getGroupId(), view -> view)
-        .thenCompose(view -> answer(query, view))
+        .thenCompose(view -> answer(query, view, reads))
         .handle(
             (result, thrown) ->
                 result == null ? Decision.refuse(Later.errorOf(thrown)) : Decision.accept(result));
   }
 
-  private CompletableFuture<KafkaOffsetResult> answer(KafkaOffsetQuery query, GroupView view) {
+  private CompletableFuture<KafkaOffsetResult> answer(
+      KafkaOffsetQuery query, GroupView view, Executor reads) {
     MetadataImage.PartitionOfTopic known = broker.image().partitionOf(view.groupId());
     if (known == null) {
       return Later.refused(LeaderReads.noLeader(broker, view.groupId()));
@@ -109,24 +114,34 @@ public final class KafkaOffsets {
           .thenApply(start -> result.setOffset(start).build());
     }
     long timeMs = query.getTimestampMs();
-    if (timeMs == LATEST || timeMs == EARLIEST) {
-      return CompletableFuture.completedFuture(
-          result
-              .setOffset(timeMs == LATEST ? view.highWatermark() : view.logStartOffset())
-              .build());
+    long endedTerm = KafkaBatches.termOf(topic.topicId(), query.getEndOfEpoch());
+    if (query.getEndOfEpoch() > 0 && endedTerm < view.term()) {
+      return read(known, reads, () -> result.setOffset(log.endOfTerm(view, endedTerm)).build());
     }
-    CompletableFuture<KafkaOffsetResult> found = new CompletableFuture<>();
+    if (timeMs == LATEST || timeMs == EARLIEST) {
+      long offset = timeMs == LATEST ? view.highWatermark() : view.logStartOffset();
+      if (offset < view.highWatermark()) {
+        // The first record's epoch would cost a read of the store, and clients do without it.
+        result.setLeaderEpoch(KafkaTimeLookup.NONE.getLeaderEpoch());
+      }
+      return CompletableFuture.completedFuture(result.setOffset(offset).build());
+    }
     KafkaTimeLookup lookup = new KafkaTimeLookup(log, view, topic.topicId());
+    return read(
+        known,
+        reads,
+        () -> timeMs == MAX_TIMESTAMP ? lookup.newest() : lookup.firstAtOrAfter(timeMs));
+  }
+
+  private CompletableFuture<KafkaOffsetResult> read(
+      MetadataImage.PartitionOfTopic known, Executor reads, Supplier<KafkaOffsetResult> search) {
+    CompletableFuture<KafkaOffsetResult> found = new CompletableFuture<>();
     new ReadPoolWork(
             broker.brokerId(),
-            topic.name(),
+            known.topic().name(),
             known.partition().partition(),
             error -> found.completeExceptionally(new BrokerException(error)))
-        .run(
-            broker.readPool(),
-            () ->
-                found.complete(
-                    timeMs == MAX_TIMESTAMP ? lookup.newest() : lookup.firstAtOrAfter(timeMs)));
+        .run(reads, () -> found.complete(search.get()));
     return found;
   }
 
@@ -172,7 +187,10 @@ public final class KafkaOffsets {
 
     @Override
     public CompletableFuture<List<Decision<KafkaOffsetResult>>> here(List<Integer> places) {
-      return Later.all(places.stream().map(place -> confirmAndAnswer(queries.get(place))).toList());
+      // A request may name more partitions than the read pool's queue has places.
+      Executor reads = MoreExecutors.newSequentialExecutor(broker.readPool());
+      return Later.all(
+          places.stream().map(place -> confirmAndAnswer(queries.get(place), reads)).toList());
     }
 
     @Override

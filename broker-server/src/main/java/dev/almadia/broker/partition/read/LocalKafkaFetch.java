@@ -47,11 +47,15 @@ final class LocalKafkaFetch {
 
   private static final long POOL_PAUSE_MS = 10;
 
+  /** What a fetch reads with. The executor runs the reads from the tail cache. */
+  record Parts(PartitionReads reads, ReadCursor cursors, Executor executor) {}
+
   private final Leaders leaders;
   private final BrokerContext broker;
   private final LogReader log;
   private final ReadCursor cursors;
   private final FetchKafkaRequest request;
+  private final FetchMemory memory;
   private final Context context;
   private final Executor executor;
   private final Deadline until;
@@ -62,6 +66,7 @@ final class LocalKafkaFetch {
   private final Map<Long, Predicate<GroupView>> wakers = new LinkedHashMap<>();
   private final List<Runnable> traffic = new ArrayList<>();
   private long bytes;
+  private int reservedBytes;
   private boolean isFull;
 
   /** Whether the pass is answered regardless of its size: it has an error, or more can be read. */
@@ -70,19 +75,16 @@ final class LocalKafkaFetch {
   /** Estimated bytes that the wait still needs. Shard threads lower it. */
   private final AtomicLong missingBytes = new AtomicLong();
 
-  LocalKafkaFetch(
-      PartitionReads reads,
-      ReadCursor cursors,
-      FetchKafkaRequest request,
-      Context context,
-      Executor executor) {
+  LocalKafkaFetch(Parts parts, FetchKafkaRequest request, FetchMemory memory, Context context) {
+    PartitionReads reads = parts.reads();
+    this.memory = memory;
     this.leaders = reads.leaders();
     this.broker = leaders.broker();
     this.log = reads.log();
-    this.cursors = cursors;
+    this.cursors = parts.cursors();
     this.request = request;
     this.context = context;
-    this.executor = executor;
+    this.executor = parts.executor();
     this.until = broker.deadlineAfter(request.getMaxWaitMs());
   }
 
@@ -110,6 +112,7 @@ final class LocalKafkaFetch {
     wakers.clear();
     traffic.clear();
     bytes = 0;
+    reservedBytes = memory.reserve(0);
     LongPoll.awaitAny(
         broker,
         conditions,
@@ -172,7 +175,12 @@ final class LocalKafkaFetch {
     if (offset < view.logStartOffset() || offset == view.highWatermark() || isFull) {
       return withoutRecords(known, offset, view);
     }
-    long leftBytes = request.getMaxBytes() - bytes;
+    if (reservedBytes == 0) {
+      long wantedBytes = request.getReadsList().stream().mapToLong(KafkaRead::getMaxBytes).sum();
+      reservedBytes =
+          memory.reserve((int) Math.max(1, Math.min(wantedBytes, request.getMaxBytes())));
+    }
+    long leftBytes = reservedBytes - bytes;
     long bytesMax = Math.max(1, Math.min(read.getMaxBytes(), leftBytes));
     var wanted =
         LogReader.Wanted.forKafka(

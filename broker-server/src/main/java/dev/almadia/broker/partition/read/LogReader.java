@@ -231,8 +231,8 @@ public final class LogReader {
     public long indexOfTime(long timestampMs) {
       long groupId = view.groupId();
       long index = reporting(view, () -> broker.store().indexOfTimestamp(groupId, timestampMs));
-      // The store may be behind what is committed: entries that other brokers hold durably.
-      return index == 0 ? Math.max(view.firstIndex(), view.durableIndex() + 1) : index;
+
+      return withinDurable(view, index);
     }
 
     @Override
@@ -309,8 +309,41 @@ public final class LogReader {
    */
   long indexOf(GroupView view, long offset) {
     long found = reporting(view, () -> broker.store().indexOfOffset(view.groupId(), offset));
-    // 0: the entry is committed but not on this disk yet, so it follows the last durable one.
-    return found == 0 ? Math.max(view.firstIndex(), view.durableIndex() + 1) : found;
+    return withinDurable(view, found);
+  }
+
+  /**
+   * The store may lag what is committed. After the durable index it then has nothing, or entries
+   * that a truncation is about to replace, so a search cannot rely on them.
+   *
+   * @param found 0 if the search found nothing
+   */
+  private static long withinDurable(GroupView view, long found) {
+    long next = Math.max(view.firstIndex(), view.durableIndex() + 1);
+    return found == 0 ? next : Math.min(found, next);
+  }
+
+  /**
+   * The first offset of a term above this one; the high watermark if there is none. Read pool only.
+   */
+  long endOfTerm(GroupView view, long term) {
+    long endOffset = view.logStartOffset();
+    long low = view.firstIndex();
+    long high = view.commitIndex();
+    while (low <= high) {
+      long middle = low + (high - low) / 2;
+      EntryHeader header =
+          middle <= view.durableIndex()
+              ? header(view, middle)
+              : entries(view, middle, middle, 1).get(0).header();
+      if (header.term() <= term) {
+        endOffset = Math.max(endOffset, header.nextOffset());
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return endOffset;
   }
 
   /** Entries from an index that is committed; at least one. Read pool only. */
@@ -335,9 +368,17 @@ public final class LogReader {
 
   private List<Entry> entries(GroupView view, long index, long toIndex, long bytesMax) {
     List<Entry> cached = broker.groups().cached(view.groupId(), index, bytesMax);
-    return cached.isEmpty()
-        ? reporting(view, () -> broker.store().read(view.groupId(), index, toIndex, bytesMax))
-        : cached;
+    if (!cached.isEmpty()) {
+      return cached;
+    }
+    // A newer view, because the entry may have become durable and left the cache since.
+    GroupView now = broker.groups().view(view.groupId());
+    long lastIndex = Math.min(toIndex, now == null ? 0 : now.durableIndex());
+    if (index > lastIndex) {
+      throw new StoreException(
+          StoreException.Reason.NOT_FOUND, "entry " + index + " is not on this disk yet");
+    }
+    return reporting(view, () -> broker.store().read(view.groupId(), index, lastIndex, bytesMax));
   }
 
   /** The header of an entry that is durable here. Read pool only. */

@@ -2,10 +2,12 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.CodecSet;
 import dev.almadia.broker.partition.core.record.RecordFilter;
+import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
@@ -16,6 +18,7 @@ import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
@@ -123,9 +126,41 @@ public final class PartitionReader {
         .start()
         .thenApply(
             response -> {
+              checkFits(response);
               seek(response.getNextOffset());
               return response;
             });
+  }
+
+  /**
+   * A response has at least one record, however large. A client that has announced a smaller limit
+   * would drop it with an error of its own, which names neither the record nor the remedy.
+   */
+  private void checkFits(OpaqueFetchResponse response) {
+    int limit = call.clientBytesMax();
+    if (limit >= RecordSetScanner.RECORD_BYTES_MAX && response.getSerializedSize() > limit) {
+      throw new BrokerException(
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_RECORD_TOO_LARGE,
+              ("The record at offset "
+                      + (response.getNextOffset() - 1)
+                      + " of partition "
+                      + spec.getPartition())
+                  + " exceeds this client's limit; set gRPC's maximum receive message size, and the header "
+                  + CallContext.MESSAGE_BYTES_MAX.name()
+                  + ", to "
+                  + GrpcServers.PUBLIC_READ_BYTES_MAX,
+              "size",
+              response.getSerializedSize(),
+              "limit",
+              limit,
+              "setting",
+              CallContext.MESSAGE_BYTES_MAX.name(),
+              "topic",
+              spec.getTopic(),
+              "partition",
+              spec.getPartition()));
+    }
   }
 
   /** One read, including its retries. */

@@ -75,7 +75,23 @@ public final class Positions {
               brokerId);
       // A replica that only a newer version can read stops, and another one leads.
       case NOT_FOUND, NEWER_VERSION -> Errors.noLeader(topic, partition);
-      case IO, WRONG_DIRECTORY, LOCKED ->
+      // Other readers free their files soon. A device error that lasts gives up the replica.
+      case EXHAUSTED, IO ->
+          BrokerError.of(
+                  ErrorReason.ERROR_REASON_READ_TIMEOUT,
+                  "Broker "
+                      + brokerId
+                      + (e.reason() == StoreException.Reason.IO
+                          ? " cannot read its disk at present"
+                          : " has reached its limit of open files"),
+                  "broker_id",
+                  brokerId,
+                  "topic",
+                  topic,
+                  "partition",
+                  partition)
+              .retryAfter(Errors.RETRY_AFTER_MS);
+      case WRONG_DIRECTORY, LOCKED ->
           BrokerError.of(
               ErrorReason.ERROR_REASON_INTERNAL,
               "Broker " + brokerId + " cannot read its disk",

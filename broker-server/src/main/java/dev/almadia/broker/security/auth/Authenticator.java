@@ -71,6 +71,8 @@ public final class Authenticator implements AutoCloseable {
   private Executor newThread(String name) {
     ExecutorService thread =
         Executors.newSingleThreadExecutor(new DefaultThreadFactory("almadia-jwt-" + name, true));
+    // Starts the thread now, because a later start could fail at a limit of threads.
+    thread.execute(() -> {});
     threads.add(thread);
     return thread;
   }

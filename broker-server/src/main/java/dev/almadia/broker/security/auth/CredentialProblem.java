@@ -11,7 +11,8 @@ import java.util.Locale;
  * token.
  */
 enum CredentialProblem {
-  MALFORMED_HEADER("The authorization header must be 'Bearer ' followed by one token"),
+  MALFORMED_HEADER(
+      "The authorization header must be 'Bearer ' followed by one token; over HTTP also Basic, with an API key as the password"),
   TOKEN_TOO_LONG("The token is longer than 8 KiB; have the issuer put fewer claims into it"),
   UNKNOWN_API_KEY("The API key is wrong or was deleted; 'almadia keys list' shows the valid ones"),
   CERTIFICATE_REFUSED("An administrator has refused this certificate; ask for a new one"),

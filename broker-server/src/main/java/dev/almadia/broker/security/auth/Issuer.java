@@ -6,6 +6,7 @@ import com.nimbusds.jose.util.JSONObjectUtils;
 import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.codec.text.SmallFiles;
+import dev.almadia.codec.tls.Trust;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.io.InputStream;
@@ -93,8 +94,8 @@ final class Issuer {
   }
 
   /** Sends a GET, or a POST if there is a form. */
-  private static Map<String, Object> request(URI uri, String form) throws IOException {
-    HttpURLConnection http = (HttpURLConnection) uri.toURL().openConnection();
+  private Map<String, Object> request(URI uri, String form) throws IOException {
+    HttpURLConnection http = Trust.open(uri, config.cas());
     try {
       http.setConnectTimeout(TIMEOUT_MS);
       http.setReadTimeout(TIMEOUT_MS);

@@ -8,12 +8,13 @@ import com.nimbusds.jose.Header;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JOSEObject;
 import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.crypto.ECDSAVerifier;
 import com.nimbusds.jose.crypto.RSASSAVerifier;
 import com.nimbusds.jose.jwk.JWK;
-import com.nimbusds.jose.jwk.JWKMatcher;
-import com.nimbusds.jose.jwk.JWKSelector;
 import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.KeyType;
+import com.nimbusds.jose.jwk.KeyUse;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
@@ -90,14 +91,9 @@ final class JwtVerifier {
       pending.decrementAndGet();
       throw new BrokerException(Errors.throttled("queue of new JWTs", pendingMax));
     }
-    return CompletableFuture.supplyAsync(() -> parse(token), worker)
-        .thenCompose(
-            jwt ->
-                keys.lookFor(jwt.getHeader().getKeyID())
-                    .thenApplyAsync(
-                        found ->
-                            Objects.requireNonNullElseGet(recall(hash), () -> verifyNew(jwt, hash)),
-                        worker))
+    // An async stage fails its future if the worker cannot start, so the place is always returned.
+    return CompletableFuture.completedFuture(token)
+        .thenComposeAsync(text -> verifyOrRefresh(parse(text), hash), worker)
         .whenComplete((caller, thrown) -> pending.decrementAndGet());
   }
 
@@ -118,27 +114,71 @@ final class JwtVerifier {
     throw CredentialProblem.WRONG_ALGORITHM.exception();
   }
 
-  private Caller verifyNew(SignedJWT jwt, HashCode hash) {
+  /** The issuer may have rotated its keys, also without a new key id. Worker only. */
+  private CompletableFuture<Caller> verifyOrRefresh(SignedJWT jwt, HashCode hash) {
+    Caller known = recall(hash);
+    JWKSet current = keys.current();
+    if (known == null && (current == null || !isSigned(jwt, current))) {
+      return keys.refresh()
+          .thenApplyAsync(isFresh -> verifyAgain(jwt, hash, current, isFresh), worker);
+    }
+    return CompletableFuture.completedFuture(
+        known != null ? known : accept(jwt, hash, Objects.requireNonNull(current)));
+  }
+
+  private Caller verifyAgain(
+      SignedJWT jwt, HashCode hash, @Nullable JWKSet tried, boolean isFresh) {
     JWKSet current = keys.current();
     if (current == null) {
-      // The token may be valid, so the client should retry, here or on another broker.
-      throw new BrokerException(
-          BrokerError.of(
-                  ErrorReason.ERROR_REASON_BROKER_STARTING,
-                  "The broker cannot load the JWT issuer's keys; its log says why",
-                  "cause",
-                  "keys_unavailable")
-              .retryAfter(Errors.RETRY_AFTER_MS));
+      throw retryLater("The broker cannot load the JWT issuer's keys; its log says why");
     }
-    List<JWK> candidates =
-        new JWKSelector(JWKMatcher.forJWSHeader(jwt.getHeader())).select(current);
-    demand(!candidates.isEmpty(), CredentialProblem.UNKNOWN_SIGNING_KEY);
-    demand(
-        candidates.stream().anyMatch(key -> isSigned(jwt, key)), CredentialProblem.WRONG_SIGNATURE);
+    if (!current.equals(tried) && isSigned(jwt, current)) {
+      return accept(jwt, hash, current);
+    }
+    String keyId = jwt.getHeader().getKeyID();
+    boolean isKnownKey = keyId != null && current.getKeyByKeyId(keyId) != null;
+    demand(!isKnownKey, CredentialProblem.WRONG_SIGNATURE);
+    demand(!isFresh, CredentialProblem.UNKNOWN_SIGNING_KEY);
+    // Wrong claims are final whatever the key is.
+    Caller unusedUnverified = callerOf(jwt);
+    throw retryLater(
+        "The JWT's signing key is new to the broker, which asks the issuer again within 30 s");
+  }
+
+  /** The token may be valid, so the client should retry, here or on another broker. */
+  private static BrokerException retryLater(String message) {
+    return new BrokerException(
+        BrokerError.of(
+                ErrorReason.ERROR_REASON_BROKER_STARTING, message, "cause", "keys_unavailable")
+            .retryAfter(Errors.RETRY_AFTER_MS));
+  }
+
+  /** Header fields such as x5t only help to find a key. The signature decides. */
+  private static boolean isSigned(SignedJWT jwt, JWKSet keys) {
+    JWSHeader header = jwt.getHeader();
+    KeyType type = KeyType.forAlgorithm(header.getAlgorithm());
+    return keys.getKeys().stream()
+        .filter(key -> key.getKeyType().equals(type) && agree(key.getKeyUse(), KeyUse.SIGNATURE))
+        .filter(
+            key ->
+                agree(key.getKeyID(), header.getKeyID())
+                    && agree(key.getAlgorithm(), header.getAlgorithm()))
+        .anyMatch(key -> isSigned(jwt, key));
+  }
+
+  private static boolean agree(@Nullable Object one, @Nullable Object other) {
+    return one == null || other == null || one.equals(other);
+  }
+
+  private Caller accept(SignedJWT jwt, HashCode hash, JWKSet current) {
+    Caller caller = callerOf(jwt);
+    remembered.put(hash, new Verified(caller, current));
+    return caller;
+  }
+
+  private Caller callerOf(SignedJWT jwt) {
     try {
-      Caller caller = callerOf(jwt.getJWTClaimsSet());
-      remembered.put(hash, new Verified(caller, current));
-      return caller;
+      return callerOf(jwt.getJWTClaimsSet());
     } catch (ParseException e) {
       throw CredentialProblem.MALFORMED_TOKEN.exception();
     }
@@ -164,7 +204,7 @@ final class JwtVerifier {
         CredentialProblem.NOT_YET_VALID);
     demand(isName(claims.getSubject()), CredentialProblem.INVALID_SUBJECT);
     // Some issuers write a single group as a string.
-    Object claim = claims.getClaim("groups");
+    Object claim = claimAt(claims.getClaims(), config.groupsClaim());
     Stream<?> groups = claim instanceof List<?> list ? list.stream() : Stream.ofNullable(claim);
     return new Caller(
         Caller.Kind.JWT,
@@ -172,6 +212,16 @@ final class JwtVerifier {
         groups.filter(JwtVerifier::isName).map(name -> "group:" + name).distinct().toList(),
         "",
         claims.getExpirationTime().toInstant().toEpochMilli() + LEEWAY_MS);
+  }
+
+  /** A name may have dots of its own, as Auth0's URLs do. Otherwise a dot leads into an object. */
+  private static @Nullable Object claimAt(Map<?, ?> claims, String path) {
+    int dot = path.indexOf('.');
+    return !claims.containsKey(path)
+            && dot > 0
+            && claims.get(path.substring(0, dot)) instanceof Map<?, ?> inner
+        ? claimAt(inner, path.substring(dot + 1))
+        : claims.get(path);
   }
 
   private static boolean isName(@Nullable Object claim) {

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * Caches the issuer's public keys. Any thread.
  *
  * <p>Keys are loaded at the start and every five minutes, so a token with a known key never waits
- * for the issuer. An unknown key id loads them at most every 30 s. While the issuer is down, the
- * last keys stay valid for a day.
+ * for the issuer. A token that no known key has signed loads them at most every 30 s. While the
+ * issuer is down, the last keys stay valid for a day.
  */
 final class SigningKeys {
   static final long REFRESH_MS = TimeUnit.MINUTES.toMillis(5);
@@ -38,7 +38,7 @@ final class SigningKeys {
   private volatile @Nullable Loaded loaded;
 
   // Both under this object's lock.
-  private CompletableFuture<?> loading = CompletableFuture.completedFuture(true);
+  private CompletableFuture<Boolean> loading = CompletableFuture.completedFuture(true);
   private long nextLoadMs = Long.MIN_VALUE;
 
   SigningKeys(Callable<JWKSet> source, Executor loader, SecurityRuntime runtime) {
@@ -50,8 +50,8 @@ final class SigningKeys {
 
   /** Loads the keys now and periodically. */
   void keepFresh() {
-    var unusedLoad = refresh();
     var unusedTimer = runtime.schedule(this::keepFresh, REFRESH_MS);
+    var unusedLoad = refresh();
   }
 
   /**
@@ -63,34 +63,34 @@ final class SigningKeys {
     return last == null || runtime.monotonicMs() - last.atMs() >= OUTAGE_MS ? null : last.keys();
   }
 
-  /** Completes once the key is known, or the search for it is over. */
-  CompletableFuture<?> lookFor(@Nullable String keyId) {
-    JWKSet keys = current();
-    return keys != null && (keyId == null || keys.getKeyByKeyId(keyId) != null)
-        ? CompletableFuture.completedFuture(true)
-        : refresh();
-  }
-
-  private synchronized CompletableFuture<?> refresh() {
+  /**
+   * Loads the keys, unless that was done in the last 30 s.
+   *
+   * @return whether the keys are now as new as this call
+   */
+  synchronized CompletableFuture<Boolean> refresh() {
     if (loading.isDone() && runtime.monotonicMs() >= nextLoadMs) {
+      loading = CompletableFuture.supplyAsync(this::load, loader);
       nextLoadMs = runtime.monotonicMs() + PAUSE_MS;
-      loading = CompletableFuture.runAsync(this::load, loader);
+      return loading;
     }
-    return loading;
+    return loading.thenApply(earlier -> false);
   }
 
-  private void load() {
+  private boolean load() {
     JWKSet before = current();
     try {
       JWKSet keys = source.call();
       loaded =
           new Loaded(before != null && keys.equals(before) ? before : keys, runtime.monotonicMs());
+      return true;
     } catch (Exception e) {
       failures.increment();
       LOG.warn(
-          "cannot load the JWT issuer's keys (settings jwt-issuer, jwt-keys), so {}: {}",
+          "cannot load the JWT issuer's keys (settings jwt-issuer, jwt-keys, jwt-ca), so {}: {}",
           before == null ? "all JWTs are refused" : "the last ones stay in use for up to a day",
           e.toString());
+      return false;
     }
   }
 }

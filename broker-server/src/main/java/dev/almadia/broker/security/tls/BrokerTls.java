@@ -12,14 +12,12 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.handler.ssl.SslProvider;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,20 +96,7 @@ public final class BrokerTls {
     if (!BrokerNames.fits(self.principal(), config.brokerId())) {
       throw new CertificateException(owner + ", but this is broker " + config.brokerId() + remedy);
     }
-    TlsContexts contexts;
-    try {
-      contexts =
-          TlsContexts.of(files, OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK);
-      contexts.checkHandshake(internalHost(config));
-    } catch (SSLException | IllegalArgumentException e) {
-      throw new CertificateException(
-          "other brokers would refuse "
-              + files.certificateFile()
-              + ": "
-              + HandshakeCheck.reasonOf(e)
-              + remedy,
-          e);
-    }
+    TlsContexts contexts = files.contextsAsBroker(internalHost(config), remedy);
     LOG.info(
         "uses the certificate of {}, valid until {}, fingerprint {}; trusts {}",
         self.principal(),

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.security.tls;
 
+import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.codec.tls.Identity;
 import dev.almadia.codec.tls.Pem;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +31,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The content of a certificate directory, with the file names of a Kubernetes TLS secret. Each
@@ -50,12 +56,12 @@ public record CertificateFiles(
           directory + " is not a directory; 'almadia certs init' writes one for each broker");
     }
     try {
-      List<X509Certificate> chain = Pem.certificates(directory.resolve(CERTIFICATE));
-      return new CertificateFiles(
-          directory,
-          Pem.certificates(directory.resolve(CA)),
-          chain,
-          Pem.key(directory.resolve(KEY), chain.get(0)));
+      List<X509Certificate> cas = Pem.certificates(directory.resolve(CA));
+      Identity own = Identity.read(directory.resolve(CERTIFICATE), directory.resolve(KEY), cas);
+      if (OpenSsl.isAvailable()) {
+        own.checkKeyType(directory.resolve(CERTIFICATE));
+      }
+      return new CertificateFiles(directory, cas, own.chain(), own.key());
     } catch (IOException e) {
       throw new CertificateException(e.getMessage(), e);
     }
@@ -68,6 +74,47 @@ public record CertificateFiles(
       throw new CertificateException(certificateFile() + ": " + owner.error().message());
     }
     return owner.value();
+  }
+
+  /**
+   * Checks the files as a broker does at its start, if they are meant for one, and otherwise as a
+   * client's. Only a broker's settings can tell whether the name is that of a broker.
+   *
+   * @param host the broker's internal host; null to take one that the certificate names
+   */
+  public void check(Instant now, @Nullable String host) throws CertificateException {
+    Instant unusedExpiry = verify(now);
+    List<String> hosts = host == null ? CertificateNames.hostsOf(chain.get(0)) : List.of(host);
+    Identity own = new Identity(chain, key);
+    try {
+      boolean hasBrokerName = owner().principal().startsWith(SecurityConfig.BROKER_PREFIX);
+      if (hasBrokerName || host != null || (own.isForServers() && !hosts.isEmpty())) {
+        TlsContexts unused =
+            contextsAsBroker(hosts.isEmpty() ? "localhost" : hosts.get(0).replace('*', 'a'), "");
+      } else {
+        own.checkClientUsage(certificateFile());
+      }
+    } catch (IOException e) {
+      throw new CertificateException(e.getMessage(), e);
+    }
+  }
+
+  /** The contexts of a broker with this internal host, if it can connect to itself with them. */
+  TlsContexts contextsAsBroker(String host, String remedy) throws CertificateException {
+    try {
+      TlsContexts contexts =
+          TlsContexts.of(this, OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK);
+      contexts.checkHandshake(host);
+      return contexts;
+    } catch (SSLException | IllegalArgumentException e) {
+      throw new CertificateException(
+          "other brokers would refuse "
+              + certificateFile()
+              + ": "
+              + HandshakeCheck.reasonOf(e)
+              + remedy,
+          e);
+    }
   }
 
   /** Checks dates and signatures, and returns when the first of the signing CAs expires. */

@@ -3,10 +3,8 @@ package dev.almadia.broker.security.tls;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import com.sun.management.UnixOperatingSystemMXBean;
 import dev.almadia.broker.config.Setting;
 import io.netty.channel.Channel;
-import java.lang.management.ManagementFactory;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -24,9 +22,6 @@ public final class ConnectionLimits {
   /** Less than a connection needs, so the automatic limit refuses nothing that would have fit. */
   private static final long CONNECTION_HEAP_BYTES = 8 << 10;
 
-  /** Files left for the store and the other ports. */
-  private static final long RESERVED_FILES = 4_096;
-
   private final long connectionsMax;
   private final int perAddressMax;
   private final int handshakesMax;
@@ -39,22 +34,18 @@ public final class ConnectionLimits {
   /**
    * Creates the limits of a port.
    *
-   * @param connectionsMax 0: as many as the process can hold
+   * @param connectionsMax see {@link #automatic}
    * @param perAddressMax 0: no limit
    */
   public ConnectionLimits(int connectionsMax, int perAddressMax, boolean hasTls) {
     this.handshakesMax = hasTls ? HANDSHAKES_MAX : Integer.MAX_VALUE;
-    this.connectionsMax = connectionsMax == 0 ? processCapacity() : connectionsMax;
+    this.connectionsMax = connectionsMax;
     this.perAddressMax = perAddressMax == 0 ? Integer.MAX_VALUE : perAddressMax;
   }
 
-  private static long processCapacity() {
-    long files =
-        ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
-            ? system.getMaxFileDescriptorCount()
-            : 0;
-    long byHeap = Runtime.getRuntime().maxMemory() / CONNECTION_HEAP_BYTES;
-    return files <= 0 ? byHeap : Math.min(byHeap, files - Math.min(files / 8, RESERVED_FILES));
+  /** As many connections as the heap and this share of the file descriptors allow. */
+  static int automatic(int files) {
+    return (int) Math.min(files, Runtime.getRuntime().maxMemory() / CONNECTION_HEAP_BYTES);
   }
 
   /**

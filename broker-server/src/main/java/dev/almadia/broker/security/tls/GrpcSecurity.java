@@ -37,19 +37,27 @@ public final class GrpcSecurity {
     return tls;
   }
 
-  /** Credentials for the public port. */
-  public ServerCredentials publicPort(BrokerConfig.Limits limits) {
+  /** Credentials for the public port, which may use so many file descriptors. */
+  public ServerCredentials publicPort(BrokerConfig.Limits limits, int files) {
     ConnectionLimits connections =
         new ConnectionLimits(
-            limits.maxConnections(), limits.maxConnectionsPerAddress(), tls.isEnabled());
+            limits.maxConnections() == 0
+                ? ConnectionLimits.automatic(files)
+                : Math.min(limits.maxConnections(), files),
+            limits.maxConnectionsPerAddress(),
+            tls.isEnabled());
     return InternalNettyServerCredentials.create(
         new PortSecurity(tls, connections, publicLog, null));
   }
 
   /** Credentials for the internal port. The limits for clients never keep brokers apart. */
-  public ServerCredentials internalPort() {
+  public ServerCredentials internalPort(int files) {
     return InternalNettyServerCredentials.create(
-        new PortSecurity(tls, new ConnectionLimits(0, 0, tls.isEnabled()), internalLog, peers));
+        new PortSecurity(
+            tls,
+            new ConnectionLimits(ConnectionLimits.automatic(files), 0, tls.isEnabled()),
+            internalLog,
+            peers));
   }
 
   /** Credentials for channels to the internal ports of other brokers. */

@@ -12,6 +12,7 @@ import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.partition.core.transaction.Receipt;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
+import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.AccessRefusals;
@@ -23,9 +24,10 @@ import java.util.function.Function;
 /** Verifies one request message against its rule. It never asks whether a name exists. */
 final class RuleCheck {
   /**
-   * Replaces the topic of a receipt if the caller may not see it. Only the pattern * matches it.
+   * Replaces the topic of a receipt or handle if the caller may not see it. Only the pattern *
+   * matches it.
    */
-  private static final String HIDDEN_TOPIC = "(the topic of a receipt)";
+  private static final String HIDDEN_TOPIC = "(the topic of a receipt or handle)";
 
   private final BrokerContext broker;
   private final AccessControl access;
@@ -98,7 +100,20 @@ final class RuleCheck {
     TransactionHandle handle = decoded.value();
     return verifyIfSet(Permission.PERMISSION_GROUP_USE, handle.getGroup())
         .then(ok -> verifyIfSet(Permission.PERMISSION_PRODUCER_USE, handle.getProducerId()))
+        .then(ok -> verifyLog(handle))
         .then(ok -> Handles.checkSecret(handle));
+  }
+
+  /** Anybody can make up a handle, so it needs the right that its BeginTransaction needs. */
+  private Decision<Ok> verifyLog(TransactionHandle handle) {
+    List<Permission> write = List.of(Permission.PERMISSION_TOPIC_WRITE);
+    long log = TransactionId.of(handle.getId()).log();
+    if (!MetadataImage.isCoordinator(log)) {
+      return verifyPartition(write, log);
+    }
+    return handle.getGroup().isEmpty() && handle.getProducerId().isEmpty()
+        ? verifyAny(write)
+        : Decision.ok();
   }
 
   private Decision<Ok> verifyIfSet(Permission need, String name) {
@@ -108,11 +123,17 @@ final class RuleCheck {
   /** The service refuses bytes that are no receipt, and the receipts of deleted topics. */
   private Decision<Ok> verifyReceipt(List<Permission> needs, ByteString bytes) {
     Decision<Receipt> receipt = Receipt.decode(bytes);
+    return receipt.isRefused()
+        ? Decision.ok()
+        : verifyPartition(needs, receipt.value().partition());
+  }
+
+  private Decision<Ok> verifyPartition(List<Permission> needs, long groupId) {
     MetadataImage image = broker.image();
-    if (receipt.isRefused() || image.isDeleted(receipt.value().partition())) {
+    if (image.isDeleted(groupId)) {
       return Decision.ok();
     }
-    MetadataImage.PartitionOfTopic partition = image.partitionOf(receipt.value().partition());
+    MetadataImage.PartitionOfTopic partition = image.partitionOf(groupId);
     if (partition == null) {
       return Decision.refuse(TransactionErrors.unknownLog());
     }

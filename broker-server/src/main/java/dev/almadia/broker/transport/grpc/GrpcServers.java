@@ -6,9 +6,12 @@ import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.TransactionServiceGrpc;
 import io.grpc.Server;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerInterceptor;
@@ -30,11 +33,15 @@ import java.util.function.Function;
  * leaves unbounded by default is set.
  */
 public final class GrpcServers {
-  /** Largest message on the public port: the largest batch and its wrapping. */
+  /** Largest message without records on the public port. */
   public static final int PUBLIC_MESSAGE_BYTES_MAX = (4 << 20) + (64 << 10);
 
+  /** Largest message with records: the largest batch, grown by compression, and its wrapping. */
+  public static final int RECORDS_MESSAGE_BYTES_MAX =
+      (int) TopicConfigs.MAX_BATCH_BYTES_MAX + (256 << 10);
+
   /** Up to this a message is read, so that its refusal can say what is wrong. */
-  private static final int PUBLIC_READ_BYTES_MAX = 2 * PUBLIC_MESSAGE_BYTES_MAX;
+  public static final int PUBLIC_READ_BYTES_MAX = 16 << 20;
 
   /** Largest message on the internal port: a frame with one entry of any size, or many small. */
   public static final int INTERNAL_MESSAGE_BYTES_MAX = 16 << 20;
@@ -128,8 +135,12 @@ public final class GrpcServers {
             .fallbackHandlerRegistry(new UnknownMethods());
 
     interceptors(false).forEach(builder::intercept);
-    services.forEach(
-        service -> builder.addService(LateParsing.of(service, PUBLIC_MESSAGE_BYTES_MAX)));
+    PartialMessages partial =
+        new PartialMessages(
+            Math.max(2L * PUBLIC_READ_BYTES_MAX, Runtime.getRuntime().maxMemory() / 4),
+            System::nanoTime);
+    builder.addStreamTracerFactory(partial).intercept(partial);
+    services.forEach(service -> builder.addService(limited(service)));
     return start(builder, endpoint, Setting.LISTEN);
   }
 
@@ -160,6 +171,18 @@ public final class GrpcServers {
     return start(builder, endpoint, Setting.INTERNAL_LISTEN);
   }
 
+  /** Whether the requests of this service or method may carry records. */
+  public static boolean takesRecords(String name) {
+    return name.startsWith(ProducerServiceGrpc.SERVICE_NAME)
+        || name.startsWith(TransactionServiceGrpc.SERVICE_NAME);
+  }
+
+  private static ServerServiceDefinition limited(ServerServiceDefinition service) {
+    boolean takesRecords = takesRecords(service.getServiceDescriptor().getName());
+    return LateParsing.of(
+        service, takesRecords ? RECORDS_MESSAGE_BYTES_MAX : PUBLIC_MESSAGE_BYTES_MAX);
+  }
+
   /** Wraps a service with the interceptors and checksums of the internal port. */
   public ServerServiceDefinition forBrokers(ServerServiceDefinition service) {
     return ChecksumService.around(
@@ -169,8 +192,7 @@ public final class GrpcServers {
 
   /** Wraps a service for the HTTP port, with the same interceptors as on the public port. */
   public ServerServiceDefinition forHttp(ServerServiceDefinition service) {
-    return ServerInterceptors.intercept(
-        LateParsing.of(service, PUBLIC_MESSAGE_BYTES_MAX), interceptors(false, HTTP));
+    return ServerInterceptors.intercept(limited(service), interceptors(false, HTTP));
   }
 
   /** Wraps a service for the calls that the Kafka port makes for its clients. */

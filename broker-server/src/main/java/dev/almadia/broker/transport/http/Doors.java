@@ -55,12 +55,14 @@ final class Doors {
     response.set("vary", "origin");
     if (access.origins().contains(origin)) {
       allowCors(request, response);
-    } else if (origin.isEmpty() ? isEmbeddedElsewhere(request) : !isOwn(origin, host, isTls)) {
+    } else if (origin.isEmpty()
+        ? isEmbeddedElsewhere(request)
+        : !isOwn(origin, host, isTls) && !mayBeProxied(request)) {
       throw denied(
           Setting.HTTP_ORIGINS,
           "Pages of "
               + (origin.isEmpty() ? "other sites" : SafeText.of(origin))
-              + " may not call this broker; add the origin to http-origins");
+              + " may not call this broker; add the origin to http-origins, or let your proxy pass the Host header on");
     }
   }
 
@@ -78,6 +80,18 @@ final class Doors {
    */
   private static boolean isOwn(String origin, String host, boolean isTls) {
     return origin.equals("https://" + host) || (!isTls && origin.equals("http://" + host));
+  }
+
+  /**
+   * A proxy may have changed Host. Browsers then still vouch for the origin, but only to https and
+   * localhost. Elsewhere the console's scripts pass, so that it can show why its calls do not.
+   */
+  private static boolean mayBeProxied(Request request) {
+    String site = request.token("sec-fetch-site");
+    return site.equals("same-origin")
+        || (site.isEmpty()
+            && request.is("GET")
+            && request.path().matches("/console/[\\w/.-]+\\.js"));
   }
 
   private boolean isKnown(String host) {

@@ -4,7 +4,6 @@ package dev.almadia.broker.transport.http;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.core.SafeText;
 import io.grpc.Context;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.DefaultHttpResponse;
@@ -12,8 +11,6 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,13 +102,13 @@ final class Exchange implements Executor {
   @Nullable String authorization() {
     String header = request.header("authorization");
     if (!header.isEmpty()) {
-      return header;
+      return BasicCredentials.toBearer(header);
     }
     String token = connection.session() == null ? "" : LoginCookies.token(request);
     return token.isEmpty() ? null : "Bearer " + token;
   }
 
-  /** Lowers the limit for a route that strangers may call. */
+  /** Lowers the limit for a route that takes no records. */
   void limitBody(int bytesMax) {
     bodyBytesMax = Math.min(bodyBytesMax, bytesMax);
   }
@@ -138,22 +134,13 @@ final class Exchange implements Executor {
 
   /** Decompresses within the limits for bodies. */
   ByteString decompress(ByteString bytes, String encoding) {
-    if (bytes.isEmpty() || encoding.isEmpty() || encoding.equals("identity")) {
+    if (bytes.isEmpty() || ContentEncodings.isPlain(encoding)) {
       return bytes;
     }
-    if (!encoding.equals("gzip")) {
-      throw HttpFailure.unsupported(
-          encoding,
-          "The encoding '" + SafeText.of(encoding) + "' is not supported; use gzip or identity");
-    }
-    try (InputStream in = new GZIPInputStream(bytes.newInput())) {
-      byte[] plain = in.readNBytes(bodyBytesMax + 1);
-      checkBodySize(plain.length);
-      hold(capacity.bodies, plain.length);
-      return UnsafeByteOperations.unsafeWrap(plain);
-    } catch (IOException e) {
-      throw HttpFailure.invalid("encoding", encoding, "the body is not valid gzip");
-    }
+    byte[] plain = ContentEncodings.decode(bytes, encoding, bodyBytesMax + 1);
+    checkBodySize(plain.length);
+    hold(capacity.bodies, plain.length);
+    return UnsafeByteOperations.unsafeWrap(plain);
   }
 
   /**
@@ -199,6 +186,10 @@ final class Exchange implements Executor {
     failure.retryAfterSeconds().ifPresent(seconds -> headers.set("retry-after", seconds));
     if (failure.status().equals(HttpResponseStatus.UNAUTHORIZED)) {
       headers.set("www-authenticate", "Bearer");
+      // Some senders use a URL's password only when asked. A browser would open a dialog.
+      if (request.path().startsWith("/v1/") && request.header("sec-fetch-site").isEmpty()) {
+        headers.add("www-authenticate", "Basic realm=\"almadia\"");
+      }
     }
     respondJson(failure.status(), failure.toJson().toString());
   }

@@ -21,8 +21,19 @@ public record HttpLimits(
           1_000,
           700,
           200,
-          new Bytes(GrpcServers.PUBLIC_MESSAGE_BYTES_MAX, 32 << 20, 64 << 20),
+          new Bytes(GrpcServers.PUBLIC_READ_BYTES_MAX, 64 << 20, 64 << 20),
           new Times(5_000, 30_000, 120_000, 60_000, 15_000, 1_000));
+
+  /** The same limits, lowered in proportion if so many file descriptors are not enough for them. */
+  public HttpLimits within(int files) {
+    int connections = Math.min(connectionsMax, files / 2);
+    return new HttpLimits(
+        connections,
+        callsMax * connections / connectionsMax,
+        streamsMax * connections / connectionsMax,
+        bytes,
+        times);
+  }
 
   /**
    * Bounds of memory.

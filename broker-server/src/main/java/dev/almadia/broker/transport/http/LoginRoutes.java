@@ -118,7 +118,7 @@ final class LoginRoutes {
     json.addProperty("endpoint", endpoint);
     json.addProperty("client_id", issuer().config().consoleClientId());
     json.addProperty("audience", issuer().config().audience());
-    json.addProperty("scope", "openid");
+    json.addProperty("scope", issuer().config().scope());
     exchange.respondJson(HttpResponseStatus.OK, json.toString());
   }
 

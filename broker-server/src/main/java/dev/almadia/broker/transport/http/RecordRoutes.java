@@ -19,6 +19,7 @@ import dev.almadia.v1.OnDataLoss;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SubscribeRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +35,8 @@ import java.util.regex.Pattern;
 final class RecordRoutes {
   private static final Pattern PATH = Pattern.compile("/v1/topics/([^/]+)/records/?");
   private static final Pattern AGO = Pattern.compile("@-([0-9]{1,9})([smhd])");
-  private static final List<String> WRITE_PARAMETERS = List.of("key", "partition", "header");
+  private static final List<String> WRITE_PARAMETERS =
+      List.of("key", "partition", "header", "format", KeptHeaders.PARAMETER);
   private static final List<String> READ_PARAMETERS =
       List.of(
           "from",
@@ -61,7 +63,8 @@ final class RecordRoutes {
     exchange.requireMethod("GET", "POST");
     List<String> known = request.is("GET") ? READ_PARAMETERS : WRITE_PARAMETERS;
     for (String name : request.parameterNames()) {
-      if (!known.contains(name)) {
+      // Libraries add "_" to get past caches.
+      if (!known.contains(name) && !name.equals("_")) {
         throw HttpFailure.invalid("parameter", name, "must be one of " + String.join(", ", known));
       }
     }
@@ -74,16 +77,27 @@ final class RecordRoutes {
 
   private static void write(Exchange exchange, Rpc produce, String topic) {
     Request request = exchange.request();
-    boolean isMany = request.contentType().matches("application/(x-)?(ndjson|jsonl|jsonlines)");
+    String encoding = request.token("content-encoding");
+    if (!ContentEncodings.isKnown(encoding)) {
+      exchange.headers().set("accept-encoding", "gzip, deflate");
+      throw ContentEncodings.unknown(encoding)
+          .withStatus(HttpResponseStatus.UNSUPPORTED_MEDIA_TYPE);
+    }
+    boolean isLines = request.contentType().matches("application/(x-)?(ndjson|jsonl|jsonlines)");
+    String format = request.text("format").orElse(isLines ? "records" : "value");
+    boolean isMany = !format.equals("value");
     List<RecordInput.Item> items =
-        isMany
-            ? parse(exchange.body())
-            : List.of(
-                new RecordInput.Item(
-                    Record.newBuilder().setValue(exchange.body()).build(), null, null, 1, false));
+        switch (format) {
+          case "value" -> List.of(item(exchange.body()));
+          case "values" -> lines(exchange.body());
+          case "records" -> parse(exchange.body());
+          default ->
+              throw HttpFailure.invalid("format", format, "must be value, values or records");
+        };
     Optional<ByteString> key = request.bytes("key");
     Integer partition = request.text("partition").map(RecordRoutes::partition).orElse(null);
     List<Header> headers = headers(request);
+    headers.addAll(KeptHeaders.of(request));
     String id = request.header("idempotency-key");
     RecordWrite write = new RecordWrite(exchange, produce, topic, isMany);
     long bytes = 0;
@@ -108,6 +122,48 @@ final class RecordRoutes {
     write.sendNext();
   }
 
+  private static RecordInput.Item item(ByteString value) {
+    return new RecordInput.Item(Record.newBuilder().setValue(value).build(), null, null, 1, false);
+  }
+
+  /** Makes a value of each line that is not empty. */
+  private static List<RecordInput.Item> lines(ByteString body) {
+    List<RecordInput.Item> items = new ArrayList<>();
+    ByteString.ByteIterator bytes = body.iterator();
+    for (int at = 0, start = 0; at <= body.size(); at++) {
+      if (at == body.size() || bytes.nextByte() == '\n') {
+        int end = at > start && body.byteAt(at - 1) == '\r' ? at - 1 : at;
+        if (end > start) {
+          add(items, item(body.substring(start, end)));
+        }
+        start = at + 1;
+      }
+    }
+    return items;
+  }
+
+  private static void add(List<RecordInput.Item> items, RecordInput.Item item) {
+    if (items.size() == RECORDS_MAX) {
+      throw malformed(0, "it has more than " + RECORDS_MAX + " records; send less at once");
+    }
+    items.add(item);
+  }
+
+  private static HttpFailure malformed(long line, String problem) {
+    String place = line == 0 ? "The body" : "Line " + line + " of the body";
+    return HttpFailure.of(
+        BrokerError.of(
+            ErrorReason.ERROR_REASON_MALFORMED_RECORDS,
+            place
+                + " is invalid, so nothing was stored: "
+                + problem
+                + (line == 0 ? "" : " (with ?format=values, each line is stored as it is)"),
+            "detail",
+            Failures.oneLine(problem),
+            "line",
+            line));
+  }
+
   /** Parses the whole body first, so that a bad line stores nothing. */
   private static List<RecordInput.Item> parse(ByteString body) {
     List<RecordInput.Item> items = new ArrayList<>();
@@ -117,23 +173,11 @@ final class RecordRoutes {
             "put the event into the field 'value'");
     try {
       for (RecordInput.Item item = input.next(); item != null; item = input.next()) {
-        if (items.size() == RECORDS_MAX) {
-          throw new BadInputException(
-              0, "it has more than " + RECORDS_MAX + " records; send less at once");
-        }
-        items.add(item);
+        add(items, item);
       }
       return items;
     } catch (BadInputException e) {
-      String place = e.lineNumber() == 0 ? "The body" : "Line " + e.lineNumber() + " of the body";
-      throw HttpFailure.of(
-          BrokerError.of(
-              ErrorReason.ERROR_REASON_MALFORMED_RECORDS,
-              place + " is invalid, so nothing was stored: " + e.problem(),
-              "detail",
-              Failures.oneLine(e.problem()),
-              "line",
-              e.lineNumber()));
+      throw malformed(e.lineNumber(), e.problem());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

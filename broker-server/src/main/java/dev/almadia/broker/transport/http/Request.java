@@ -65,6 +65,13 @@ final class Request {
     return String.join(",", head.headers().getAll(name));
   }
 
+  /** All headers in their order, with names in lower case. */
+  List<Map.Entry<String, String>> headers() {
+    return head.headers().entries().stream()
+        .map(header -> Map.entry(header.getKey().toLowerCase(Locale.ROOT), header.getValue()))
+        .toList();
+  }
+
   /** A header whose case does not matter, in lower case. */
   String token(String name) {
     return header(name).toLowerCase(Locale.ROOT);

@@ -2,6 +2,7 @@
 package dev.almadia.broker.transport.http;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.transport.grpc.GrpcServers;
 import io.grpc.ServerServiceDefinition;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
@@ -51,6 +52,14 @@ final class Routes {
     boolean isPreflight = exchange.request().is("OPTIONS");
     if (!isCall || isPreflight) {
       exchange.limitBody(OPEN_BODY_BYTES_MAX);
+    } else if (!path.startsWith("/v1/") && !GrpcServers.takesRecords(path.substring(1))) {
+      exchange.limitBody(GrpcServers.PUBLIC_MESSAGE_BYTES_MAX);
+    }
+    String transfer = exchange.request().token("transfer-encoding");
+    if (!transfer.matches("(identity *, *)?chunked|identity|")) {
+      // The decoder undoes only the chunks, and the rest would be taken for the content.
+      throw HttpFailure.invalid(
+          "transfer-encoding", transfer, "must be chunked; compress with content-encoding");
     }
     Route page = monitoring.find(exchange);
     if (page != null) {

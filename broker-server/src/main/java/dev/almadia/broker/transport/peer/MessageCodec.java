@@ -20,6 +20,7 @@ import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.LogStart;
+import dev.almadia.raft.core.log.StateName;
 import dev.almadia.raft.link.GroupMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,6 +129,7 @@ final class MessageCodec {
             && reset.getCheckpointIndex() >= reset.getStartIndex()
             && reset.getCheckpointTerm() >= reset.getStartTerm()
             && reset.getCheckpointTerm() <= term
+            && reset.getNamedBytes() >= 0
             && reset.getCrc32C() == checksum(config, state);
     if (!isSound) {
       throw new IllegalArgumentException("an invalid reset, to " + reset.getStartIndex());
@@ -145,7 +147,10 @@ final class MessageCodec {
         start,
         GroupConfigCodec.decode(config),
         reset.getConfigIndex(),
-        new Checkpoint(id, state));
+        reset.getNamedBytes() == 0 ? new Checkpoint(id, state) : null,
+        reset.getNamedBytes() == 0
+            ? null
+            : new StateName(id, reset.getNamedBytes(), reset.getNamedCrc32C()));
   }
 
   private static int checksum(byte[] config, byte[] state) {
@@ -157,7 +162,9 @@ final class MessageCodec {
 
   private static ResetLog reset(Message.ResetLog message) {
     byte[] config = GroupConfigCodec.encode(message.config());
-    Checkpoint checkpoint = message.checkpoint();
+    StateName name = message.stateName();
+    Checkpoint checkpoint =
+        name == null ? message.checkpoint() : new Checkpoint(name.id(), new byte[0]);
     if (checkpoint == null) {
       throw new IllegalArgumentException("a reset without a state");
     }
@@ -171,6 +178,8 @@ final class MessageCodec {
         .setCheckpoint(ByteString.copyFrom(checkpoint.state()))
         .setCheckpointIndex(checkpoint.index())
         .setCheckpointTerm(checkpoint.id().term())
+        .setNamedBytes(name == null ? 0 : name.bytes())
+        .setNamedCrc32C(name == null ? 0 : name.crc32c())
         .setCrc32C(checksum(config, checkpoint.state()))
         .build();
   }

@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One outbound stream to a peer. Each new stream gets a new lane, so frames for the old stream are
@@ -30,6 +31,9 @@ final class OutboundLane<Q> {
   // Set by whoever ends the lane; the thread that has the turn cancels the call.
   private volatile boolean ended;
   private boolean cancelled;
+
+  // Set once by the thread that starts the call; the thread that has the turn sends it.
+  private volatile @Nullable Q hello;
 
   OutboundLane(ClientCall<Q, ?> call, Function<PeerFrame, Q> wrap, long queueBytesMax) {
     this.call = call;
@@ -73,6 +77,11 @@ final class OutboundLane<Q> {
     }
     int missed = 1;
     do {
+      Q first = hello;
+      if (first != null && !ended) {
+        hello = null;
+        call.sendMessage(first);
+      }
       while (open && !ended && call.isReady()) {
         PeerFrame frame = queue.poll();
         if (frame == null) {
@@ -92,6 +101,12 @@ final class OutboundLane<Q> {
   /** Ends the stream. */
   void end() {
     ended = true;
+    drain();
+  }
+
+  /** Sends the first message, unless the call has failed as it started. */
+  void begin(Q first) {
+    hello = first;
     drain();
   }
 }

@@ -323,7 +323,7 @@ final class OutboundPeer {
           },
           new Metadata());
       call.request(2);
-      call.sendMessage(first);
+      lane.begin(first);
     }
 
     long ageNanos() {

@@ -31,7 +31,10 @@ class UpgradesTest {
 
     assertThat(early.reason()).isEqualTo(ErrorReason.ERROR_REASON_VERSION_TOO_OLD);
     assertThat(early.message())
-        .isEqualTo("Broker 3 runs an older version: install 0.2.0 or later there");
+        .isEqualTo(
+            "Broker 3 runs an older version: install "
+                + FeatureLevels.firstVersionOf(NEWEST)
+                + " or later there");
     assertThat(Upgrades.describe(image).getBehindBrokerIdsList()).containsExactly(3);
 
     upgrade(3);

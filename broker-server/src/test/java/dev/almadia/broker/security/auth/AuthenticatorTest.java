@@ -155,7 +155,6 @@ class AuthenticatorTest {
             Map.entry("bnVsbA." + CANARY + ".x", "malformed_token"),
             Map.entry(sign(key, claims().claim("exp", CANARY)), "malformed_token"),
             Map.entry(sign(key, claims().claim("padding", "x".repeat(9 << 10))), "token_too_long"),
-            Map.entry(sign(TestJwts.key(CANARY), claims()), "unknown_signing_key"),
             Map.entry(sign(TestJwts.key("a"), claims()), "wrong_signature"),
             Map.entry(zeroSignature, "wrong_signature"),
             Map.entry(sign(key, claims().issuer(CANARY)), "wrong_issuer"),
@@ -168,6 +167,9 @@ class AuthenticatorTest {
             Map.entry(sign(key, claims().subject(null)), "invalid_subject"),
             Map.entry(sign(key, claims().subject(CANARY + "\n")), "invalid_subject"))
         .forEach((token, cause) -> assertThat(outcome(token)).isEqualTo(cause));
+    // Only keys that are newer than the token can prove that its key is unknown.
+    time.advance(SigningKeys.PAUSE_MS);
+    assertThat(outcome(sign(TestJwts.key(CANARY), claims()))).isEqualTo("unknown_signing_key");
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.PrivateKey;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
@@ -169,5 +170,44 @@ class BrokerTlsTest {
     tls.reload();
 
     assertThat(tls.describe().getPrincipal()).isEqualTo("spiffe://almadia/broker/all");
+  }
+
+  @Test
+  void aChainWorksInAnyOrderAndWithItsIntermediateAmongTheCas() throws Exception {
+    Path certs = ca.intermediate(30).requestBroker(3).write();
+    String fingerprint = TestCertificates.fingerprint(certs);
+    String[] chain = Files.readString(certs.resolve("tls.crt")).split("(?=-----BEGIN)", -1);
+
+    Files.writeString(certs.resolve("tls.crt"), chain[1] + chain[0]);
+    assertThat(open(certs).describe().getFingerprint()).isEqualTo(fingerprint);
+
+    Files.writeString(certs.resolve("tls.crt"), chain[0]);
+    Files.writeString(certs.resolve("ca.crt"), chain[1] + ca.root());
+    assertThat(CertificateFiles.read(certs).chain()).hasSize(2);
+    assertThat(open(certs).describe().getFingerprint()).isEqualTo(fingerprint);
+  }
+
+  @Test
+  void aKeyInDerIsNamedAsSuch() throws Exception {
+    Path certs = ca.requestBroker(3).write();
+    Files.write(certs.resolve("tls.key"), CertificateFiles.read(certs).key().getEncoded());
+
+    assertRefused(certs, "tls.key", "DER");
+  }
+
+  @Test
+  void theCommandsCheckRefusesWhatABrokerRefuses() throws Exception {
+    CertificateFiles.read(ca.requestBroker(3).write()).check(Instant.now(), null);
+
+    assertThatThrownBy(
+            () ->
+                CertificateFiles.read(ca.requestBroker(3).serverOnly().write())
+                    .check(Instant.now(), null))
+        .hasMessageContaining("TLS client authentication");
+    assertThatThrownBy(
+            () ->
+                CertificateFiles.read(ca.requestBroker(3).write())
+                    .check(Instant.now(), "other.test"))
+        .hasMessageContaining("other.test");
   }
 }

@@ -165,7 +165,7 @@ class GrpcSecurityTest {
     Server server =
         serve(
             security(ca.requestBroker(1).write())
-                .publicPort(config("max-client-connections", 3).limits()));
+                .publicPort(config("max-client-connections", 3).limits(), 1000));
     for (ChannelCredentials client : List.of(PLAIN, ca.anonymous(), ca.client("billing"))) {
       assertThat(call(connect(server, client))).isEqualTo("OK");
     }
@@ -175,7 +175,7 @@ class GrpcSecurityTest {
 
   @Test
   void theInternalPortAnnouncesLargeFrames() throws Exception {
-    Server server = serve(security(ca.requestBroker(1).write()).internalPort());
+    Server server = serve(security(ca.requestBroker(1).write()).internalPort(1000));
     try (Socket socket = new Socket("127.0.0.1", server.getPort())) {
       socket.setSoTimeout(HANG_MS);
       socket
@@ -217,7 +217,7 @@ class GrpcSecurityTest {
   @Test
   void theInternalPortTakesOnlyBrokersOnceEnforced() throws Exception {
     GrpcSecurity security = security(ca.requestBroker(1).write());
-    Server server = serve(security.internalPort());
+    Server server = serve(security.internalPort(1000));
     TestCertificates.Request stolenKey = ca.requestBroker(3);
     Path stolen = stolenKey.write();
     List<ManagedChannel> open =
@@ -274,7 +274,7 @@ class GrpcSecurityTest {
     assertThat(call(channel)).isEqualTo("OK");
 
     before.shutdown().awaitTermination();
-    serve(security.internalPort(), port, HANG_MS);
+    serve(security.internalPort(1000), port, HANG_MS);
     assertThat(call(channel)).isEqualTo("OK");
     assertThat(accepted).containsExactly("plain", "spiffe://almadia/broker/1");
 
@@ -289,7 +289,7 @@ class GrpcSecurityTest {
     TestCertificates old = new TestCertificates(folder);
     Path certs = ca.requestBroker(1).write();
     GrpcSecurity security = security(certs);
-    Server server = serve(security.internalPort());
+    Server server = serve(security.internalPort(1000));
     Files.writeString(certs.resolve("ca.crt"), old.root() + ca.root());
     security.tls().reload();
     ManagedChannel ofOld = connect(server, ca.credentials(old.requestBroker(2).write()));
@@ -308,7 +308,7 @@ class GrpcSecurityTest {
 
   @Test
   void silentAndUnfinishedHandshakesAreClosed() throws Exception {
-    Server server = serve(security(ca.requestBroker(1).write()).internalPort(), 0, 200);
+    Server server = serve(security(ca.requestBroker(1).write()).internalPort(1000), 0, 200);
     try (Socket silent = new Socket("127.0.0.1", server.getPort());
         Socket slow = new Socket("127.0.0.1", server.getPort())) {
       slow.getOutputStream().write(new byte[] {0x16, 3, 1, 2, 0, 1});

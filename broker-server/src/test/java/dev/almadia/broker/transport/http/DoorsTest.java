@@ -246,4 +246,18 @@ class DoorsTest {
       }
     }
   }
+
+  @Test
+  void theConsoleLoadsBehindAProxyThatChangesTheHost() throws Exception {
+    String outside = "origin: http://events.example";
+    try (TestFront port = open(Map.of())) {
+      assertThat(
+              port.call(PRODUCE, "{}", JSON, HERE, outside, "sec-fetch-site: same-origin").status())
+          .isEqualTo(200);
+      // Over plain http a browser vouches for nothing. The scripts load, and show the refusal.
+      assertThat(port.call("GET /console/main.js", "", HERE, outside).status()).isEqualTo(200);
+      assertThat(port.call(PRODUCE, "{}", JSON, HERE, outside).text())
+          .contains("HTTP_ACCESS_DENIED", "pass the Host header");
+    }
+  }
 }

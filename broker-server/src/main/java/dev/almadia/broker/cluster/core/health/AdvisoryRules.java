@@ -13,6 +13,7 @@ import dev.almadia.v1.Finding;
 import dev.almadia.v1.LagSummary;
 import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.Severity;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,6 +21,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.StringJoiner;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -42,6 +45,9 @@ public final class AdvisoryRules {
       Comparator.comparingLong((Map.Entry<String, LagSummary> one) -> -one.getValue().getTimeMs())
           .thenComparing(Map.Entry::getKey);
 
+  /** A group without members and commits for so long was abandoned, and is not reported. */
+  private static final long ABANDONED_MS = TimeUnit.DAYS.toMillis(1);
+
   private AdvisoryRules() {}
 
   /** Selects the lagging groups for a broker's report. */
@@ -49,6 +55,7 @@ public final class AdvisoryRules {
     List<Map.Entry<String, LagSummary>> lagging =
         lags.entrySet().stream()
             .filter(one -> one.getValue().getRising() && one.getValue().getTimeMs() > LAG_MS_MAX)
+            .filter(one -> one.getValue().getIdleMs() < ABANDONED_MS)
             .sorted(FURTHEST_BEHIND)
             .toList();
     int named = Math.min(lagging.size(), FindingList.NAMED_MAX);
@@ -78,6 +85,7 @@ public final class AdvisoryRules {
       lagging.putAll(load.getLaggingGroupsMap());
       moreLagging += load.getMoreLaggingGroups();
     }
+    checkSharedSettings(found, readings);
     lagging.entrySet().stream()
         .sorted(FURTHEST_BEHIND)
         .forEach(one -> addLagging(found, one.getKey(), one.getValue()));
@@ -109,6 +117,34 @@ public final class AdvisoryRules {
           image.brokersWithoutTls().isEmpty() ? next : "restart the other brokers with 'certs'");
     }
     return found.toList();
+  }
+
+  private static void checkSharedSettings(
+      FindingList found, NavigableMap<Integer, BrokerReading> readings) {
+    Map<String, Map<String, List<Integer>>> brokersByValue = new TreeMap<>();
+    readings.forEach(
+        (id, reading) ->
+            reading
+                .status()
+                .getSharedSettingsMap()
+                .forEach(
+                    (name, value) ->
+                        brokersByValue
+                            .computeIfAbsent(name, absent -> new TreeMap<>())
+                            .computeIfAbsent(value, absent -> new ArrayList<>())
+                            .add(id)));
+    brokersByValue.forEach(
+        (name, brokers) -> {
+          if (brokers.size() > 1) {
+            StringJoiner values = new StringJoiner(", ");
+            brokers.forEach((value, ids) -> values.add(value + " on " + ids));
+            found.add(
+                "SETTINGS_DIFFER",
+                "brokers",
+                name + " differs between brokers: " + values,
+                "set the same value on all brokers, and restart those that change");
+          }
+        });
   }
 
   private static void addLagging(FindingList found, String group, LagSummary lag) {

@@ -24,7 +24,13 @@ public enum Feature {
   KAFKA("kafka", 1),
 
   /** Large batches are written to disk once. Earlier versions cannot open such a data directory. */
-  PAYLOAD_FILES("payload-files", 1);
+  PAYLOAD_FILES("payload-files", 1),
+
+  /** A replica fetches a large checkpoint in pieces. */
+  LARGE_STATES("large-states", 2),
+
+  /** Topics may allow records and batches of up to 10 MiB. */
+  LARGE_BATCHES("large-batches", 2);
 
   private final String apiName;
   private final int level;

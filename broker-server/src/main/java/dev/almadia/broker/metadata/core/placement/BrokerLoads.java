@@ -7,23 +7,42 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Counts each broker's replicas and preferred leaderships across all topics during planning.
- * Brokers are indexed by their position in {@link #ids}.
+ * Counts each broker's replicas, preferred leaderships and bytes during planning. Brokers are
+ * indexed by their position in {@link #ids}.
  */
 final class BrokerLoads {
   final int[] ids;
   final int[] zones;
   final int zoneCount;
-  final int[] holds;
-  final int[] leads;
+  final Counts all;
+  final long[] bytes;
   final int[][] follows;
+  private final Map<Long, Counts> topics = new HashMap<>();
+  private final Map<Long, Long> sizes;
 
-  /** Loads of all brokers of the image by their targets. */
-  BrokerLoads(MetadataImage image) {
+  /** Replicas and preferred leaderships by broker, of one topic or of all. */
+  static final class Counts {
+    final int[] holds;
+    final int[] leads;
+
+    Counts(int brokers) {
+      holds = new int[brokers];
+      leads = new int[brokers];
+    }
+  }
+
+  /** What a partition adds to the brokers of its replicas. */
+  record Load(Counts topic, long bytes) {}
+
+  /** Loads of all brokers of the image by their targets; {@code sizes} has bytes by Raft group. */
+  BrokerLoads(MetadataImage image, Map<Long, Long> sizes) {
+    this.sizes = sizes;
     ids = image.brokers().keySet().stream().mapToInt(Integer::intValue).toArray();
     zones = new int[ids.length];
     List<String> names = new ArrayList<>();
@@ -35,12 +54,18 @@ final class BrokerLoads {
       zones[broker] = distinct.indexOf(names.get(broker));
     }
     zoneCount = distinct.size();
-    holds = new int[ids.length];
-    leads = new int[ids.length];
+    all = new Counts(ids.length);
+    bytes = new long[ids.length];
     follows = new int[ids.length][ids.length];
     for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
-      count(placed.partition().replicas(), 1);
+      count(loadOf(placed), placed.partition().replicas(), 1);
     }
+  }
+
+  Load loadOf(PartitionOfTopic placed) {
+    return new Load(
+        topics.computeIfAbsent(placed.topic().topicId(), id -> new Counts(ids.length)),
+        sizes.getOrDefault(placed.partition().groupId(), 0L));
   }
 
   /** Place of a broker, below 0 if it is not known. */
@@ -62,16 +87,19 @@ final class BrokerLoads {
    *
    * @param sign 1 to add it, -1 to take it away
    */
-  void count(List<Integer> replicas, int sign) {
+  void count(Load load, List<Integer> replicas, int sign) {
     int leader = replicas.isEmpty() ? -1 : indexOf(replicas.get(0));
     for (int i = 0; i < replicas.size(); i++) {
       int broker = indexOf(replicas.get(i));
       if (broker < 0) {
         continue;
       }
-      holds[broker] += sign;
+      all.holds[broker] += sign;
+      load.topic().holds[broker] += sign;
+      bytes[broker] += sign * load.bytes();
       if (i == 0) {
-        leads[broker] += sign;
+        all.leads[broker] += sign;
+        load.topic().leads[broker] += sign;
       } else if (leader >= 0) {
         follows[leader][broker] += sign;
       }

@@ -2,143 +2,137 @@
 package dev.almadia.broker.metadata.core.placement;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage.Move;
-import java.util.ArrayDeque;
+import dev.almadia.broker.metadata.core.placement.DraftPlacement.Partition;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /**
- * Plans a rebalance in three steps. First, it moves replicas of partitions that could be spread
- * better over zones. Second, it moves one replica at a time from the fullest to the emptiest
- * broker, while they differ by two or more and no zone spread gets worse. Each such move is
- * necessary, so without zones no plan is shorter. Third, it balances preferred leaders among the
- * existing replicas, which copies nothing.
+ * Plans a rebalance. Its aims, in this order, are even zones for each partition, even replicas for
+ * each topic, even replicas over all topics, and even bytes. It moves one replica at a time, or
+ * swaps two, and never gives up an earlier aim for a later one. Then it spreads the leaders.
  */
 public final class RebalancePlan {
+  /** Replicas that are compared for one move; bounds the time for a large cluster. */
+  private static final int CANDIDATES_MAX = 64;
+
+  /** A swap must close this part of a broker's mean bytes, or it is not worth two copies. */
+  private static final int SWAP_PARTS = 10;
+
+  private static final long SWAP_BYTES_MIN = 1 << 20;
+
+  private final DraftPlacement draft;
   private final BrokerLoads loads;
-  private final boolean[] usable;
-  private final NavigableMap<Long, List<Integer>> placed = new TreeMap<>();
   private final int movesMax;
   private int steps;
 
-  private RebalancePlan(MetadataImage image, Collection<Integer> usable, int movesMax) {
+  private RebalancePlan(DraftPlacement draft, int movesMax) {
+    this.draft = draft;
+    this.loads = draft.loads;
     this.movesMax = movesMax;
-    loads = new BrokerLoads(image);
-    this.usable = loads.marked(usable);
-    image
-        .partitionsByGroup()
-        .forEach((group, one) -> placed.put(group, new ArrayList<>(one.partition().replicas())));
   }
 
   /**
    * The moves, by group.
    *
    * @param usable brokers that take part; what others hold stays
+   * @param sizes bytes by Raft group, as far as known
    * @param movesMax most replicas that change their broker
    */
-  public static List<Move> of(MetadataImage image, Collection<Integer> usable, int movesMax) {
-    RebalancePlan plan = new RebalancePlan(image, usable, movesMax);
-    plan.spreadOverZones();
-    plan.evenOut();
-    plan.evenOutLeaders();
-    List<Move> moves = new ArrayList<>();
-    for (PartitionOfTopic one : image.partitionsByGroup().values()) {
-      List<Integer> before = one.partition().replicas();
-      List<Integer> after = plan.at(one.partition().groupId());
-      if (!before.equals(after) && moves.size() < movesMax) {
-        moves.add(new Move(one.partition().groupId(), before, after));
+  public static List<Move> of(
+      MetadataImage image, Collection<Integer> usable, Map<Long, Long> sizes, int movesMax) {
+    DraftPlacement draft = new DraftPlacement(image, usable, sizes);
+    RebalancePlan plan = new RebalancePlan(draft, movesMax);
+    List<Partition> sized =
+        draft.partitions.stream()
+            .filter(one -> sizes.containsKey(one.groupId))
+            .sorted(Comparator.comparingLong(one -> one.load.bytes()))
+            .toList();
+    draft.partitions.forEach(one -> plan.repeat(() -> plan.improveZones(one)));
+    int stepsBefore;
+    do {
+      stepsBefore = plan.steps;
+      for (List<Partition> topic : DraftPlacement.byTopic(draft.partitions)) {
+        plan.repeat(() -> plan.moveOne(topic, topic.get(0).load.topic()));
       }
-    }
-    return moves;
+      plan.repeat(() -> plan.moveOne(draft.partitions, draft.loads.all));
+      plan.repeat(() -> plan.swapOne(sized));
+    } while (plan.steps > stepsBefore);
+    LeaderSpread.spread(draft, draft.partitions);
+    return draft.partitions.stream()
+        .filter(one -> !one.before.equals(one.replicas))
+        .limit(movesMax)
+        .map(one -> new Move(one.groupId, one.before, one.replicas))
+        .toList();
   }
 
-  private List<Integer> at(long group) {
-    return placed.getOrDefault(group, List.of());
-  }
-
-  private void spreadOverZones() {
-    for (long group : List.copyOf(placed.navigableKeySet())) {
-      boolean better = true;
-      while (better && steps < movesMax) {
-        better = improveZones(group);
-      }
+  private void repeat(BooleanSupplier step) {
+    while (steps < movesMax && step.getAsBoolean()) {
+      steps++;
     }
   }
 
   /** Makes the one replacement that helps the zones of this partition most, if any does. */
-  private boolean improveZones(long group) {
-    List<Integer> present = at(group);
+  private boolean improveZones(Partition partition) {
+    List<Integer> present = partition.replicas;
+    List<Integer> best = present;
     int bestCost = loads.zoneCost(present);
-    int bestLoad = Integer.MAX_VALUE;
-    int from = -1;
-    int to = -1;
-    for (int place = present.size() - 1; place >= 0; place--) {
-      for (int broker = 0; broker < usable.length; broker++) {
-        int old = loads.indexOf(present.get(place));
-        if (!mayReplace(present, place, broker)) {
-          continue;
-        }
-        int cost = loads.zoneCost(replaced(present, place, broker));
-        int load = loads.holds[broker] - loads.holds[old];
-        if (cost < bestCost || (from >= 0 && cost == bestCost && load < bestLoad)) {
-          bestCost = cost;
-          bestLoad = load;
-          from = place;
-          to = broker;
+    List<Integer> emptiestFirst = draft.brokers(byLoad(partition.load.topic()));
+    for (int from :
+        emptiestFirst.stream()
+            .filter(broker -> holds(partition, broker))
+            .sorted(byLoad(partition.load.topic()).reversed())
+            .toList()) {
+      for (int to : emptiestFirst) {
+        List<Integer> changed = holds(partition, to) ? present : replaced(partition, from, to);
+        if (loads.zoneCost(changed) < bestCost) {
+          bestCost = loads.zoneCost(changed);
+          best = changed;
         }
       }
     }
-    if (from >= 0) {
-      put(group, replaced(present, from, to));
-      steps++;
-    }
-    return from >= 0;
+    draft.put(partition, best);
+    return !best.equals(present);
   }
 
-  private boolean mayReplace(List<Integer> present, int place, int broker) {
-    int old = loads.indexOf(present.get(place));
-    return old >= 0 && usable[old] && usable[broker] && !present.contains(loads.ids[broker]);
+  private Comparator<Integer> byLoad(BrokerLoads.Counts counts) {
+    return Comparator.<Integer>comparingInt(broker -> counts.holds[broker])
+        .thenComparingInt(broker -> loads.all.holds[broker])
+        .thenComparingLong(broker -> loads.bytes[broker]);
   }
 
-  private List<Integer> replaced(List<Integer> present, int place, int broker) {
-    List<Integer> changed = new ArrayList<>(present);
-    changed.set(place, loads.ids[broker]);
+  private boolean holds(Partition partition, int broker) {
+    return partition.replicas.contains(loads.ids[broker]);
+  }
+
+  private List<Integer> replaced(Partition partition, int from, int to) {
+    List<Integer> changed = new ArrayList<>(partition.replicas);
+    changed.set(changed.indexOf(loads.ids[from]), loads.ids[to]);
     return changed;
   }
 
-  private void put(long group, List<Integer> replicas) {
-    loads.count(at(group), -1);
-    loads.count(replicas, 1);
-    placed.put(group, replicas);
+  /** Whether the replica can move, with zones that are as even as before. */
+  private boolean canMove(Partition partition, int from, int to) {
+    return holds(partition, from)
+        && !holds(partition, to)
+        && loads.zoneCost(replaced(partition, from, to)) <= loads.zoneCost(partition.replicas);
   }
 
-  private void evenOut() {
-    boolean moved = true;
-    while (moved && steps < movesMax) {
-      moved = moveOne();
-    }
+  private static boolean keepsTopicEven(Partition partition, int from, int to) {
+    return partition.load.topic().holds[from] > partition.load.topic().holds[to];
   }
 
-  /** Moves one replica from the fullest broker to the emptiest that the zones allow. */
-  private boolean moveOne() {
-    Integer[] order = new Integer[usable.length];
-    Arrays.setAll(order, i -> i);
-    Arrays.sort(order, (one, other) -> Integer.compare(loads.holds[other], loads.holds[one]));
-    for (int from : order) {
-      if (!usable[from]) {
-        continue;
-      }
-      for (int i = order.length - 1; i >= 0; i--) {
-        int to = order[i];
-        if (loads.holds[from] - loads.holds[to] < 2) {
-          break;
-        }
-        if (usable[to] && moveBetween(from, to)) {
+  /** Moves one of these replicas from the fullest broker to the emptiest that can take one. */
+  private boolean moveOne(List<Partition> partitions, BrokerLoads.Counts counts) {
+    List<Integer> order = draft.brokers(byLoad(counts));
+    for (int i = order.size() - 1; i > 0; i--) {
+      int from = order.get(i);
+      for (int to : order) {
+        if (counts.holds[from] - counts.holds[to] >= 2 && moveBetween(partitions, from, to)) {
           return true;
         }
       }
@@ -146,92 +140,72 @@ public final class RebalancePlan {
     return false;
   }
 
-  /** Prefers replicas that move anyway, then those that are not meant to lead. */
-  private boolean moveBetween(int from, int to) {
-    long bestGroup = -1;
-    int bestRank = Integer.MAX_VALUE;
-    for (var entry : placed.entrySet()) {
-      List<Integer> present = entry.getValue();
-      int place = present.indexOf(loads.ids[from]);
-      if (place < 0 || present.contains(loads.ids[to])) {
-        continue;
-      }
-      List<Integer> changed = replaced(present, place, to);
-      int rank = place == 0 ? 1 : 0;
-      if (rank < bestRank && loads.zoneCost(changed) <= loads.zoneCost(present)) {
-        bestRank = rank;
-        bestGroup = entry.getKey();
-      }
-      if (bestRank == 0) {
-        break;
-      }
-    }
-    if (bestGroup < 0) {
-      return false;
-    }
-    List<Integer> present = at(bestGroup);
-    put(bestGroup, replaced(present, present.indexOf(loads.ids[from]), to));
-    steps++;
-    return true;
-  }
-
-  private void evenOutLeaders() {
-    boolean changed = true;
-    while (changed) {
-      changed = false;
-      for (int from = 0; from < usable.length && !changed; from++) {
-        changed = passLeadership(from);
-      }
-    }
-  }
-
   /**
-   * Finds the shortest chain of brokers, each leading a partition that the next one follows, from
-   * this one to one that leads at least two fewer, and passes one leadership along it.
+   * Prefers a replica that moves anyway, then one whose size brings the two brokers closest by the
+   * time that their counts are even, then one that is not meant to lead.
    */
-  private boolean passLeadership(int from) {
-    long[] through = new long[usable.length];
-    int[] previous = new int[usable.length];
-    Arrays.fill(previous, -1);
-    previous[from] = from;
-    ArrayDeque<Integer> open = new ArrayDeque<>(List.of(from));
-    NavigableMap<Integer, List<Long>> led = ledGroups();
-    while (!open.isEmpty()) {
-      int at = open.remove();
-      if (usable[at] && loads.leads[from] - loads.leads[at] >= 2) {
-        pass(from, at, previous, through);
-        return true;
-      }
-      for (long group : led.getOrDefault(at, List.of())) {
-        for (int follower : at(group)) {
-          int next = loads.indexOf(follower);
-          if (next >= 0 && usable[next] && previous[next] < 0) {
-            previous[next] = at;
-            through[next] = group;
-            open.add(next);
-          }
+  private boolean moveBetween(List<Partition> partitions, int from, int to) {
+    long idealBytes =
+        Math.max(0, loads.bytes[from] - loads.bytes[to])
+            / Math.max(2, loads.all.holds[from] - loads.all.holds[to]);
+    Partition best =
+        partitions.stream()
+            .filter(one -> keepsTopicEven(one, from, to) && canMove(one, from, to))
+            .limit(CANDIDATES_MAX)
+            .min(
+                Comparator.comparing((Partition one) -> one.before.contains(loads.ids[from]))
+                    .thenComparingLong(one -> Math.abs(one.load.bytes() - idealBytes))
+                    .thenComparing(one -> one.replicas.get(0) == loads.ids[from]))
+            .orElse(null);
+    if (best != null) {
+      draft.put(best, replaced(best, from, to));
+    }
+    return best != null;
+  }
+
+  /** Swaps a large replica of a full broker for a small one of an empty broker. */
+  private boolean swapOne(List<Partition> bySize) {
+    List<Integer> order = draft.brokers(Comparator.comparingLong(broker -> loads.bytes[broker]));
+    long meanBytes =
+        order.stream().mapToLong(broker -> loads.bytes[broker]).sum() / Math.max(1, order.size());
+    long gainMin = Math.max(SWAP_BYTES_MIN, meanBytes / SWAP_PARTS);
+    for (int i = order.size() - 1; i > 0; i--) {
+      int from = order.get(i);
+      for (int to : order) {
+        if (loads.bytes[from] - loads.bytes[to] >= gainMin
+            && swapBetween(bySize, from, to, gainMin)) {
+          return true;
         }
       }
     }
     return false;
   }
 
-  private NavigableMap<Integer, List<Long>> ledGroups() {
-    NavigableMap<Integer, List<Long>> led = new TreeMap<>();
-    placed.forEach(
-        (group, replicas) ->
-            led.computeIfAbsent(loads.indexOf(replicas.get(0)), unused -> new ArrayList<>())
-                .add(group));
-    return led;
-  }
-
-  private void pass(int from, int last, int[] previous, long[] through) {
-    for (int at = last; at != from; at = previous[at]) {
-      List<Integer> changed = new ArrayList<>(at(through[at]));
-      Integer leader = loads.ids[at];
-      changed.remove(leader);
-      changed.add(0, leader);
-      put(through[at], changed);
+  private boolean swapBetween(List<Partition> bySize, int from, int to, long gainMin) {
+    long gap = loads.bytes[from] - loads.bytes[to];
+    List<Partition> small = bySize.stream().filter(one -> canMove(one, to, from)).toList();
+    List<Partition> large =
+        bySize.stream()
+            .filter(one -> one.load.bytes() >= gainMin / 2 && canMove(one, from, to))
+            .toList();
+    long bestGain = gainMin - 1;
+    List<Partition> best = List.of();
+    for (Partition out : large) {
+      for (Partition in : small) {
+        long gain = gap - Math.abs(gap - 2 * (out.load.bytes() - in.load.bytes()));
+        boolean isEven =
+            out.load.topic() == in.load.topic()
+                || (keepsTopicEven(out, from, to) && keepsTopicEven(in, to, from));
+        if (gain > bestGain && isEven) {
+          bestGain = gain;
+          best = List.of(out, in);
+        }
+      }
     }
+    if (!best.isEmpty()) {
+      draft.put(best.get(0), replaced(best.get(0), from, to));
+      draft.put(best.get(1), replaced(best.get(1), to, from));
+    }
+    return !best.isEmpty();
   }
 }

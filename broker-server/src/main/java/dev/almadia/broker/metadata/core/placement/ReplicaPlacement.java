@@ -3,41 +3,53 @@ package dev.almadia.broker.metadata.core.placement;
 
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.internal.v1.Assignment;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Places replicas on brokers. A partition is spread evenly over all zones. Each broker holds and
- * leads about the same number of partitions across all topics. The followers of one leader are on
- * many brokers, so its load spreads when it fails. Equal images give equal placements.
+ * leads about the same number of partitions of each topic, and then of all topics. The followers of
+ * one leader are on many brokers, so its load spreads when it fails. Equal images give equal
+ * placements.
  *
  * <p>The algorithm is greedy. The next leader is the broker with the fewest preferred leaderships,
  * then the fewest replicas. Each follower comes from the zone with the fewest replicas of the
  * partition. Ties go to the broker with the fewest replicas, then to the one that follows this
- * leader least.
+ * leader least. Counts of the partition's own topic come before those of all topics, and a large
+ * partition prefers the broker with the fewest bytes.
  */
 public final class ReplicaPlacement {
+  /** From this size on, a partition's bytes matter more than the number of replicas. */
+  private static final long LARGE_BYTES = 256 << 10;
+
   private final BrokerLoads loads;
   private final boolean[] usable;
   private final boolean[] preferred;
+
+  /** The partition that is being placed. */
+  private BrokerLoads.Load load;
 
   /**
    * Begins a plan; what it places counts for what it places next.
    *
    * @param usable brokers that may be given replicas
+   * @param sizes bytes by Raft group, as far as known
    */
-  public ReplicaPlacement(MetadataImage image, Collection<Integer> usable) {
-    this(image, usable, usable);
+  public ReplicaPlacement(MetadataImage image, Collection<Integer> usable, Map<Long, Long> sizes) {
+    this(new BrokerLoads(image, sizes), usable, usable);
   }
 
   private ReplicaPlacement(
-      MetadataImage image, Collection<Integer> usable, Collection<Integer> preferred) {
-    loads = new BrokerLoads(image);
+      BrokerLoads loads, Collection<Integer> usable, Collection<Integer> preferred) {
+    this.loads = loads;
+    load = new BrokerLoads.Load(new BrokerLoads.Counts(loads.ids.length), 0);
     this.usable = loads.marked(usable);
     this.preferred = loads.marked(preferred);
   }
@@ -56,7 +68,8 @@ public final class ReplicaPlacement {
       throw new IllegalArgumentException(
           replicationFactor + " replicas on " + active.size() + " brokers");
     }
-    ReplicaPlacement placement = new ReplicaPlacement(image, active, reachable);
+    ReplicaPlacement placement =
+        new ReplicaPlacement(new BrokerLoads(image, Map.of()), active, reachable);
     List<List<Integer>> placed = new ArrayList<>(partitions);
     for (int i = 0; i < partitions; i++) {
       placed.add(placement.next(replicationFactor));
@@ -78,15 +91,20 @@ public final class ReplicaPlacement {
         if (usable[to]
             && preferred[to]
             && loads.zones[to] == loads.zones[from]
-            && loads.holds[to] + 1 < loads.holds[from]
+            && isMoreEven(from, to)
             && !replicas.contains(loads.ids[to])) {
-          loads.count(replicas, -1);
+          loads.count(load, replicas, -1);
           replicas.set(place, loads.ids[to]);
-          loads.count(replicas, 1);
+          loads.count(load, replicas, 1);
           from = to;
         }
       }
     }
+  }
+
+  private boolean isMoreEven(int from, int to) {
+    int inTopic = load.topic().holds[from] - load.topic().holds[to];
+    return inTopic > 1 || (inTopic == 1 && loads.all.holds[from] - loads.all.holds[to] > 1);
   }
 
   /** Brokers that may be given replicas. */
@@ -106,30 +124,31 @@ public final class ReplicaPlacement {
     while (chosen.size() < replicationFactor) {
       chosen.add(loads.ids[bestFollower(chosen, List.of())]);
     }
-    loads.count(chosen, 1);
+    loads.count(load, chosen, 1);
     return chosen;
   }
 
   /**
    * Another place for a partition, with as few new replicas as can be; counted from now on.
    *
-   * @param present where it is, or is to be
    * @param replicationFactor how many replicas it is to have
    * @param mustLeave brokers that it must not stay on, nor come to
    * @return null if there are too few brokers for it; then nothing is counted
    */
   public @Nullable List<Integer> refit(
-      List<Integer> present, int replicationFactor, Collection<Integer> mustLeave) {
+      PartitionOfTopic placed, int replicationFactor, Collection<Integer> mustLeave) {
+    load = loads.loadOf(placed);
+    List<Integer> present = placed.partition().replicas();
     List<Integer> fitted = new ArrayList<>(present);
     fitted.removeAll(mustLeave);
-    loads.count(present, -1);
+    loads.count(load, present, -1);
     while (fitted.size() > replicationFactor) {
       fitted.remove(Integer.valueOf(loads.ids[worst(fitted)]));
     }
     while (fitted.size() < replicationFactor) {
       int broker = bestFollower(fitted, mustLeave);
       if (broker < 0) {
-        loads.count(present, 1);
+        loads.count(load, present, 1);
         return null;
       }
       fitted.add(loads.ids[broker]);
@@ -137,7 +156,7 @@ public final class ReplicaPlacement {
     if (!fitted.isEmpty() && !fitted.get(0).equals(present.get(0))) {
       lead(fitted, present);
     }
-    loads.count(fitted, 1);
+    loads.count(load, fitted, 1);
     return fitted;
   }
 
@@ -160,7 +179,7 @@ public final class ReplicaPlacement {
     }
     int one = loads.indexOf(id);
     int other = loads.indexOf(best);
-    return one >= 0 && (other < 0 || loads.leads[one] < loads.leads[other]);
+    return one >= 0 && (other < 0 || compareLeads(one, other) < 0);
   }
 
   private int leastLeading() {
@@ -177,8 +196,22 @@ public final class ReplicaPlacement {
     if (preferred[broker] != preferred[best]) {
       return preferred[broker];
     }
-    return loads.leads[broker] < loads.leads[best]
-        || (loads.leads[broker] == loads.leads[best] && loads.holds[broker] < loads.holds[best]);
+    int leads = compareLeads(broker, best);
+    return leads < 0 || (leads == 0 && compareHolds(broker, best) < 0);
+  }
+
+  private int compareLeads(int one, int other) {
+    int inTopic = load.topic().leads[one] - load.topic().leads[other];
+    return inTopic != 0 ? inTopic : loads.all.leads[one] - loads.all.leads[other];
+  }
+
+  private int compareHolds(int one, int other) {
+    int inTopic = load.topic().holds[one] - load.topic().holds[other];
+    if (inTopic != 0) {
+      return inTopic;
+    }
+    int bytes = load.bytes() < LARGE_BYTES ? 0 : Long.compare(loads.bytes[one], loads.bytes[other]);
+    return bytes != 0 ? bytes : loads.all.holds[one] - loads.all.holds[other];
   }
 
   /** Looks at the brokers after the leader first, so that ties do not all go to the lowest id. */
@@ -207,8 +240,9 @@ public final class ReplicaPlacement {
     if (zone != 0) {
       return zone < 0;
     }
-    if (loads.holds[broker] != loads.holds[best]) {
-      return loads.holds[broker] < loads.holds[best];
+    int holds = compareHolds(broker, best);
+    if (holds != 0) {
+      return holds < 0;
     }
     return leader >= 0 && loads.follows[leader][broker] < loads.follows[leader][best];
   }
@@ -233,6 +267,6 @@ public final class ReplicaPlacement {
     if (zone != 0) {
       return zone > 0;
     }
-    return !isFirst && loads.holds[broker] > loads.holds[worst];
+    return !isFirst && compareHolds(broker, worst) > 0;
   }
 }

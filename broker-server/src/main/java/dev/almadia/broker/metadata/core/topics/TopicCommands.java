@@ -132,7 +132,7 @@ public final class TopicCommands {
   private static Decision<MetadataCommand> place(
       MetadataImage image, Topic topic, IntPredicate isReachable, long nowMs) {
     return assign(image, topic.getPartitions(), topic.getReplicationFactor(), isReachable)
-        .map(placed -> command(topic, placed.get(0).getBrokerIdsCount(), placed, nowMs));
+        .map(placed -> command(image, topic, placed, nowMs));
   }
 
   /** Chooses the brokers of new partitions; factor 0 asks for the default. */
@@ -171,17 +171,18 @@ public final class TopicCommands {
             ? request.getAssignments(0).getBrokerIdsCount()
             : topic.getReplicationFactor();
     return ManualAssignments.check(image, request.getAssignmentsList(), factor, isReachable)
-        .map(assignments -> command(topic, factor, assignments, nowMs));
+        .map(assignments -> command(image, topic, assignments, nowMs));
   }
 
   private static MetadataCommand command(
-      Topic topic, int replicationFactor, List<Assignment> assignments, long nowMs) {
+      MetadataImage image, Topic topic, List<Assignment> assignments, long nowMs) {
     Topic complete =
         Topic.newBuilder()
             .setTopic(topic.getTopic())
             .setPartitions(topic.getPartitions())
-            .setReplicationFactor(replicationFactor)
-            .setConfig(TopicConfigs.withDefaults(topic.getConfig()))
+            .setReplicationFactor(assignments.get(0).getBrokerIdsCount())
+            .setConfig(
+                TopicConfigs.withDefaults(TopicConfigs.withRecordLimit(topic.getConfig(), image)))
             .putAllLabels(topic.getLabelsMap())
             .build();
     return MetadataCommand.newBuilder()
@@ -211,7 +212,8 @@ public final class TopicCommands {
               "must be at least 1, or 0 for the default"));
     }
     Decision<Ok> values =
-        TopicConfigs.check(topic.getConfig()).then(ok -> TopicLabels.check(topic.getLabelsMap()));
+        TopicConfigs.check(topic.getConfig(), image)
+            .then(ok -> TopicLabels.check(topic.getLabelsMap()));
     if (values.isRefused()) {
       return values;
     }
@@ -280,9 +282,13 @@ public final class TopicCommands {
               String.join(",", paths),
               "must name some of " + String.join(", ", PATHS) + "; or partitions alone"));
     }
-    TopicConfig config = merged(topic.config(), wanted.getConfig(), paths);
+    TopicConfig merged = merged(topic.config(), wanted.getConfig(), paths);
+    boolean setsBatchLimit =
+        paths.contains("config.max_batch_bytes")
+            || merged.getMaxBatchBytes() != topic.config().getMaxBatchBytes();
+    TopicConfig config = setsBatchLimit ? TopicConfigs.withRecordLimit(merged, image) : merged;
     Map<String, String> labels = paths.contains("labels") ? wanted.getLabelsMap() : topic.labels();
-    Decision<Ok> values = TopicConfigs.check(config).then(ok -> TopicLabels.check(labels));
+    Decision<Ok> values = TopicConfigs.check(config, image).then(ok -> TopicLabels.check(labels));
     if (values.isRefused()) {
       return Decision.refuse(values.error());
     }

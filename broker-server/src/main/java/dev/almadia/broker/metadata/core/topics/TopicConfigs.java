@@ -7,6 +7,9 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.v1.Durability;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.TopicCompression;
@@ -19,11 +22,14 @@ public final class TopicConfigs {
   /** Default of max.batch.bytes. */
   public static final long MAX_BATCH_BYTES_DEFAULT = 1 << 20;
 
-  /**
-   * Maximum of max.batch.bytes. A message with such a batch stays below the default 4 MiB limit of
-   * gRPC clients.
-   */
-  public static final long MAX_BATCH_BYTES_MAX = 3 << 20;
+  /** Maximum of max.batch.bytes. */
+  public static final long MAX_BATCH_BYTES_MAX = 10 << 20;
+
+  /** The maximum while brokers of feature level 1 may be in the cluster. */
+  private static final long LEVEL_1_BATCH_BYTES_MAX = 3 << 20;
+
+  /** Every topic takes records of this size, if its batches can hold them. */
+  public static final int RECORD_BYTES_DEFAULT = 1 << 20;
 
   /** Minimum of max.batch.bytes; a single small record should always fit. */
   public static final long MAX_BATCH_BYTES_MIN = 1024;
@@ -77,6 +83,39 @@ public final class TopicConfigs {
       filled.setRetentionRecords(UNLIMITED);
     }
     return filled.build();
+  }
+
+  /** The maximum of max.batch.bytes at the cluster's feature level. */
+  public static long batchBytesMax(MetadataImage image) {
+    return Features.isUsed(Feature.LARGE_BATCHES, image)
+        ? MAX_BATCH_BYTES_MAX
+        : LEVEL_1_BATCH_BYTES_MAX;
+  }
+
+  /** The largest record of a topic. */
+  public static int recordBytesMax(TopicConfig config) {
+    return (int) Math.max(RECORD_BYTES_DEFAULT, config.getMaxRecordBytes());
+  }
+
+  /**
+   * Lets a record be as large as a batch. Only a request that sets max.batch.bytes does that, so
+   * older topics keep their limit.
+   */
+  static TopicConfig withRecordLimit(TopicConfig config, MetadataImage image) {
+    long batchBytes = config.getMaxBatchBytes();
+    boolean isLarge =
+        batchBytes > RECORD_BYTES_DEFAULT && Features.isUsed(Feature.LARGE_BATCHES, image);
+    return config.toBuilder().setMaxRecordBytes(isLarge ? batchBytes : 0).build();
+  }
+
+  /** Validates a topic's settings, also against the cluster's feature level. */
+  static Decision<Ok> check(TopicConfig config, MetadataImage image) {
+    return check(config)
+        .then(
+            ok ->
+                config.getMaxBatchBytes() > LEVEL_1_BATCH_BYTES_MAX
+                    ? Features.check(Feature.LARGE_BATCHES, image)
+                    : Decision.ok());
   }
 
   /** Whether an acknowledgement of such a topic waits for fsync. */

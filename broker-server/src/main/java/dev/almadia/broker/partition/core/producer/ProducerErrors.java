@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.core.producer;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.v1.ErrorReason;
+import java.util.Map;
 
 /** Errors for refused writes and openings of producers. */
 public final class ProducerErrors {
@@ -31,7 +32,10 @@ public final class ProducerErrors {
       case UNKNOWN_EPOCH ->
           epoch(
               ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_EPOCH,
-              producer + "has epoch " + state.epoch() + "; open it first",
+              producer
+                  + (ProducerTable.isTransient(id) && state.epoch() == 0
+                      ? "was evicted by newer transient producers, or never opened; open it again"
+                      : "has epoch " + state.epoch() + "; open it first"),
               write,
               state);
       case NUMBERING_MIXED ->
@@ -69,6 +73,24 @@ public final class ProducerErrors {
   public static boolean isGapAtStart(BrokerError error) {
     return error.reason() == ErrorReason.ERROR_REASON_SEQUENCE_GAP
         && "0".equals(error.metadata().get("last_sequence"));
+  }
+
+  /** Whether a partition does not know a transient producer. */
+  public static boolean isEviction(BrokerError error) {
+    return error.reason() == ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_EPOCH
+        && ProducerTable.isTransient(error.metadata().getOrDefault("producer_id", ""))
+        && "0".equals(error.metadata().get("current_epoch"));
+  }
+
+  /** An eviction, told as a gap at the producer's start. */
+  public static BrokerError asGap(BrokerError eviction) {
+    BrokerError gap =
+        BrokerError.of(
+            ErrorReason.ERROR_REASON_SEQUENCE_GAP, eviction.message(), "last_sequence", 0);
+    for (Map.Entry<String, String> one : eviction.metadata().entrySet()) {
+      gap = gap.with(one.getKey(), one.getValue());
+    }
+    return gap;
   }
 
   /** A partition of a grown topic cannot tell what a transient producer wrote there. */

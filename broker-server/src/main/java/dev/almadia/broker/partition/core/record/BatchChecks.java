@@ -79,7 +79,7 @@ public final class BatchChecks {
     if (allowed.isRefused()) {
       return Decision.refuse(allowed.error());
     }
-    RecordSetScanner.Scan scan = RecordSetScanner.scan(records, readsIds(config));
+    RecordSetScanner.Scan scan = RecordSetScanner.scan(records, RecordSetScanner.Rules.of(config));
     if (scan instanceof RecordSetScanner.Scan.Unsound unsound) {
       return Decision.refuse(unsound.error());
     }
@@ -131,7 +131,7 @@ public final class BatchChecks {
                 ok ->
                     forwardedScan != null
                         ? Decision.accept(forwardedScan)
-                        : CompressedChecks.scan(set, readsIds(config)));
+                        : CompressedChecks.scan(set, RecordSetScanner.Rules.of(config)));
     if (scan.isRefused()) {
       return Decision.refuse(scan.error());
     }

@@ -51,12 +51,12 @@ final class CompressedChecks {
    * Inflates and scans.
    *
    * @param set one that is not refused for what it declares
-   * @param readsIds whether the ids of its records are wanted
    * @return what the scan gave, of a set of exactly the declared size
    */
-  static Decision<RecordSetScanner.Scan.Sound> scan(CompressedSet set, boolean readsIds) {
+  static Decision<RecordSetScanner.Scan.Sound> scan(
+      CompressedSet set, RecordSetScanner.Rules rules) {
     int declared = Math.toIntExact(set.uncompressedBytes());
-    RecordSetScanner scanner = RecordSetScanner.inPieces(declared, readsIds);
+    RecordSetScanner scanner = RecordSetScanner.inPieces(declared, rules);
     int inflated;
     try {
       inflated = inflate(set, declared, scanner);

@@ -28,6 +28,11 @@ public final class KafkaBatches {
     return (int) Math.min(Integer.MAX_VALUE, topicId + term);
   }
 
+  /** The term of a leader epoch. It is below 1 if the epoch is older than the topic. */
+  public static long termOf(long topicId, int leaderEpoch) {
+    return leaderEpoch - topicId;
+  }
+
   /** Views the batches in these bytes. */
   public static List<KafkaBatch> split(ByteSlice bytes) {
     return KafkaBatch.split(bytes.array(), bytes.offset(), bytes.length());

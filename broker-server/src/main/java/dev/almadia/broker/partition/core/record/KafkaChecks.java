@@ -6,6 +6,7 @@ import com.google.common.primitives.Longs;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaBatchCheck;
 import dev.almadia.v1.ErrorReason;
@@ -38,7 +39,7 @@ public final class KafkaChecks {
     KafkaBatchCheck.Result result =
         new KafkaBatchCheck(
                 topic.config().getMaxBatchBytes(),
-                RecordSetScanner.RECORD_BYTES_MAX,
+                TopicConfigs.recordBytesMax(topic.config()),
                 hasCleanupPolicy(topic, "compact"),
                 times)
             .check(batch);

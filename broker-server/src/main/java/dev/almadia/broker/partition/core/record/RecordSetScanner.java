@@ -2,9 +2,11 @@
 package dev.almadia.broker.partition.core.record;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.core.WireReader;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.TopicConfig;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -17,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * stores the bytes unchanged, so this is the only check between producer and consumers. A set that
  * a consumer cannot parse would block it forever.
  *
- * <p>An inflated set is scanned in pieces. The scanner then holds only the current record: at most
- * {@link #RECORD_BYTES_MAX} plus one piece. One thread.
+ * <p>An inflated set is scanned in pieces. The scanner then holds only the current record and one
+ * piece. One thread.
  */
 public final class RecordSetScanner {
-  /** Largest record, in bytes of its serialized form. */
-  public static final int RECORD_BYTES_MAX = 1 << 20;
+  /** Largest record unless its topic allows more, in bytes of its serialized form. */
+  public static final int RECORD_BYTES_MAX = TopicConfigs.RECORD_BYTES_DEFAULT;
 
   /** Setting that is named when a record is too large. */
   public static final String RECORD_SETTING = "max.record.bytes";
@@ -43,8 +45,6 @@ public final class RecordSetScanner {
    */
   private static final int PIECES_BYTES = 64 << 10;
 
-  private static final int GROWN_BYTES_MAX = RECORD_BYTES_MAX + PIECES_BYTES;
-
   /** Most bytes before the content of a record: tag and length. */
   private static final int RECORD_HEAD_BYTES_MAX = 20;
 
@@ -54,6 +54,7 @@ public final class RecordSetScanner {
   private int filled;
   private int setStart;
   private int setEnd;
+  private final int recordBytesMax;
   private final WireReader cursor;
   private @Nullable BrokerError error;
   private int count;
@@ -68,19 +69,30 @@ public final class RecordSetScanner {
   private int idOffset;
   private int idLength;
 
-  private RecordSetScanner(byte[] array, int start, int filled, int setBytes, boolean readsIds) {
+  private RecordSetScanner(byte[] array, int start, int filled, int setBytes, Rules rules) {
+    this.recordBytesMax = rules.recordBytesMax();
     this.array = array;
     this.filled = filled;
     this.setStart = start;
     this.setEnd = start + setBytes;
     this.cursor = WireReader.ofRequest(array, start);
-    this.ids = readsIds ? new RecordIdReader() : null;
+    this.ids = rules.readsIds() ? new RecordIdReader() : null;
+  }
+
+  /**
+   * What a topic asks of a scan.
+   *
+   * @param readsIds whether the ids of its records are wanted
+   */
+  record Rules(boolean readsIds, int recordBytesMax) {
+    static Rules of(TopicConfig config) {
+      return new Rules(BatchChecks.readsIds(config), TopicConfigs.recordBytesMax(config));
+    }
   }
 
   /** For a set that comes in pieces; so many bytes altogether. */
-  static RecordSetScanner inPieces(int setBytes, boolean readsIds) {
-    return new RecordSetScanner(
-        new byte[Math.min(setBytes, PIECES_BYTES)], 0, 0, setBytes, readsIds);
+  static RecordSetScanner inPieces(int setBytes, Rules rules) {
+    return new RecordSetScanner(new byte[Math.min(setBytes, PIECES_BYTES)], 0, 0, setBytes, rules);
   }
 
   /** The result of a scan. */
@@ -118,8 +130,12 @@ public final class RecordSetScanner {
    * @param readsIds whether the ids of its records are wanted
    */
   public static Scan scan(ByteSlice set, boolean readsIds) {
+    return scan(set, new Rules(readsIds, RECORD_BYTES_MAX));
+  }
+
+  static Scan scan(ByteSlice set, Rules rules) {
     RecordSetScanner scanner =
-        new RecordSetScanner(set.array(), set.offset(), set.end(), set.length(), readsIds);
+        new RecordSetScanner(set.array(), set.offset(), set.end(), set.length(), rules);
     scanner.advance();
     return scanner.end();
   }
@@ -147,7 +163,8 @@ public final class RecordSetScanner {
     byte[] target =
         kept + more <= array.length
             ? array
-            : new byte[Math.max(kept + more, Math.min(2 * array.length, GROWN_BYTES_MAX))];
+            : new byte
+                [Math.max(kept + more, Math.min(2 * array.length, recordBytesMax + PIECES_BYTES))];
     System.arraycopy(array, passed, target, 0, kept);
     array = target;
     filled = kept;
@@ -181,7 +198,7 @@ public final class RecordSetScanner {
         cursor.fail("field " + WireReader.field(tag) + " is no record");
       }
       int length = cursor.length(setEnd);
-      if (!cursor.failed() && length > RECORD_BYTES_MAX) {
+      if (!cursor.failed() && length > recordBytesMax) {
         error = recordTooLarge(length);
         return;
       }
@@ -311,11 +328,14 @@ public final class RecordSetScanner {
             + " of the batch has "
             + length
             + " bytes; the limit is "
-            + RECORD_BYTES_MAX,
+            + recordBytesMax
+            + (length < TopicConfigs.MAX_BATCH_BYTES_MAX
+                ? ", until the topic's max.batch.bytes is set higher"
+                : ""),
         "size",
         length,
         "limit",
-        RECORD_BYTES_MAX,
+        recordBytesMax,
         "setting",
         RECORD_SETTING);
   }

@@ -12,6 +12,7 @@ import dev.almadia.v1.LagSummary;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -125,5 +126,38 @@ class AdvisoryRulesTest {
                     .setCertificate(BrokerCertificate.newBuilder().setReloadError("cut off"))))
         .extracting(Finding::getCode)
         .containsExactly("CERTIFICATE_RELOAD_FAILED", "OPEN_TO_NETWORK");
+  }
+
+  @Test
+  void anAbandonedGroupIsNoFinding() {
+    LagSummary.Builder late = lag(900_000, true).toBuilder();
+
+    LoadReport report =
+        AdvisoryRules.laggingOf(
+            Map.of(
+                "crashed",
+                late.setIdleMs(900_000).build(),
+                "abandoned",
+                late.setIdleMs(86_400_000).build()));
+
+    assertThat(report.getLaggingGroupsMap()).containsOnlyKeys("crashed");
+  }
+
+  @Test
+  void brokersMustAgreeOnSharedSettings() {
+    NavigableMap<Integer, BrokerReading> readings = new TreeMap<>();
+    for (int id = 1; id <= 3; id++) {
+      var status =
+          GetBrokerStatusResponse.newBuilder()
+              .putSharedSettings("kafka-first-node-id", id == 2 ? "0" : "1");
+      readings.put(id, new BrokerReading(status.build(), 0, 0));
+    }
+
+    assertThat(AdvisoryRules.apply(readings, List.of()))
+        .extracting(one -> one.getCode() + ": " + one.getMessage())
+        .containsExactly(
+            "SETTINGS_DIFFER: kafka-first-node-id differs between brokers: 0 on [2], 1 on [1, 3]");
+    readings.remove(2);
+    assertThat(AdvisoryRules.apply(readings, List.of())).isEmpty();
   }
 }

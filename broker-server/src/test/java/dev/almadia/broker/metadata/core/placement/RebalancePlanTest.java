@@ -6,10 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.core.Commands;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage.Move;
+import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.internal.v1.GroupTarget;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
@@ -18,23 +22,32 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RebalancePlanTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
-  void withoutZonesItEvensOutWithTheFewestMovesThatCanDoIt(long seed) {
+  void withoutZonesItEvensOutEachTopicAndTheTotalWithFewMoves(long seed) {
     Random random = new Random(seed);
     MetadataImage image = grown(random, 1);
     Set<Integer> all = image.brokers().keySet();
 
-    List<Move> plan = RebalancePlan.of(image, all, 10_000);
+    List<Move> plan = RebalancePlan.of(image, all, Map.of(), 10_000);
     MetadataImage after = applied(image, plan);
 
     assertThat(spread(holds(after))).isLessThanOrEqualTo(1);
-    assertThat(moved(plan)).isEqualTo(fewestMoves(holds(image)));
-    assertThat(RebalancePlan.of(after, all, 10_000)).isEmpty();
+    int neededByTopics = 0;
+    for (String topic : image.topics().keySet()) {
+      assertThat(spread(sums(after, topic, false, Map.of()))).as(topic).isLessThanOrEqualTo(1);
+      neededByTopics += fewestMoves(sums(image, topic, false, Map.of()));
+    }
+    // Each topic's remainder may have to move once more to even out the total.
+    int needed = Math.max(neededByTopics, fewestMoves(holds(image)));
+    assertThat(moved(plan)).isBetween(needed, needed + image.topics().size());
+    assertThat(RebalancePlan.of(after, all, Map.of(), 10_000)).isEmpty();
   }
 
   @ParameterizedTest
@@ -44,10 +57,10 @@ class RebalancePlanTest {
     MetadataImage image = grown(random, 2 + random.nextInt(3));
     Set<Integer> all = image.brokers().keySet();
 
-    MetadataImage after = applied(image, RebalancePlan.of(image, all, 10_000));
+    MetadataImage after = applied(image, RebalancePlan.of(image, all, Map.of(), 10_000));
 
     assertZonesAreBest(after);
-    assertThat(RebalancePlan.of(after, all, 10_000)).isEmpty();
+    assertThat(RebalancePlan.of(after, all, Map.of(), 10_000)).isEmpty();
   }
 
   @ParameterizedTest
@@ -78,7 +91,8 @@ class RebalancePlanTest {
     }
     MetadataImage start = image;
 
-    MetadataImage after = applied(start, RebalancePlan.of(start, start.brokers().keySet(), 100));
+    MetadataImage after =
+        applied(start, RebalancePlan.of(start, start.brokers().keySet(), Map.of(), 100));
 
     assertThat(squares(leads(after).values())).isEqualTo(fewestSquares(after));
   }
@@ -91,7 +105,7 @@ class RebalancePlanTest {
     Set<Integer> usable = new TreeSet<>(image.brokers().keySet());
     int leaver = 1 + random.nextInt(3);
     usable.remove(leaver);
-    ReplicaPlacement placement = new ReplicaPlacement(image, usable);
+    ReplicaPlacement placement = new ReplicaPlacement(image, usable, Map.of());
     image
         .partitionsByGroup()
         .values()
@@ -99,7 +113,7 @@ class RebalancePlanTest {
             placed -> {
               List<Integer> present = placed.partition().replicas();
               int factor = 1 + random.nextInt(usable.size() + 1);
-              List<Integer> fitted = placement.refit(present, factor, Set.of(leaver));
+              List<Integer> fitted = placement.refit(placed, factor, Set.of(leaver));
               if (factor > usable.size()) {
                 assertThat(fitted).isNull();
                 return;
@@ -246,5 +260,111 @@ class RebalancePlanTest {
     IntSummaryStatistics stats =
         counts.values().stream().mapToInt(Integer::intValue).summaryStatistics();
     return stats.getMax() - stats.getMin();
+  }
+
+  @Test
+  void anAddedBrokerGetsItsShareOfTheBusyTopic() {
+    MetadataImage image = Images.with(Images.with(Images.brokers(3), "idle", 48, 3), "busy", 12, 3);
+    Map<Long, Long> sizes = new HashMap<>();
+    image
+        .partitionsByGroup()
+        .forEach(
+            (group, one) -> sizes.put(group, one.topic().name().equals("busy") ? 8L << 20 : 0));
+    image = Images.register(image, 4, "i4", image.brokers().get(1).zone());
+
+    List<Move> plan = RebalancePlan.of(image, image.brokers().keySet(), sizes, 10_000);
+
+    MetadataImage after = applied(image, plan);
+    assertThat(sums(after, "busy", false, Map.of()).values()).containsOnly(9);
+    assertThat(sums(after, "busy", true, Map.of()).values()).containsOnly(3);
+    assertThat(sums(after, "idle", true, Map.of()).values()).containsOnly(12);
+    assertThat(moved(plan)).isEqualTo(45);
+  }
+
+  @Test
+  void bytesAreEvenedOutBySwapsThatKeepTheCounts() {
+    MetadataImage image = Images.with(Images.brokers(4), "t", 16, 1);
+    Map<Long, Long> sizes = new HashMap<>();
+    image
+        .partitionsByGroup()
+        .forEach(
+            (group, one) ->
+                sizes.put(group, one.partition().preferredLeader() == 1 ? 100L << 20 : 1L << 20));
+
+    List<Move> plan = RebalancePlan.of(image, image.brokers().keySet(), sizes, 10_000);
+
+    MetadataImage after = applied(image, plan);
+    assertThat(sums(after, "t", false, sizes).values()).containsOnly(103 << 20);
+    assertThat(holds(after).values()).containsOnly(4);
+    assertThat(moved(plan)).isEqualTo(6);
+    assertThat(RebalancePlan.of(after, after.brokers().keySet(), sizes, 10_000)).isEmpty();
+  }
+
+  @Test
+  void smallDifferencesInBytesMoveNothing() {
+    MetadataImage image = Images.with(Images.brokers(4), "t", 16, 1);
+    Map<Long, Long> sizes = new HashMap<>();
+    image
+        .partitionsByGroup()
+        .forEach(
+            (group, one) -> sizes.put(group, (100L + one.partition().preferredLeader()) << 20));
+
+    assertThat(RebalancePlan.of(image, image.brokers().keySet(), sizes, 10_000)).isEmpty();
+  }
+
+  @Test
+  void aDrainSpreadsTheLeadersOfEachTopic() {
+    MetadataImage image = Images.with(Images.with(Images.brokers(3), "a", 12, 3), "b", 12, 3);
+    for (PartitionOfTopic one : image.partitionsByGroup().values()) {
+      List<Integer> replicas = one.topic().name().equals("a") ? List.of(1, 2, 3) : List.of(1, 3, 2);
+      image = applied(image, List.of(new Move(one.partition().groupId(), List.of(), replicas)));
+    }
+
+    Map<Long, Integer> successors = LeaderSpread.successors(image, Set.of(2, 3));
+
+    for (TopicImage topic : image.topics().values()) {
+      assertThat(
+              topic.partitions().stream()
+                  .collect(
+                      Collectors.groupingBy(
+                          one -> successors.get(one.groupId()), Collectors.counting())))
+          .isEqualTo(Map.of(2, 6L, 3, 6L));
+    }
+  }
+
+  @Test
+  void aDecommissionSpreadsEachTopicOverTheOthers() {
+    MetadataImage image = Images.with(Images.with(Images.brokers(2), "a", 12, 1), "b", 12, 1);
+    for (int id = 3; id <= 5; id++) {
+      image = Images.register(image, id, "i" + id, image.brokers().get(1).zone());
+    }
+    ReplicaPlacement placement = new ReplicaPlacement(image, Set.of(2, 3, 4, 5), Map.of());
+    List<Move> plan =
+        image.partitionsByGroup().values().stream()
+            .map(
+                one ->
+                    new Move(
+                        one.partition().groupId(), List.of(), placement.refit(one, 1, Set.of(1))))
+            .toList();
+
+    MetadataImage after = applied(image, plan);
+
+    for (String topic : List.of("a", "b")) {
+      assertThat(sums(after, topic, false, Map.of()).values()).containsExactly(0, 6, 2, 2, 2);
+    }
+  }
+
+  /** A topic's replicas or leaders by broker. A partition counts with its size, or else as 1. */
+  private static Map<Integer, Integer> sums(
+      MetadataImage image, String topic, boolean onlyLeaders, Map<Long, Long> sizes) {
+    Map<Integer, Integer> sums = new TreeMap<>();
+    image.brokers().keySet().forEach(id -> sums.put(id, 0));
+    for (PartitionImage one : image.topic(topic).partitions()) {
+      int weight = sizes.getOrDefault(one.groupId(), 1L).intValue();
+      one.replicas().stream()
+          .limit(onlyLeaders ? 1 : Long.MAX_VALUE)
+          .forEach(id -> sums.merge(id, weight, Integer::sum));
+    }
+    return sums;
   }
 }

@@ -65,7 +65,7 @@ class ReplicaPlacementTest {
     for (int id = 1; id <= 6; id++) {
       image = Images.register(image, id, "i" + id, "abbacc".substring(id - 1, id));
     }
-    assertThat(new BrokerLoads(Images.with(image, "t", 18, 3)).holds).containsOnly(9);
+    assertThat(new BrokerLoads(Images.with(image, "t", 18, 3), Map.of()).all.holds).containsOnly(9);
   }
 
   @Test

@@ -72,7 +72,8 @@ class CompressedBatchTest {
   }
 
   private static RecordSetScanner.Scan inPieces(byte[] set, int piecesMax, Random random) {
-    RecordSetScanner scanner = RecordSetScanner.inPieces(set.length, true);
+    RecordSetScanner scanner =
+        RecordSetScanner.inPieces(set.length, new RecordSetScanner.Rules(true, 1 << 20));
     byte[] piece = new byte[piecesMax];
     int at = 0;
     while (at < set.length) {

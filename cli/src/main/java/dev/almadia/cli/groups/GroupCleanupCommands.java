@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.groups;
+
+import com.google.protobuf.util.Timestamps;
+import dev.almadia.cli.common.Confirmation;
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.DryRunOption;
+import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
+import dev.almadia.cli.text.Units;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.GroupAdmin;
+import dev.almadia.v1.Group;
+import dev.almadia.v1.GroupPartition;
+import dev.almadia.v1.GroupState;
+import dev.almadia.v1.GroupSummary;
+import dev.almadia.v1.ListGroupsResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands that remove offsets which nobody needs. Offsets never expire by themselves. */
+final class GroupCleanupCommands {
+  private GroupCleanupCommands() {}
+
+  @Command(
+      name = "prune",
+      description =
+          "Delete idle groups: those without members whose last commit is older than a time.",
+      footerHeading = "Examples:%n",
+      footer = {
+        "  almadia groups prune --idle-for 30d --dry-run",
+        "  almadia groups prune --idle-for 1d --filter console-consumer --yes",
+        ""
+      })
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class Prune implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin private GlobalOptions global;
+    @Mixin private DryRunOption planned;
+
+    @Option(
+        names = "--idle-for",
+        required = true,
+        paramLabel = "TIME",
+        converter = Units.TimeConverter.class,
+        description = "Time since the last commit, such as 30d")
+    private Duration idleFor;
+
+    @Option(names = "--filter", paramLabel = "TEXT", description = "Only names that contain this")
+    private String filter = "";
+
+    @Option(names = "--yes", description = "Do not ask for confirmation")
+    private boolean yes;
+
+    Prune(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        GroupAdmin groups = client.admin().groups();
+        long beforeMs = System.currentTimeMillis() - idleFor.toMillis();
+        List<GroupSummary> idle =
+            groups.list(filter).stream()
+                .filter(
+                    one ->
+                        one.getState() == GroupState.GROUP_STATE_EMPTY
+                            && isIdle(groups, one.getGroup(), beforeMs))
+                .toList();
+        new Output(console, global)
+            .list(
+                ListGroupsResponse.newBuilder().addAllGroups(idle).build(),
+                idle,
+                GroupTables.summaries(idle));
+        String count = Units.count(idle.size(), "idle group");
+        if (planned.dryRun || idle.isEmpty()) {
+          console.say(count + "; nothing was changed");
+          return ExitCode.OK;
+        }
+        if (!yes) {
+          Confirmation.ask(
+              console,
+              "This deletes " + count + " with their committed offsets.",
+              "prune",
+              "deleting " + count + " needs --yes");
+        }
+        int deleted = 0;
+        for (GroupSummary one : idle) {
+          deleted += deleteIfIdle(groups, one.getGroup(), beforeMs) ? 1 : 0;
+        }
+        console.say("deleted " + Units.count(deleted, "group"));
+        return ExitCode.OK;
+      }
+    }
+
+    private static boolean isIdle(GroupAdmin groups, String name, long beforeMs) {
+      return unlessInUseOrGone(
+          () -> {
+            Group group = groups.get(name, false);
+            return group.getState() == GroupState.GROUP_STATE_EMPTY
+                && Stream.concat(
+                        Stream.of(group.getCreateTime()),
+                        group.getPartitionsList().stream().map(GroupPartition::getCommitTime))
+                    .allMatch(time -> Timestamps.toMillis(time) <= beforeMs);
+          });
+    }
+
+    /** Looks again, because the confirmation may have taken long. */
+    private static boolean deleteIfIdle(GroupAdmin groups, String name, long beforeMs) {
+      return isIdle(groups, name, beforeMs)
+          && unlessInUseOrGone(
+              () -> {
+                groups.delete(name);
+                return true;
+              });
+    }
+
+    private static boolean unlessInUseOrGone(BooleanSupplier step) {
+      try {
+        return step.getAsBoolean();
+      } catch (AlmadiaException e) {
+        if (e.reason().equals("GROUP_NOT_FOUND") || e.reason().equals("GROUP_NOT_EMPTY")) {
+          return false;
+        }
+        throw e;
+      }
+    }
+  }
+
+  @Command(
+      name = "delete-offsets",
+      description = "Remove a group's committed offsets in a topic that it no longer reads.",
+      footerHeading = "Examples:%n",
+      footer = {
+        "  almadia groups delete-offsets billing orders-old --dry-run",
+        "  almadia groups delete-offsets billing orders-old --yes",
+        ""
+      })
+  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
+  static final class DeleteOffsets implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin private GlobalOptions global;
+    @Mixin private DryRunOption planned;
+
+    @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the group")
+    private String group;
+
+    @Parameters(index = "1", paramLabel = "TOPIC", description = "Name of the topic")
+    private String topic;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation")
+    private boolean yes;
+
+    DeleteOffsets(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      try (AlmadiaClient client = global.connect()) {
+        GroupAdmin groups = client.admin().groups();
+        int partitions = groups.deleteOffsets(group, topic, true);
+        String offsets = Units.count(partitions, "offset") + " in topic '" + topic + "'";
+        if (planned.dryRun || partitions == 0) {
+          console.say("group '" + group + "' has " + offsets + "; nothing was changed");
+          return ExitCode.OK;
+        }
+        if (!yes) {
+          Confirmation.ask(
+              console,
+              "This removes " + offsets + ".",
+              group,
+              "removing " + offsets + " needs --yes");
+        }
+        console.say("removed " + Units.count(groups.deleteOffsets(group, topic, false), "offset"));
+        return ExitCode.OK;
+      }
+    }
+  }
+}

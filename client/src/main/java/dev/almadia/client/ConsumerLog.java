@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.client;
+
+import dev.almadia.v1.TopicPartition;
+import org.slf4j.LoggerFactory;
+
+/** Logs why a consumer makes no progress, and what to do. Thread-safe. */
+final class ConsumerLog {
+  private final FailureLog failures =
+      new FailureLog(LoggerFactory.getLogger(GroupConsumer.class), System::nanoTime);
+  private final String consumer;
+
+  ConsumerLog(String group) {
+    this.consumer = "a consumer of group '" + group + "'";
+  }
+
+  void stopped(TopicPartition partition, long offset, Throwable failure) {
+    String what =
+        consumer
+            + " has stopped "
+            + placeOf(partition.getTopic(), partition.getPartition(), offset);
+    String remedy = "Fix the cause and call resume, or call seek to go on elsewhere";
+    if (failure instanceof AlmadiaException known) {
+      failures.warn(what, known, remedy);
+    } else {
+      failures.warn(what, what + ", because its handler threw. " + remedy, failure);
+    }
+  }
+
+  void retried(ConsumedRecord record, Throwable failure) {
+    failures.warn(
+        record.topic() + "/" + record.partition() + failure.getClass(),
+        "the handler of "
+            + consumer
+            + " threw in "
+            + placeOf(record.topic(), record.partition(), record.offset())
+            + ". The partition waits until a retry succeeds; call seek to skip the record",
+        failure);
+  }
+
+  void waitsFor(String topic) {
+    failures.warn(
+        topic,
+        consumer
+            + " waits for topic '"
+            + topic
+            + "', which does not exist. Check the name, or create the topic",
+        null);
+  }
+
+  void disconnected(AlmadiaException why) {
+    failures.warn(consumer + " cannot connect", why, "It keeps trying; check the brokers");
+  }
+
+  void ended(AlmadiaException why) {
+    failures.warn(
+        consumer + " has ended",
+        why,
+        "Fix the cause and create a new consumer; ended() reports such failures");
+  }
+
+  private static String placeOf(String topic, int partition, long offset) {
+    return "partition " + partition + " of '" + topic + "' at offset " + offset;
+  }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.client;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.helpers.NOPLogger;
+
+/**
+ * Logs failures that an application could overlook. A failure that goes on is logged once; it is
+ * logged again only after ten minutes without it. Thread-safe.
+ */
+final class FailureLog {
+  private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final int KINDS_MAX = 10_000;
+
+  private final Logger log;
+  private final LongSupplier nanoTime;
+
+  /** When each kind of failure was seen last. */
+  private final Map<String, Long> seenNanos = new HashMap<>();
+
+  FailureLog(Logger log, LongSupplier nanoTime) {
+    this.log = log;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Logs the message, unless a failure of this kind is known. */
+  void warn(String kind, String message, @Nullable Throwable cause) {
+    if (!isNew(kind)) {
+      return;
+    }
+    if (log instanceof NOPLogger) {
+      // The application has no SLF4J provider. The JDK's logger writes to standard error.
+      System.getLogger(FailureLog.class.getPackageName())
+          .log(System.Logger.Level.WARNING, message, cause);
+    } else {
+      log.warn("{}", message, cause);
+    }
+  }
+
+  /** Logs what a broker or the client refused, by its reason. */
+  void warn(String what, AlmadiaException failure, String remedy) {
+    String reason = failure.reason().isEmpty() ? failure.code().name() : failure.reason();
+    warn(what + reason, what + " (" + reason + "): " + failure.getMessage() + ". " + remedy, null);
+  }
+
+  private synchronized boolean isNew(String kind) {
+    long nowNanos = nanoTime.getAsLong();
+    if (seenNanos.size() >= KINDS_MAX) {
+      seenNanos.clear();
+    }
+    Long before = seenNanos.put(kind, nowNanos);
+    return before == null || nowNanos - before >= QUIET_NANOS;
+  }
+}

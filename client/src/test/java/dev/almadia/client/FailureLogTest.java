@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.client;
+
+import static dev.almadia.client.Hang.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.logging.Handler;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import java.util.logging.StreamHandler;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.helpers.NOPLogger;
+
+/** The tests have no SLF4J provider, so the client logs to the JDK's logger. */
+class FailureLogTest {
+  private static final Logger JDK = Logger.getLogger("dev.almadia.client");
+
+  private final List<LogRecord> records = new CopyOnWriteArrayList<>();
+  private final Handler collector =
+      new StreamHandler() {
+        @Override
+        public synchronized void publish(LogRecord record) {
+          records.add(record);
+        }
+      };
+
+  @BeforeEach
+  void listen() {
+    JDK.addHandler(collector);
+  }
+
+  @AfterEach
+  void stopListening() {
+    JDK.removeHandler(collector);
+  }
+
+  private List<LogRecord> about(String name) {
+    return records.stream().filter(one -> one.getMessage().contains(name)).toList();
+  }
+
+  @Test
+  void aFailureThatGoesOnIsLoggedOnce() {
+    AtomicLong nowNanos = new AtomicLong();
+    FailureLog log = new FailureLog(NOPLogger.NOP_LOGGER, nowNanos::get);
+    for (int minute = 0; minute < 60; minute++) {
+      log.warn("kind", "goes on", null);
+      nowNanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
+    }
+    assertThat(about("goes on")).hasSize(1);
+
+    nowNanos.addAndGet(TimeUnit.MINUTES.toNanos(10));
+    log.warn("kind", "goes on", null);
+
+    assertThat(about("goes on")).hasSize(2);
+  }
+
+  @Test
+  void aHandlerThatThrowsIsLoggedWithItsExceptionAndTheRemedy() throws Exception {
+    RuntimeException thrown = new IllegalStateException("planned");
+    try (var server = new ScriptedServer(new FakeGroup(1, 10, 10));
+        var client = new ManualClock().client(server);
+        var consumer =
+            client.consumer(
+                ConsumerOptions.of("throwing", FakeGroup.TOPIC),
+                record -> {
+                  throw thrown;
+                })) {
+      await().until(() -> !about("'" + consumer.group() + "'").isEmpty());
+    }
+
+    assertThat(about("'throwing'"))
+        .singleElement()
+        .satisfies(
+            one -> {
+              assertThat(one.getMessage()).contains("partition 0 of 'orders' at offset 0", "seek");
+              assertThat(one.getThrown()).isSameAs(thrown);
+            });
+  }
+
+  @Test
+  void recordsWhoseFuturesNobodyChecksAreLoggedOnce() throws Exception {
+    try (var server = new ScriptedServer(new NamedCluster(1).broker());
+        var client = new ManualClock().client(server);
+        var producer = client.producer("unchecked", ProducerOptions.defaults().withBatchBytes(1))) {
+      for (int i = 0; i < 5; i++) {
+        var unused = producer.send(KeyValues.record("key", "value"), 7);
+      }
+    }
+
+    assertThat(about("'unchecked'"))
+        .singleElement()
+        .extracting(LogRecord::getMessage)
+        .asString()
+        .contains("PARTITION_NOT_FOUND", "future");
+  }
+
+  @Test
+  void aPeriodicTaskRunsAgainAfterAnException() {
+    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    AtomicLong runs = new AtomicLong();
+    try {
+      var unused =
+          Timers.repeat(
+              timer,
+              () -> {
+                runs.incrementAndGet();
+                throw new IllegalStateException("planned");
+              },
+              1);
+
+      await().until(() -> runs.get() > 2);
+    } finally {
+      timer.shutdownNow();
+    }
+    assertThat(about("periodic task")).hasSize(1);
+  }
+}

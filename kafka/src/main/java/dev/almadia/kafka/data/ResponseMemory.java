@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.data;
+
+import dev.almadia.broker.partition.read.FetchMemory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Shares the memory for fetched records between connections. A fetch reserves its part before it
+ * reads, and holds it until the response has left. Any thread.
+ *
+ * <p>A response gets a quarter of what is free, and never less than a floor. A connection that
+ * reads slowly gets only what it takes in a second, so it cannot keep much memory from the others.
+ */
+final class ResponseMemory {
+  private static final int SHARE = 4;
+
+  /** The default of most clients for one partition. */
+  static final int FLOOR_BYTES = 1 << 20;
+
+  /** Floors come from a second budget. They shrink to this part of what is left of it. */
+  private static final int FLOOR_SHARE = 16;
+
+  private static final long RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final long bytesMax;
+  private final LongSupplier nanoTime;
+  private long heldBytes;
+
+  ResponseMemory(long bytesMax, LongSupplier nanoTime) {
+    this.bytesMax = bytesMax;
+    this.nanoTime = nanoTime;
+  }
+
+  synchronized long heldBytes() {
+    return heldBytes;
+  }
+
+  /** The part of one connection. It has one fetch at a time. */
+  final class Account implements FetchMemory {
+    private long ownBytes;
+    private long paceBytes = Integer.MAX_VALUE;
+    private long readyNanos;
+
+    @Override
+    public int floorBytes() {
+      return (int) Math.max(1, Math.min(FLOOR_BYTES, (2 * bytesMax - heldBytes()) / FLOOR_SHARE));
+    }
+
+    @Override
+    public int reserve(int wantedBytes) {
+      synchronized (ResponseMemory.this) {
+        hold(0);
+        long allowedBytes =
+            Math.max(floorBytes(), Math.min(paceBytes, (bytesMax - heldBytes) / SHARE));
+        hold(Math.min(wantedBytes, allowedBytes));
+        return (int) ownBytes;
+      }
+    }
+
+    /**
+     * Replaces the reservation by what was read, which is at least one batch of any size.
+     *
+     * @return false if both budgets are used up, so that the records must be dropped
+     */
+    boolean tryHold(long readBytes) {
+      synchronized (ResponseMemory.this) {
+        hold(0);
+        boolean fits = readBytes == 0 || heldBytes < 2 * bytesMax;
+        hold(fits ? readBytes : 0);
+        readyNanos = nanoTime.getAsLong();
+        return fits;
+      }
+    }
+
+    /** The response has left or was dropped. */
+    void release() {
+      synchronized (ResponseMemory.this) {
+        long tookNanos = nanoTime.getAsLong() - readyNanos;
+        if (ownBytes > 0) {
+          paceBytes =
+              tookNanos > RESPONSE_NANOS
+                  ? ownBytes * RESPONSE_NANOS / tookNanos
+                  : Math.max(paceBytes, 2 * ownBytes);
+        }
+        hold(0);
+      }
+    }
+
+    private void hold(long bytes) {
+      heldBytes += bytes - ownBytes;
+      ownBytes = bytes;
+    }
+  }
+}
