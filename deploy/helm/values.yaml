@@ -53,6 +53,15 @@ tls:
     dnsNames: []
     ipAddresses: []
 
+# Single sign-on. Set jwt-issuer and jwt-audience under settings.
+jwt:
+  # Scopes that the console asks for, such as "openid groups". Default: openid.
+  scope: ""
+  # The claim with a JWT's groups. Default: groups.
+  groupsClaim: ""
+  # A Secret whose ca.crt is the CA of the issuer's https certificate. Default: Java's CAs.
+  caSecret: ""
+
 # The volume of each broker. Kubernetes refuses changes after the installation; the manual shows how to grow the volumes.
 storage:
   size: 20Gi

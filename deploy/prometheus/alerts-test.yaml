@@ -307,12 +307,14 @@ tests:
               explain: WRITES_REFUSED
               runbook: docs/operations.md#writes_refused
 
-  - name: one group stands still while its coordinator moves, another catches up
+  - name: one group stands still while its coordinator moves, another catches up, a third is abandoned
     interval: 1m
     input_series:
       - {series: 'almadia_group_lag_seconds{instance="1",group="billing",topic="orders"}', values: 0+60x7 stale}
       - {series: 'almadia_group_lag_seconds{instance="2",group="billing",topic="orders"}', values: _x8 480+60x3 0}
       - {series: 'almadia_group_lag_seconds{instance="1",group="replay",topic="orders"}', values: 9000-60x12}
+      - {series: 'almadia_group_lag_seconds{instance="1",group="abandoned",topic="orders"}', values: 90000+60x12}
+      - {series: 'almadia_group_idle_seconds{instance="1",group="abandoned",topic="orders"}', values: 90000+60x12}
     alert_rule_test:
       - {alertname: AlmadiaGroupLagging, eval_time: 10m}
       - alertname: AlmadiaGroupLagging

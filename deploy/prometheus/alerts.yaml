@@ -136,11 +136,13 @@ groups:
           runbook: docs/operations.md#writes_refused
 
       # A group's series moves to another broker with its coordinator. A group that is catching up gives no alert.
+      # Nor does one that has had no member and no commit for a day.
       - alert: AlmadiaGroupLagging
         expr: |
           max by (job, namespace, group, topic) (almadia_group_lag_seconds) > 300
           and max by (job, namespace, group, topic) (almadia_group_lag_seconds)
             > max by (job, namespace, group, topic) (almadia_group_lag_seconds offset 5m)
+          unless max by (job, namespace, group, topic) (almadia_group_idle_seconds) > 86400
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -2,7 +2,7 @@
 {{- $own := include "almadia.ownSettings" . | fromYaml }}
 {{- range keys .Values.settings }}
 {{- if or (hasKey $own .) (has . (list "join" "certs" "kafka-listen")) }}
-{{- fail (printf "settings.%s is managed by the chart; see console, kafka, listenAddress, replicas and tls in values.yaml" .) }}
+{{- fail (printf "settings.%s is managed by the chart; see console, jwt, kafka, listenAddress, replicas and tls in values.yaml" .) }}
 {{- end }}
 {{- end }}
 apiVersion: apps/v1
@@ -30,6 +30,10 @@ spec:
       {{- end }}
     spec:
       {{- include "almadia.pod" . | nindent 6 }}
+        {{- with (.Values.jwt).caSecret }}
+        - name: jwt-ca
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
         {{- if (.Values.tls).enabled }}
         - name: broker-tls
           secret: {secretName: {{ include "almadia.tlsSecret" (list $ "broker") }}, defaultMode: 0440}
@@ -127,6 +131,9 @@ spec:
             {{- if (.Values.tls).enabled }}
             - {name: broker-tls, mountPath: /etc/almadia/broker, readOnly: true}
             - {name: admin-tls, mountPath: /etc/almadia/admin, readOnly: true}
+            {{- end }}
+            {{- if (.Values.jwt).caSecret }}
+            - {name: jwt-ca, mountPath: /etc/almadia/jwt, readOnly: true}
             {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
