@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Produces a file of events in calls that break, and each event is there once: the producer names itself and numbers its
 // records, so what had no answer is simply sent again, to another broker, until it has one.
+// Each start opens the producer and asks for its last sequence. Starting at 1 again would make new records count as duplicates.
 // usage: resend.js HOST:PORT[,HOST:PORT...] TOPIC FILE
 'use strict';
 const assert = require('node:assert');
@@ -24,6 +25,7 @@ const deadline = () => ({ deadline: Date.now() + 10_000 });
 const call = (client, method, request) => promisify(client[method].bind(client))(request, deadline());
 
 const BATCH = 100;
+const PRODUCER = 'orders-writer';
 // Codes of calls that may have been done, or may be done later. All others say that this request cannot be.
 const { UNAVAILABLE, CANCELLED, DEADLINE_EXCEEDED, UNKNOWN, RESOURCE_EXHAUSTED } = grpc.status;
 const IN_DOUBT = [UNAVAILABLE, CANCELLED, DEADLINE_EXCEEDED, UNKNOWN, RESOURCE_EXHAUSTED];
@@ -38,7 +40,9 @@ async function produceUntilAnswered(clients, request, breaksAfterMs) {
         const sent = client.Produce(request, deadline(), done);
         if (attempt === 0) setTimeout(() => sent.cancel(), breaksAfterMs);
       });
-      return answer.results[0];
+      const [part] = answer.results;
+      assert.ok(attempt > 0 || part.outcome !== 'WRITE_OUTCOME_DUPLICATE', 'new records count as duplicates: their sequences were used before');
+      return part;
     } catch (error) {
       if (!IN_DOUBT.includes(error.code)) throw error;
       if (attempt > 0) await sleep(Math.min(1000, 20 * 2 ** attempt));
@@ -51,10 +55,12 @@ async function produceUntilAnswered(clients, request, breaksAfterMs) {
 async function produce(values) {
   const clients = addresses.map((address) => connect(api.ProducerService, address));
   const outcomes = {};
-  for (let first = 0; first < values.length; first += BATCH) {
+  const opened = await call(clients[0], 'OpenProducer', { topic, producer_id: PRODUCER });
+  // Line N of the file has sequence N, so a restart goes on after the stored lines. Other input would start at last_sequence + 1.
+  for (let first = opened.positions[0].last_sequence; first < values.length; first += BATCH) {
     const records = values.slice(first, first + BATCH).map((value) => ({ value }));
-    // Sequences begin with 1 and leave none out; a resend has the same.
-    const named = { producer_id: 'orders-writer', first_sequence: first + 1 };
+    // Sequences leave none out, and a resend has the same. The epoch fences an earlier instance.
+    const named = { producer_id: PRODUCER, producer_epoch: opened.producer_epoch, first_sequence: first + 1 };
     const request = { topic, partition: 0, batch: { records: { records } }, ...named };
     const part = await produceUntilAnswered(clients, request, (first / BATCH) % 10);
     const outcome = part.outcome.replace('WRITE_OUTCOME_', '');

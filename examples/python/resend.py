@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Produces a file of events over connections that break, and each event is there once: the producer names itself and numbers
 its records, so what had no answer is simply sent again, to another broker, until it has one.
+Each start opens the producer and asks for its last sequence. Starting at 1 again would make new records count as duplicates.
 
 usage: resend.py HOST:PORT[,HOST:PORT...] TOPIC FILE     (examples/run makes the stubs)
 """
@@ -17,6 +18,7 @@ from almadia.v1 import consumer_service_pb2_grpc, producer_service_pb2_grpc, top
 from almadia.v1 import record_pb2 as record, topic_service_pb2 as topics
 
 BATCH = 100
+PRODUCER = "orders-writer"
 # Codes of calls that may have been done, or may be done later. All others say that this request cannot be.
 IN_DOUBT = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.CANCELLED, grpc.StatusCode.DEADLINE_EXCEEDED,
             grpc.StatusCode.UNKNOWN, grpc.StatusCode.RESOURCE_EXHAUSTED)
@@ -32,7 +34,10 @@ def produce_until_answered(servers, request, breaks_after):
             if attempt == 0:
                 time.sleep(breaks_after)
                 channel.close()
-            return call.result().results[0]
+            part = call.result().results[0]
+            if attempt == 0 and part.outcome == record.WRITE_OUTCOME_DUPLICATE:
+                sys.exit("new records count as duplicates: their sequences were used before")
+            return part
         except (grpc.FutureCancelledError, grpc.FutureTimeoutError):
             pass
         except grpc.RpcError as error:
@@ -46,13 +51,18 @@ def produce_until_answered(servers, request, breaks_after):
 
 def produce(servers, topic, values):
     """What became of the batches, by outcome, when they were answered at last."""
+    with grpc.insecure_channel(servers[0]) as channel:
+        opening = producer.OpenProducerRequest(topic=topic, producer_id=PRODUCER)
+        opened = producer_service_pb2_grpc.ProducerServiceStub(channel).OpenProducer(opening, timeout=30)
+    # Line N of the file has sequence N, so a restart goes on after the stored lines. Other input would start at last_sequence + 1.
+    stored = opened.positions[0].last_sequence
     outcomes = collections.Counter()
-    for number, first in enumerate(range(0, len(values), BATCH)):
+    for number, first in enumerate(range(stored, len(values), BATCH)):
         records = [record.Record(value=value) for value in values[first:first + BATCH]]
         request = producer.ProduceRequest(
             topic=topic, partition=0, batch=record.RecordBatch(records=record.RecordSet(records=records)),
-            # Sequences begin with 1 and leave none out; a resend has the same.
-            producer_id="orders-writer", first_sequence=first + 1)
+            # Sequences leave none out, and a resend has the same. The epoch fences an earlier instance.
+            producer_id=PRODUCER, producer_epoch=opened.producer_epoch, first_sequence=first + 1)
         part = produce_until_answered(servers, request, breaks_after=number % 10 / 1000)
         if part.outcome not in (record.WRITE_OUTCOME_APPLIED, record.WRITE_OUTCOME_DUPLICATE):
             sys.exit(f"{part.failure.reason}: {part.failure.message}")
@@ -81,7 +91,8 @@ def main(servers, topic, path):
     with grpc.insecure_channel(servers[0]) as channel:
         create = topics.CreateTopicRequest(topic=topics.Topic(topic=topic, partitions=1))
         topic_service_pb2_grpc.TopicServiceStub(channel).CreateTopic(create, timeout=30)
-    outcomes = produce(servers, topic, values)
+    # Two instances, as if the first had crashed halfway.
+    outcomes = produce(servers, topic, values[:len(values) // 2]) + produce(servers, topic, values)
     if list(fetch(servers[-1], topic)) != values:
         sys.exit("what is there is not what was sent")
     told = ", ".join(f"{count} {outcome}" for outcome, count in sorted(outcomes.items()))
