@@ -19,7 +19,8 @@ LEDGER_PARTITIONS = range(2)
 # For each feature level, a call that needs it.
 NEEDS_LEVEL: dict[int, tuple[str, dict[str, object]]] = {
     1: ("TransactionService/BeginTransaction", {}),
-    2: ("TopicService/CreateTopic", {"topic": {"topic": "large", "partitions": 1, "config": {"maxBatchBytes": 10 << 20}}, "validateOnly": True}),
+    2: ("TopicService/CreateTopic",
+        {"topic": {"topic": "large", "partitions": 1, "config": {"maxBatchBytes": 10 << 20}}, "validateOnly": True}),
 }
 TRANSACTIONS_LEVEL = 1
 # The longest that brokers allow by default.
