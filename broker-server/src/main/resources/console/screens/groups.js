@@ -21,7 +21,12 @@ export const groupBadge = ({ state, kafkaProtocolType }) =>
 /** @param {Api.GroupSummary} group */
 function lagCell({ lag }) {
   if (!lag) return muted('measuring');
-  return [lag.rising && badge('rising', 'warn'), lag.unknownPartitions ? ' at least ' : ' ', formatCount(lag.records), lag.partitionsWithoutCommit ? [' ', badge('no commit', 'warn')] : ''];
+  return [
+    lag.rising && badge('rising', 'warn'),
+    lag.unknownPartitions ? ' at least ' : ' ',
+    formatCount(lag.records),
+    lag.partitionsWithoutCommit ? [' ', badge('no commit', 'warn')] : '',
+  ];
 }
 
 /** @type {import('../ui/table.js').Column<Api.GroupSummary>[]} */

@@ -6,6 +6,8 @@ import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.WriteRound;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +26,7 @@ final class ChildMain {
       case "hold" -> hold(directory);
       case "write" -> write(directory);
       case "fail" -> writeUntilItFails(directory);
+      case "starve" -> readWithoutFiles(directory);
       default -> throw new IllegalArgumentException(args[0]);
     }
   }
@@ -112,5 +115,40 @@ final class ChildMain {
     store.close();
     System.out.println("closed");
     System.out.flush();
+  }
+
+  /** Reads a large entry while no file can be opened, and then again. Says how each read ended. */
+  private static void readWithoutFiles(Path directory) throws IOException {
+    try (RocksLogStore store = RocksLogStore.open(directory, StoreOptions.small())) {
+      store.allowNewestFormat();
+      store.write(TestLog.synced(TestLog.create(1)));
+      store.write(TestLog.synced(TestLog.append(1, TestLog.entries(1, 1, 1, 40, 200_000), 40)));
+      // Loads all classes of a read while that is possible.
+      System.out.println(
+          outcomeOfRead(store, 2, 1)
+              + " "
+              + outcomeOfRead(store, 1, 40)
+              + " "
+              + OpenFiles.areLeft(directory)
+              + " "
+              + StoreErrors.corrupt(1, 1, "").reason());
+      List<FileChannel> held = new ArrayList<>();
+      while (OpenFiles.areLeft(directory)) {
+        held.add(FileChannel.open(directory));
+      }
+      System.out.println(outcomeOfRead(store, 1, 1));
+      for (FileChannel file : held) {
+        file.close();
+      }
+      System.out.println(outcomeOfRead(store, 1, 1));
+    }
+  }
+
+  private static String outcomeOfRead(RocksLogStore store, long group, long index) {
+    try {
+      return "read " + store.read(group, index, index, Integer.MAX_VALUE).size();
+    } catch (StoreException e) {
+      return e.reason().name();
+    }
   }
 }

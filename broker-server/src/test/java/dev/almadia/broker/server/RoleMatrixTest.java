@@ -432,12 +432,12 @@ class RoleMatrixTest {
     long log =
         TransactionCalls.logOf(
             admin.begin(TransactionCalls.options().setOnly(TransactionCalls.first("c.t"))));
-    String handle =
-        quoted(
-            TransactionCalls.madeUp(
-                log,
-                System.currentTimeMillis() + 60_000,
-                TransactionHandle.newBuilder().setTimeoutMs(60_000)));
+    ByteString madeUp =
+        TransactionCalls.madeUp(
+            log,
+            System.currentTimeMillis() + 60_000,
+            TransactionHandle.newBuilder().setTimeoutMs(60_000));
+    String handle = quoted(madeUp);
 
     for (String method : List.of("AbortTransaction", "CommitTransaction", "GetTransaction")) {
       assertThat(call("Wa", method, "transaction: " + handle))
@@ -445,6 +445,9 @@ class RoleMatrixTest {
           .doesNotContain("c.t");
     }
     assertThat(call("Wa", "BeginTransaction", "like: " + handle)).startsWith("ACCESS_DENIED");
+    for (String method : List.of("AbortTransaction", "GetTransaction")) {
+      assertThat(call("Wa", method, "transaction_id: " + idOf(madeUp))).startsWith("ACCESS_DENIED");
+    }
   }
 
   @Test

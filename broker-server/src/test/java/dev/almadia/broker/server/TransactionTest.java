@@ -28,6 +28,7 @@ import dev.almadia.v1.DeliveryMode;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.Filter;
+import dev.almadia.v1.GetPartitionRequest;
 import dev.almadia.v1.ListTransactionsRequest;
 import dev.almadia.v1.ListTransactionsResponse;
 import dev.almadia.v1.Position;
@@ -569,5 +570,22 @@ class TransactionTest {
       TransactionCalls.assertRefused(
           "INVALID_ARGUMENT", "transaction", () -> calls.stage(handle, "made-up", 0, "a"));
     }
+  }
+
+  @Test
+  void anAbortOfATransactionThatIsOverAppendsNothing() {
+    cluster.createTopic("over", 1);
+    ByteString handle = calls.begin(options().setOnly(TransactionCalls.first("over")));
+    calls.abort(handle);
+    var partition = GetPartitionRequest.newBuilder().setTopic("over").build();
+    long before = calls.topics().getPartition(partition).getPartition().getCommitIndex();
+
+    for (int i = 0; i < 20; i++) {
+      calls.abort(handle);
+    }
+
+    // An election may add an entry.
+    assertThat(calls.topics().getPartition(partition).getPartition().getCommitIndex())
+        .isLessThan(before + 10);
   }
 }

@@ -38,6 +38,7 @@ class LoginTest implements Issuer.User {
   private final List<Long> pausesSeconds = new ArrayList<>();
   private HttpServer server;
   private String url;
+  private String audience = "";
   private long nowSeconds = 1_000;
 
   @BeforeEach
@@ -108,6 +109,25 @@ class LoginTest implements Issuer.User {
   }
 
   @Test
+  void takesTheTokenThatIsMeantForTheBrokers() throws Exception {
+    String both = "{'access_token':'%s','id_token':'%s'}";
+    String id = jwtFor("cli");
+    assertThat(logIn(both.formatted(jwtFor(url + "/userinfo"), id)).token()).isEqualTo(id);
+
+    audience = "cli";
+    assertThat(logIn(both.formatted(jwtFor("api"), id)).token()).isEqualTo(id);
+    audience = "api";
+    assertThat(logIn(both.formatted(jwtFor("api"), id)).token()).isEqualTo(jwtFor("api"));
+  }
+
+  private static String jwtFor(String audience) {
+    String claims = "{\"exp\":9999,\"aud\":\"" + audience + "\"}";
+    return "e30."
+        + Base64.getUrlEncoder().encodeToString(claims.getBytes(StandardCharsets.UTF_8))
+        + ".x";
+  }
+
+  @Test
   void trustsOnlyTheConfiguredIssuer() throws Exception {
     logIn(tokens("a"));
     assertThatThrownBy(login(url + "/other")::token).hasMessageContaining("not logged in");
@@ -156,7 +176,7 @@ class LoginTest implements Issuer.User {
   private Login login(String issuer) {
     return new Login(
         "me",
-        new Issuer(issuer, "cli", "", null),
+        new Issuer(issuer, "cli", audience, null),
         folder.resolve("me.login"),
         () -> Instant.ofEpochSecond(nowSeconds));
   }

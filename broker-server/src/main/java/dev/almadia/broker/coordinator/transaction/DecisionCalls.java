@@ -224,7 +224,8 @@ public final class DecisionCalls {
 
   /** Commits, and answers at the decision. {@link #released} waits for the rest. */
   public CompletableFuture<DecideResponse> decide(TransactionCommit commit, CallContext call) {
-    return decide(commitRequest(commit).build(), call);
+    return checkHandle(commit.getHandle(), call)
+        .thenCompose(checked -> decide(commitRequest(commit).build(), call));
   }
 
   /** Asks a deciding log; fails with what the log refused it for. */

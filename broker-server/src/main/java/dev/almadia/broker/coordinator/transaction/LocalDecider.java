@@ -43,8 +43,7 @@ final class LocalDecider {
                   logs.commit(log, request.getCommit(), request.getWaitMs())
                       .thenApply(LocalDecider::unlessEarly));
       case AWAIT -> coordinators.await(log, request.getAwait(), request.getWaitMs());
-      case ABORT ->
-          closeAndTell(logs, log, List.of(request.getAbort()), List.of(request.getAbort()));
+      case ABORT -> inquire(logs, log, abortOf(request.getAbort()));
       case INQUIRY -> inquire(logs, log, request.getInquiry());
       case QUESTION_NOT_SET ->
           Later.refused(Errors.invalid("question", "", "must be one that this version knows"));
@@ -73,6 +72,11 @@ final class LocalDecider {
                 seen.isCloseDue()
                     ? closeAndTell(logs, log, inquiry.getOverdueIdsList(), ids)
                     : CompletableFuture.completedFuture(seen.answer()));
+  }
+
+  /** An abort appends nothing if the transaction is over. Anybody can name such a one. */
+  private static Inquiry abortOf(String id) {
+    return Inquiry.newBuilder().addIds(id).addOverdueIds(id).build();
   }
 
   private boolean isCloseDue(Outcomes outcomes, Inquiry inquiry) {

@@ -2,8 +2,12 @@
 package dev.almadia.broker.coordinator.transaction;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.AccessRefusals;
 import dev.almadia.broker.security.Visibility;
@@ -26,8 +30,12 @@ import java.util.concurrent.CompletableFuture;
  * names no topic, so the access gate cannot do that. Any thread; nothing blocks.
  */
 record TransactionAccess(
-    AccessControl access, TransactionQueries queries, TransactionHandler handler) {
+    BrokerContext broker,
+    AccessControl access,
+    TransactionQueries queries,
+    TransactionHandler handler) {
   CompletableFuture<GetTransactionResponse> get(GetTransactionRequest request, CallContext call) {
+    requireSeesLog(request.getTransactionId(), call);
     return queries
         .get(request, call)
         .thenApply(
@@ -51,6 +59,20 @@ record TransactionAccess(
                             .filter(info -> seesAll || hasNames(info))
                             .toList())
                     .build());
+  }
+
+  /** A question about an id whose deadline has passed appends to its deciding log. */
+  private void requireSeesLog(String id, CallContext call) {
+    Decision<TransactionId> parsed = TransactionId.parse("transaction_id", id);
+    if (parsed.isRefused() || MetadataImage.isCoordinator(parsed.value().log())) {
+      return;
+    }
+    MetadataImage.PartitionOfTopic log = broker.image().partitionOf(parsed.value().log());
+    if (log != null && !access.visibleTo(call.caller()).seesTopic(log.topic().name())) {
+      throw new BrokerException(
+          AccessRefusals.denied(
+              call.caller(), Permission.PERMISSION_TOPIC_DESCRIBE, "transactions/" + id));
+    }
   }
 
   private static boolean hasNames(TransactionInfo info) {
@@ -90,6 +112,7 @@ record TransactionAccess(
       return handler.abort(request, call);
     }
     String id = request.getTransactionId();
+    requireSeesLog(id, call);
     return queries
         .get(GetTransactionRequest.newBuilder().setTransactionId(id).build(), call)
         .thenCompose(

@@ -45,7 +45,7 @@ public final class TransactionServices {
     handler = new TransactionHandler(broker, calls, data.offsetLookup());
     atomic = new AtomicProduceHandler(broker, data.produceHandler(), handler);
     queries = new TransactionQueries(leaders, partitions, coordinators, calls);
-    checked = new TransactionAccess(broker.access(), queries, handler);
+    checked = new TransactionAccess(broker, broker.access(), queries, handler);
     StagedSweeper sweeper = new StagedSweeper(broker, partitions, calls);
     sweeper.start();
     Metric.TRANSACTION_UNDELIVERED.read(

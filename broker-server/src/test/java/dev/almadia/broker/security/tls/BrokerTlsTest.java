@@ -4,19 +4,28 @@ package dev.almadia.broker.security.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.StartupException;
+import dev.almadia.codec.tls.Trust;
 import dev.almadia.v1.BrokerCertificate;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import javax.net.ssl.SSLException;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -209,5 +218,38 @@ class BrokerTlsTest {
                 CertificateFiles.read(ca.requestBroker(3).write())
                     .check(Instant.now(), "other.test"))
         .hasMessageContaining("other.test");
+  }
+
+  @Test
+  void aKeyTypeThatTlsCannotUseIsNamed() throws Exception {
+    KeyPairGenerator curves = KeyPairGenerator.getInstance("EC");
+    curves.initialize(521);
+
+    assertRefused(ca.requestBroker(3).keys(curves.generateKeyPair()).write(), "P-521", "P-256");
+    assertRefused(
+        ca.requestBroker(3).keys(KeyPairGenerator.getInstance("Ed25519").generateKeyPair()).write(),
+        "Ed25519",
+        "P-256");
+  }
+
+  @Test
+  void anIssuerWithAPrivateCaIsTrustedOnlyWithThatCa() throws Exception {
+    CertificateFiles files = CertificateFiles.read(ca.requestBroker(3).write());
+    HttpsServer issuer = HttpsServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    var context =
+        SslContextBuilder.forServer(files.key(), files.chain())
+            .sslProvider(SslProvider.JDK)
+            .build();
+    issuer.setHttpsConfigurator(new HttpsConfigurator(((JdkSslContext) context).context()));
+    issuer.start();
+    try {
+      URI uri = URI.create("https://127.0.0.1:" + issuer.getAddress().getPort() + "/");
+
+      assertThat(Trust.open(uri, files.cas()).getResponseCode()).isEqualTo(404);
+      assertThatThrownBy(Trust.open(uri, List.of())::getResponseCode)
+          .isInstanceOf(SSLException.class);
+    } finally {
+      issuer.stop(0);
+    }
   }
 }

@@ -160,6 +160,11 @@ public final class TestCertificates {
       return this;
     }
 
+    public Request keys(KeyPair pair) {
+      keys = pair;
+      return this;
+    }
+
     public Request serverOnly() {
       usages = new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth};
       return this;
