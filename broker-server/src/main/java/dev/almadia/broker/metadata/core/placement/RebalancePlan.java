@@ -7,8 +7,10 @@ import dev.almadia.broker.metadata.core.placement.DraftPlacement.Partition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -29,6 +31,9 @@ public final class RebalancePlan {
   private final BrokerLoads loads;
   private final int movesMax;
   private int steps;
+
+  /** Pairs of brokers that found no replica to move in this series; a later series tries again. */
+  private final Set<List<Integer>> blocked = new HashSet<>();
 
   private RebalancePlan(DraftPlacement draft, int movesMax) {
     this.draft = draft;
@@ -71,6 +76,7 @@ public final class RebalancePlan {
   }
 
   private void repeat(BooleanSupplier step) {
+    blocked.clear();
     while (steps < movesMax && step.getAsBoolean()) {
       steps++;
     }
@@ -119,7 +125,8 @@ public final class RebalancePlan {
   private boolean canMove(Partition partition, int from, int to) {
     return holds(partition, from)
         && !holds(partition, to)
-        && loads.zoneCost(replaced(partition, from, to)) <= loads.zoneCost(partition.replicas);
+        && (loads.zones[from] == loads.zones[to]
+            || loads.zoneCost(replaced(partition, from, to)) <= loads.zoneCost(partition.replicas));
   }
 
   private static boolean keepsTopicEven(Partition partition, int from, int to) {
@@ -132,8 +139,11 @@ public final class RebalancePlan {
     for (int i = order.size() - 1; i > 0; i--) {
       int from = order.get(i);
       for (int to : order) {
-        if (counts.holds[from] - counts.holds[to] >= 2 && moveBetween(partitions, from, to)) {
-          return true;
+        if (counts.holds[from] - counts.holds[to] >= 2 && !blocked.contains(List.of(from, to))) {
+          if (moveBetween(partitions, from, to)) {
+            return true;
+          }
+          blocked.add(List.of(from, to));
         }
       }
     }

@@ -367,4 +367,19 @@ class RebalancePlanTest {
     }
     return sums;
   }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+  void withZonesAndSizesASecondPlanHasNothingToDo(long seed) {
+    Random random = new Random(seed);
+    MetadataImage image = grown(random, 1 + random.nextInt(3));
+    Set<Integer> all = image.brokers().keySet();
+    Map<Long, Long> sizes = new HashMap<>();
+    image.partitionsByGroup().keySet().forEach(group -> sizes.put(group, 1L << random.nextInt(32)));
+
+    MetadataImage after = applied(image, RebalancePlan.of(image, all, sizes, 10_000));
+
+    assertZonesAreBest(after);
+    assertThat(RebalancePlan.of(after, all, sizes, 10_000)).isEmpty();
+  }
 }
