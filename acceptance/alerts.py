@@ -116,14 +116,15 @@ class Faults:
     def run(self) -> None:
         self.client.create("single", partitions=3, replicas=1)
         self.client.create("archive")
-        for _ in range(24):
-            self.client.produce("archive", os.urandom(512 << 10))
+        archived = [os.urandom(512 << 10) for _ in range(24)]
+        for value in archived:
+            self.client.produce("archive", value)
         member = self.stop_clients()
         self.spoil_certificates()
         self.slow_disks()
         self.fill_disks()
         self.cut_link_and_block_drain()
-        self.damage_disk()
+        self.damage_disk(archived[0])
         self.expect("GROUP_LAGGING", "MEMBER_STALLED", "TRANSACTION_LONG_RUNNING", "TRANSACTIONS_EXPIRING")
         member.kill()
         self.kill_broker()
@@ -192,9 +193,16 @@ class Faults:
         self.client.call("ClusterService/UndrainBroker", brokerId=3)
         self.expect_end(*codes)
 
-    def damage_disk(self) -> None:
+    def damage_disk(self, value: bytes) -> None:
+        """Flips a bit of this value on broker 3. It may lie in the journal, a payload file or a table file."""
         self.cause("REPLICA_DAMAGED")
-        self.cluster.flip_bits(3, files=1)
+        data, piece = self.cluster.directory / "data-3", value[1000:1032]
+        places = [(path, at) for path in (*data.glob("journal/*"), *data.glob("store/*.sst")) if (at := path.read_bytes().find(piece)) >= 0]
+        demand(places, "no file of broker 3 has the record")
+        for path, at in places:
+            with open(path, "r+b") as file:
+                file.seek(at)
+                file.write(bytes([piece[0] ^ 16]))
         self.client.call("TopicService/VerifyPartition", topic="archive")
         self.expect("REPLICA_DAMAGED")
 

@@ -142,7 +142,7 @@ groups:
           max by (job, namespace, group, topic) (almadia_group_lag_seconds) > 300
           and max by (job, namespace, group, topic) (almadia_group_lag_seconds)
             > max by (job, namespace, group, topic) (almadia_group_lag_seconds offset 5m)
-          unless max by (job, namespace, group, topic) (almadia_group_idle_seconds) > 86400
+          and max by (job, namespace, group, topic) (almadia_group_idle_seconds or 0 * almadia_group_lag_seconds) < 86400
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -44,15 +44,6 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 
 {{/* The settings that follow from the chart's objects. Kubernetes expands $(VARIABLE). */}}
 {{- define "almadia.ownSettings" -}}
-{{- with (.Values.jwt).scope }}
-jwt-scope: {{ quote . }}
-{{- end }}
-{{- with (.Values.jwt).groupsClaim }}
-jwt-groups-claim: {{ quote . }}
-{{- end }}
-{{- if (.Values.jwt).caSecret }}
-jwt-ca: /etc/almadia/jwt/ca.crt
-{{- end }}
 {{- $service := printf "%s.%s" (include "almadia.name" .) .Release.Namespace -}}
 {{- $hosts := list $service (printf "%s.svc" $service) (printf "%s.svc.%s" $service .Values.clusterDomain) -}}
 broker-id: $(POD_INDEX)
@@ -72,6 +63,15 @@ kafka-route: {{ empty .Values.kafka.proxyAddress | ternary "leaders" "proxy" }}
 {{- end }}
 {{- if (.Values.tls).enabled }}
 certs: /etc/almadia/broker
+{{- end }}
+{{- with (.Values.jwt).scope }}
+jwt-scope: {{ quote . }}
+{{- end }}
+{{- with (.Values.jwt).groupsClaim }}
+jwt-groups-claim: {{ quote . }}
+{{- end }}
+{{- if (.Values.jwt).caSecret }}
+jwt-ca: /etc/almadia/jwt/ca.crt
 {{- end }}
 {{- end -}}
 
