@@ -55,21 +55,29 @@ def bad_requests(port: int) -> None:
             "an unknown API": frame(9_999, 0),
             "an unknown version": frame(METADATA, 99),
             "a missing body": frame(METADATA, 1),
-            "an array of 2^31 topics": frame(METADATA, 1, struct.pack(">i", 2**31 - 1)),
-            "a million empty names": frame(METADATA, 1, struct.pack(">i", 1_000_000) + bytes(2_000_000))}.items():
+            "an array of 2^31 topics": frame(METADATA, 1, struct.pack(">i", 2**31 - 1))}.items():
         for _ in range(10):
             demand(not ask_once(port, request), f"{name} was answered")
+    # A client would send it again after a disconnect, so a well-formed request gets a short response.
+    for _ in range(10):
+        response = ask_once(port, frame(METADATA, 1, struct.pack(">i", 1_000_000) + bytes(2_000_000)))
+        demand(0 < len(response) < 100, f"a million empty names got {len(response)} bytes")
     response = ask_once(port, frame(API_VERSIONS, 99))
     demand(response.startswith(struct.pack(">ihih", 7, UNSUPPORTED_VERSION, 1, API_VERSIONS)), f"ApiVersions v99 got {response.hex()}")
 
 
-def silent_connections(cluster: Cluster, port: int) -> None:
+def share_of(files: int) -> int:
+    """The port's connections at this limit of open files, as in FileBudget: 10,000 at the documented 65,536."""
+    return min(CONNECTIONS_MAX, (files - 2 * min(2_048, files // 6) - 2 * (files // 32) - min(2_000, files // 6)) // 2)
+
+
+def silent_connections(cluster: Cluster, port: int, limit: int) -> None:
     with contextlib.ExitStack() as clients:
         for number in range(CONNECTIONS_MAX + 200):
             client = clients.enter_context(connect(port))
             if number % 2:
                 client.sendall(struct.pack(">i", REQUEST_BYTES_MAX))
-        wait_until(lambda: cluster.metric(1, "almadia_kafka_connections") == CONNECTIONS_MAX, "the port is at its limit")
+        wait_until(lambda: cluster.metric(1, "almadia_kafka_connections") == limit, "the port is at its limit")
         demand(ask_once(port, all_topics(1 << 20)), "silent connections locked a new client out")
 
 
@@ -112,7 +120,7 @@ def kafka_bounds(cluster: Cluster, _: argparse.Namespace) -> str:
         probe()
         with repeating(probe, 0.05):
             bad_requests(port)
-            silent_connections(cluster, port)
+            silent_connections(cluster, port, share_of(files_max))
             large_requests(cluster, port)
         cluster.terminate(1)
     growth = max(memory) - memory[0]
