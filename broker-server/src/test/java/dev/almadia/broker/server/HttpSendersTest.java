@@ -99,7 +99,7 @@ class HttpSendersTest {
 
   @Test
   void aShippersLinesAreValuesAndTheRefusalSaysSo() throws Exception {
-    String lines = "{\"level\":\"info\"}\r\n\nplain text";
+    String lines = "\uFEFF{\"level\":\"info\"}\r\n\nplain text";
 
     assertThat(post("", lines, LINES).text()).contains("MALFORMED_RECORDS", "format", "values");
     assertThat(post("?format=values&_=1", lines, LINES).status()).isEqualTo(200);

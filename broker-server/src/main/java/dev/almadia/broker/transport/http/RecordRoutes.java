@@ -89,7 +89,7 @@ final class RecordRoutes {
     List<RecordInput.Item> items =
         switch (format) {
           case "value" -> List.of(item(exchange.body()));
-          case "values" -> lines(exchange.body());
+          case "values" -> lines(withoutByteOrderMark(exchange.body()));
           case "records" -> parse(exchange.body());
           default ->
               throw HttpFailure.invalid("format", format, "must be value, values or records");
@@ -124,6 +124,12 @@ final class RecordRoutes {
 
   private static RecordInput.Item item(ByteString value) {
     return new RecordInput.Item(Record.newBuilder().setValue(value).build(), null, null, 1, false);
+  }
+
+  /** Windows starts a text file with this mark. It is no part of the first line. */
+  private static ByteString withoutByteOrderMark(ByteString body) {
+    ByteString mark = ByteString.copyFromUtf8("\uFEFF");
+    return body.startsWith(mark) ? body.substring(mark.size()) : body;
   }
 
   /** Makes a value of each line that is not empty. */
