@@ -4,17 +4,15 @@ package dev.almadia.kafka.port;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.security.tls.ConnectionLimits;
 import dev.almadia.broker.server.KafkaModule;
+import dev.almadia.broker.transport.grpc.EventLoops;
 import dev.almadia.kafka.api.Api;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.EnumMap;
@@ -44,7 +42,7 @@ public final class KafkaPort implements KafkaModule.Port {
   private final PortMemory memory;
   private final LargeRequests largeRequests;
   private final ConnectionLimits admission;
-  private final EventLoopGroup loops;
+  private final EventLoops loops;
   private final Channel listener;
   private final int port;
 
@@ -67,10 +65,8 @@ public final class KafkaPort implements KafkaModule.Port {
     largeRequests = new LargeRequests(limits.heldBytesMax());
     apis = new ApiTable(List.of(), host);
     loops =
-        new MultiThreadIoEventLoopGroup(
-            Runtime.getRuntime().availableProcessors(),
-            new DefaultThreadFactory(threadName, true),
-            NioIoHandler.newFactory());
+        new EventLoops(
+            Runtime.getRuntime().availableProcessors(), threadName, NioIoHandler.newFactory());
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops)
@@ -189,6 +185,6 @@ public final class KafkaPort implements KafkaModule.Port {
 
   @Override
   public void close() {
-    loops.shutdownGracefully(0, CLOSE_MS, TimeUnit.MILLISECONDS).awaitUninterruptibly(CLOSE_MS);
+    loops.end();
   }
 }

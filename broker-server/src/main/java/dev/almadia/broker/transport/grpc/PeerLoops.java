@@ -6,8 +6,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoop;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
@@ -15,7 +13,6 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +27,7 @@ public final class PeerLoops implements AutoCloseable {
 
   private final boolean isEpoll = Epoll.isAvailable();
   private final int count;
-  private final EventLoopGroup group;
+  private final EventLoops group;
   private final List<ManagedChannel> channels = new ArrayList<>();
   private boolean closed;
 
@@ -38,10 +35,8 @@ public final class PeerLoops implements AutoCloseable {
   public PeerLoops(String threadName, int count) {
     this.count = count;
     group =
-        new MultiThreadIoEventLoopGroup(
-            count,
-            new DefaultThreadFactory(threadName, true),
-            isEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        new EventLoops(
+            count, threadName, isEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
   }
 
   /** The loop of all connections; null if there are several loops. */
@@ -89,7 +84,7 @@ public final class PeerLoops implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    group.shutdownGracefully(0, CLOSE_MS, TimeUnit.MILLISECONDS).awaitUninterruptibly(CLOSE_MS);
+    group.end();
   }
 
   /** Returns the channels that were opened until now. */

@@ -7,14 +7,13 @@ import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.security.tls.BrokerTls;
+import dev.almadia.broker.transport.grpc.EventLoops;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import io.grpc.ServerServiceDefinition;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
@@ -26,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -51,9 +49,7 @@ public final class HttpFront implements AutoCloseable {
   /** Linux would let the buffer grow to 4 MiB, all of it encoded for a reader that has stopped. */
   private static final int SEND_BUFFER_BYTES = 256 << 10;
 
-  private static final int CLOSE_MS = 1_000;
-
-  private final EventLoopGroup loops;
+  private final EventLoops loops;
   private final ExecutorService workers;
   private final ExecutorService scraper;
   private final Capacity capacity;
@@ -75,11 +71,7 @@ public final class HttpFront implements AutoCloseable {
       HttpSecurity security) {}
 
   private HttpFront(String threadPrefix, HttpAccess access, Content content, HttpLimits limits) {
-    loops =
-        new MultiThreadIoEventLoopGroup(
-            LOOPS,
-            new DefaultThreadFactory(threadPrefix + "http-io", true),
-            NioIoHandler.newFactory());
+    loops = new EventLoops(LOOPS, threadPrefix + "http-io", NioIoHandler.newFactory());
     workers =
         Executors.newFixedThreadPool(
             WORKERS, new DefaultThreadFactory(threadPrefix + "http-api", true));
@@ -157,7 +149,7 @@ public final class HttpFront implements AutoCloseable {
   /** Closes the port and all connections at once. */
   @Override
   public void close() {
-    loops.shutdownGracefully(0, CLOSE_MS, TimeUnit.MILLISECONDS).awaitUninterruptibly(CLOSE_MS);
+    loops.end();
     workers.shutdown();
     scraper.shutdownNow();
   }
