@@ -110,6 +110,17 @@ class HttpSendersTest {
   }
 
   @Test
+  void linesInUtf16AreStoredAsUtf8() throws Exception {
+    ByteString lines = ByteString.copyFrom("\uFEFFcafé\r\ntea\r\n", StandardCharsets.UTF_16LE);
+
+    assertThat(post("?format=values", lines).status()).isEqualTo(200);
+
+    assertThat(stored())
+        .map(line -> JsonParser.parseString(line).getAsJsonObject().get("value").getAsString())
+        .containsExactly("café", "tea");
+  }
+
+  @Test
   void deflateWorksWithAndWithoutItsHeader() throws Exception {
     for (boolean isRaw : List.of(false, true)) {
       ByteString.Output body = ByteString.newOutput();

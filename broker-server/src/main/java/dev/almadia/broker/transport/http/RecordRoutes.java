@@ -89,7 +89,7 @@ final class RecordRoutes {
     List<RecordInput.Item> items =
         switch (format) {
           case "value" -> List.of(item(exchange.body()));
-          case "values" -> lines(withoutByteOrderMark(exchange.body()));
+          case "values" -> lines(asUtf8(exchange.body()));
           case "records" -> parse(exchange.body());
           default ->
               throw HttpFailure.invalid("format", format, "must be value, values or records");
@@ -126,10 +126,15 @@ final class RecordRoutes {
     return new RecordInput.Item(Record.newBuilder().setValue(value).build(), null, null, 1, false);
   }
 
-  /** Windows starts a text file with this mark. It is no part of the first line. */
-  private static ByteString withoutByteOrderMark(ByteString body) {
-    ByteString mark = ByteString.copyFromUtf8("\uFEFF");
-    return body.startsWith(mark) ? body.substring(mark.size()) : body;
+  /** Windows saves text with a byte order mark, or as UTF-16. */
+  private static ByteString asUtf8(ByteString body) {
+    try {
+      return ByteString.readFrom(new InputEncoding(body.newInput()));
+    } catch (BadInputException e) {
+      throw malformed(0, e.problem());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Makes a value of each line that is not empty. */
