@@ -86,6 +86,21 @@ class FailureLogTest {
   }
 
   @Test
+  void aConsumerOfAMissingTopicSaysWhatItWaitsFor() throws Exception {
+    try (var server = new ScriptedServer(new FakeGroup(0, 0, 10));
+        var client = new ManualClock().client(server);
+        var consumer = client.consumer(ConsumerOptions.of("waiting", "ordres"), record -> {})) {
+      await().until(() -> !about("'" + consumer.group() + "'").isEmpty());
+    }
+
+    assertThat(about("'waiting'"))
+        .singleElement()
+        .extracting(LogRecord::getMessage)
+        .asString()
+        .contains("topic 'ordres', which does not exist", "Check the name");
+  }
+
+  @Test
   void recordsWhoseFuturesNobodyChecksAreLoggedOnce() throws Exception {
     try (var server = new ScriptedServer(new NamedCluster(1).broker());
         var client = new ManualClock().client(server);

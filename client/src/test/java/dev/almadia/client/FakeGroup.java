@@ -187,6 +187,10 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
                       ConsumeOpened.newBuilder()
                           .setMemberId(request.getOpen().getMemberId())
                           .setMemberEpoch(streams)
+                          .addAllMissingTopics(
+                              request.getOpen().getTopicsList().stream()
+                                  .filter(topic -> !topic.equals(TOPIC))
+                                  .toList())
                           .setResumeWindowMs(3_000)));
           List<Integer> partitions = new ArrayList<>(ends.keySet());
           partitions.removeAll(released);

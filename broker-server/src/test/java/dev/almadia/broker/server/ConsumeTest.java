@@ -407,6 +407,17 @@ class ConsumeTest {
   }
 
   @Test
+  void aSessionBeginsWithTheNamesOfMissingTopics() {
+    createTopic("present", 1);
+
+    GroupStream member =
+        GroupStream.open(broker(1), GroupStream.terms("typo", "present", "presnet"));
+
+    assertThat(member.awaitOpened().getMissingTopicsList()).containsExactly("presnet");
+    member.leave();
+  }
+
+  @Test
   void anotherConsumerWithTheSameIdTakesItsPlace() {
     createTopic("twice", 1);
     var terms = GroupStream.terms("twice", "twice").setMemberId("m");

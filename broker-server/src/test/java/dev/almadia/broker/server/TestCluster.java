@@ -227,6 +227,10 @@ public final class TestCluster implements AutoCloseable {
     return brokers.get(id);
   }
 
+  public RunningBroker runningBroker(int id) {
+    return broker(id).running();
+  }
+
   public ManagedChannel channel(int id) {
     return channels.computeIfAbsent(
         id,
