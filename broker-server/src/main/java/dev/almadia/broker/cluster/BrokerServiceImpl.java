@@ -7,7 +7,8 @@ import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.partition.log.ReplicaDigests;
+import dev.almadia.broker.partition.retention.RetentionImpacts;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.security.tls.PeerIdentity;
@@ -51,7 +52,7 @@ import java.util.List;
 
 /** Serves the calls that brokers make to each other. Internal port only. */
 final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Router router;
   private final DiskGuard disk;
   private final PeerAddresses peerAddresses;
@@ -75,13 +76,15 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     this.server = parts.facts();
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
-    this.digests = new ReplicaDigests(parts);
+    this.digests = new ReplicaDigests(parts.partitions());
     this.statuses = new BrokerStatuses(parts);
     this.forced = new ForcedRaftGroups(context);
     this.damaged = new DamagedReplicas(parts);
     this.records = new RecoveryRecords(parts);
     this.coordinators = new CoordinatorTopic(parts);
-    this.impacts = new RetentionImpacts(parts);
+    this.impacts =
+        new RetentionImpacts(
+            parts.context(), parts.router(), parts.forwarder(), parts.partitions());
     this.redundancy = new DiskRedundancyCheck(parts);
   }
 

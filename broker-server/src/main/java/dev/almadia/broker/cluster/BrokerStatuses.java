@@ -5,7 +5,6 @@ import dev.almadia.broker.cluster.core.health.BrokerReading;
 import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.cluster.monitor.BrokerPoll;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.GetBrokerStatusRequest;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
@@ -17,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Collects the disk space, clock and load of all brokers. Any thread; nothing blocks. */
 public final class BrokerStatuses {
-  private final BrokerContext context;
+  private final ControlContext context;
   private final BrokerPoll poll;
   private final DiskGuard disk;
   private final LoadSampler load;

@@ -7,7 +7,6 @@ import dev.almadia.broker.cluster.core.CatchUpProgress.State;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.raft.shard.GroupView;
 import java.util.ArrayList;
@@ -34,7 +33,7 @@ public final class CatchUpCheck {
   /** Covers several failed elections, and peers that still resolve this broker's old address. */
   private static final int LEADERLESS_ELECTION_TIMEOUTS = 30;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final ReplicaReports replicas;
   private final int leaderlessRoundsMax;
   private final Map<Long, CatchUpProgress> progressByGroup = new TreeMap<>();

@@ -11,7 +11,6 @@ import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -89,7 +88,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   /** Blockers shown per operation when the full list would be too large. */
   private static final int BLOCKERS_IN_LONG_LIST = 5;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Router router;
 
   private final ControlParts.ServerFacts server;
@@ -283,7 +282,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
 
   /** The token is the name of the last operation on the page. */
   private ListOperationsResponse page(List<Operation> all, int size) {
-    int count = PageBytes.of(size, context.maxSendBytes()).count(all, size);
+    int count = PageBytes.of(size, GrpcServers.SEND_BYTES_MAX).count(all, size);
     return ListOperationsResponse.newBuilder()
         .addAllOperations(all.subList(0, count))
         .setNextPageToken(count == all.size() ? "" : all.get(count - 1).getName())
@@ -294,7 +293,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   private ListOperationsResponse fitting(List<Operation> all) {
     ListOperationsResponse.Builder list = ListOperationsResponse.newBuilder().addAllOperations(all);
     ListOperationsResponse whole = list.build();
-    if (whole.getSerializedSize() <= context.maxSendBytes()) {
+    if (whole.getSerializedSize() <= GrpcServers.SEND_BYTES_MAX) {
       return whole;
     }
     for (Operation.Builder operation : list.getOperationsBuilderList()) {

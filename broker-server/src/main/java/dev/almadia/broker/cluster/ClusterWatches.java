@@ -9,7 +9,6 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.core.LeaderTable.Leader;
 import dev.almadia.broker.routing.core.Router;
@@ -42,7 +41,7 @@ final class ClusterWatches {
   /** More watchers than this indicate a bug in a client. */
   private static final int WATCHERS_MAX = 64;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Router router;
   private final LongSupplier leaderChanges;
 

@@ -6,8 +6,7 @@ import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
-import dev.almadia.broker.partition.retention.PartitionLogs;
-import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.ImageWaits;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -26,7 +25,7 @@ import java.util.function.LongSupplier;
  * @param router finds the broker that serves a call
  * @param forwarder sends calls to other brokers
  * @param imageWaits waits a bounded time for the local metadata
- * @param logs finds positions in partition logs
+ * @param partitions the local replicas of partitions
  * @param disk watches the free disk space
  * @param addresses the addresses of the other brokers
  * @param security the effective security mode and the broker's certificate
@@ -35,11 +34,11 @@ import java.util.function.LongSupplier;
  * @param facts values that are fixed while the broker runs
  */
 public record ControlParts(
-    BrokerContext context,
+    ControlContext context,
     Router router,
     Forwarder forwarder,
     ImageWaits imageWaits,
-    PartitionLogs logs,
+    LocalPartitions partitions,
     DiskGuard disk,
     PeerAddresses addresses,
     SecurityState security,

@@ -6,7 +6,6 @@ import dev.almadia.broker.cluster.core.ClusterController;
 import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.ControllerSettings;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
@@ -37,7 +36,7 @@ final class ControllerLoop {
   private static final long TURN_MS = 500;
   private static final long CALL_MS = 2000;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Router router;
   private final Forwarder forwarder;
   private final ClusterFactsCollector collector;
@@ -175,7 +174,7 @@ final class ControllerLoop {
 
   /** Asks a leader to hand over Raft groups. The result shows as a change of leader. */
   static void requestHandover(
-      BrokerContext context, Forwarder forwarder, int leader, HandOverGroupsRequest request) {
+      ControlContext context, Forwarder forwarder, int leader, HandOverGroupsRequest request) {
     if (leader == context.brokerId()) {
       request
           .getGroupsList()

@@ -4,7 +4,6 @@ package dev.almadia.broker.cluster;
 import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.DiskRelief;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.internal.v1.MetadataCommand;
 import java.util.List;
@@ -28,14 +27,14 @@ final class DiskReliefLoop {
 
   private static final int RESERVE_PART = 8;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final ClusterFactsCollector collector;
   private final BrokerStatuses statuses;
   private final DiskRelief relief = new DiskRelief(DiskRelief.SHORT_MILLIS);
   private @Nullable CompletableFuture<?> turn;
   private long lastMillis;
 
-  DiskReliefLoop(BrokerContext context, BrokerStatuses statuses, ClusterFactsCollector collector) {
+  DiskReliefLoop(ControlContext context, BrokerStatuses statuses, ClusterFactsCollector collector) {
     this.context = context;
     this.collector = collector;
     this.statuses = statuses;

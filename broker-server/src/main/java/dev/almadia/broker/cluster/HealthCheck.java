@@ -8,7 +8,6 @@ import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.v1.Finding;
@@ -33,7 +32,7 @@ final class HealthCheck {
       "start the brokers of its replicas; if all are running, let them catch up"
           + " before you stop another";
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Router router;
   private final DiskGuard disk;
   private final MetadataImage image;
@@ -41,7 +40,7 @@ final class HealthCheck {
   private final List<Finding> findings = new ArrayList<>();
 
   HealthCheck(
-      BrokerContext context, Router router, DiskGuard disk, MetadataImage image, Reports reports) {
+      ControlContext context, Router router, DiskGuard disk, MetadataImage image, Reports reports) {
     this.context = context;
     this.router = router;
     this.disk = disk;

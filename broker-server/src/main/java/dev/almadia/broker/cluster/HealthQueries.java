@@ -9,7 +9,6 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.v1.GetClusterHealthRequest;
@@ -42,7 +41,7 @@ final class HealthQueries {
    */
   private static final long SHARED_MS = 2_000;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Router router;
   private final DiskGuard disk;
   private final ReplicaReports reports;

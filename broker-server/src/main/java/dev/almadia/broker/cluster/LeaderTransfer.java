@@ -12,7 +12,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.routing.core.Router;
@@ -39,7 +38,7 @@ final class LeaderTransfer {
   private static final long LOOK_MS = 20;
   private static final int LOOKS_PER_ASK = 50;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Router router;
   private final Forwarder forwarder;
 

@@ -6,7 +6,6 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ImageWaits;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
@@ -36,7 +35,7 @@ final class MetadataChanges {
   private static final long BUDGET_MS = 5000;
   private static final int REMAKES_MAX = 3;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Router router;
   private final Forwarder forwarder;
   private final ImageWaits imageWaits;

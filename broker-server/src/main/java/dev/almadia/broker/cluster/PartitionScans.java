@@ -4,7 +4,6 @@ package dev.almadia.broker.cluster;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -36,10 +35,9 @@ final class PartitionScans {
             scan.run();
           }
         };
-    try {
-      context.readPool().execute(once);
+    if (context.readPool().maybeRun(once)) {
       Later.run(context, once, POOL_WAIT_MS);
-    } catch (RejectedExecutionException e) {
+    } else {
       once.run();
     }
   }

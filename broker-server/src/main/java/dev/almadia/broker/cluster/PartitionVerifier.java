@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.ReplicaReports.Reports;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.partition.log.ReplicaDigests;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -47,7 +48,7 @@ final class PartitionVerifier {
     this.context = parts.context();
     this.forwarder = parts.forwarder();
     this.reports = reports;
-    this.own = new ReplicaDigests(parts);
+    this.own = new ReplicaDigests(parts.partitions());
   }
 
   /** Hash of a range on one replica, or why there is none. */

@@ -6,7 +6,8 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.partition.log.LastEntries;
+import dev.almadia.broker.partition.log.LogSizes;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.FollowerReport;
@@ -44,7 +45,7 @@ final class ReplicaReports {
   /** A broker that does not answer in this time counts as not reachable. */
   private static final long CALL_MS = 2000;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Forwarder forwarder;
   private final LogSizes sizes;
   private final LastEntries lastEntries;
@@ -52,8 +53,8 @@ final class ReplicaReports {
   ReplicaReports(ControlParts parts) {
     this.context = parts.context();
     this.forwarder = parts.forwarder();
-    this.sizes = new LogSizes(parts);
-    this.lastEntries = new LastEntries(context);
+    this.sizes = new LogSizes(parts.partitions());
+    this.lastEntries = new LastEntries(parts.partitions());
   }
 
   /**

@@ -15,12 +15,15 @@ import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.broker.metadata.core.topics.Topics;
+import dev.almadia.broker.partition.retention.PartitionTrims;
+import dev.almadia.broker.partition.retention.RetentionImpacts;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.security.Visibility;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.CreateTopicRequest;
@@ -71,8 +74,11 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
     this.verifier = new PartitionVerifier(parts, reports);
-    this.trims = new PartitionTrims(parts);
-    this.impacts = new RetentionImpacts(parts);
+    this.trims =
+        new PartitionTrims(parts.context(), parts.router(), parts.forwarder(), parts.partitions());
+    this.impacts =
+        new RetentionImpacts(
+            parts.context(), parts.router(), parts.forwarder(), parts.partitions());
     this.sums = new TopicSums(parts);
     this.topics = new TopicLookup(context);
   }
@@ -196,7 +202,7 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
     Page<TopicImage> page = TopicQueries.list(image(), request, visibility()::seesTopic).value();
     ListTopicsResponse.Builder answer =
         ListTopicsResponse.newBuilder().setNextPageToken(page.nextPageToken());
-    PageBytes bytes = new PageBytes(context.maxSendBytes());
+    PageBytes bytes = new PageBytes(GrpcServers.SEND_BYTES_MAX);
     for (TopicImage topic : page.items()) {
       Topic listed = Topics.toProto(topic);
       if (!bytes.fits(listed, request.getIncludeStats() ? TopicSums.ENTRY_BYTES_MAX : 0)) {
@@ -231,7 +237,7 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   private ListPartitionsResponse list(Page<PartitionOfTopic> page, ReplicaReports.Reports reports) {
     ListPartitionsResponse.Builder answer =
         ListPartitionsResponse.newBuilder().setNextPageToken(page.nextPageToken());
-    PageBytes bytes = new PageBytes(context.maxSendBytes());
+    PageBytes bytes = new PageBytes(GrpcServers.SEND_BYTES_MAX);
     for (PartitionOfTopic one : page.items()) {
       Partition listed = Partitions.toProto(one, reports);
       if (!bytes.fits(listed)) {

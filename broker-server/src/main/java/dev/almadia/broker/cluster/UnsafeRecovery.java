@@ -17,6 +17,7 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.ForceGroupsRequest;
 import dev.almadia.internal.v1.ForceGroupsResponse;
@@ -82,7 +83,7 @@ final class UnsafeRecovery {
 
   CompletableFuture<UnsafeRecoverResponse> start(UnsafeRecoverRequest request) {
     RecoveryPages.check(request);
-    int bytesMax = context.maxSendBytes();
+    int bytesMax = GrpcServers.SEND_BYTES_MAX;
     MetadataImage image = context.image();
     NavigableSet<Integer> lost = new TreeSet<>(request.getLostBrokerIdsList());
     Decision<Ok> checked = checkLostBrokers(image, lost);

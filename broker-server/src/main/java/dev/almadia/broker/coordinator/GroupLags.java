@@ -4,7 +4,7 @@ package dev.almadia.broker.coordinator;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.partition.read.OffsetLookup;
+import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.FoundPlace;
 import dev.almadia.internal.v1.PartitionRecord;
@@ -27,20 +27,20 @@ final class GroupLags {
   private static final Position START =
       Position.newBuilder().setEarliest(Earliest.getDefaultInstance()).build();
 
-  private final OffsetLookup offsetLookup;
+  private final PositionLookup offsetLookup;
 
-  GroupLags(OffsetLookup offsetLookup) {
+  GroupLags(PositionLookup offsetLookup) {
     this.offsetLookup = offsetLookup;
   }
 
   /** Returns one lag per partition, in order. Single look-ups may fail; the future never does. */
   CompletableFuture<List<GroupLag>> of(
       List<PartitionRecord> partitions, MetadataImage image, Context call) {
-    List<OffsetLookup.Wanted> wanted = new ArrayList<>();
+    List<PositionLookup.Query> wanted = new ArrayList<>();
     for (PartitionRecord one : partitions) {
       PartitionOfTopic partition = GroupDescriptions.partitionOf(one.getSource(), image);
       if (partition != null) {
-        wanted.add(new OffsetLookup.Wanted(partition, positionOf(one), true));
+        wanted.add(new PositionLookup.Query(partition, positionOf(one), true));
       }
     }
     return offsetLookup

@@ -8,11 +8,12 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.PageRules;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.partition.read.OffsetLookup;
+import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.internal.v1.DropGroup;
 import dev.almadia.internal.v1.GroupCommand;
@@ -63,7 +64,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
   private final BrokerContext broker;
   private final Function<Predicate<MetadataImage>, CompletableFuture<Void>> imageWaits;
   private final GroupCalls calls;
-  private final OffsetLookup offsetLookup;
+  private final PositionLookup offsetLookup;
   private final GroupLags lags;
 
   /**
@@ -75,7 +76,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
       BrokerContext broker,
       Function<Predicate<MetadataImage>, CompletableFuture<Void>> imageWaits,
       GroupCalls calls,
-      OffsetLookup offsetLookup) {
+      PositionLookup offsetLookup) {
     this.broker = broker;
     this.imageWaits = imageWaits;
     this.calls = calls;
@@ -151,7 +152,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
             .thenCompose(read -> topicsKnown(read).thenApply(done -> withKafkaMembers(read)))
             .thenApply(groups::withVisibleTopics)
             .thenCompose(read -> described(read, request.getIncludeLag(), paging, call))
-            .thenApply(part -> paging.page(part, broker.maxSendBytes()))
+            .thenApply(part -> paging.page(part, GrpcServers.SEND_BYTES_MAX))
             .thenApply(page -> request.getPageSize() == 0 ? fitting(page) : page));
   }
 
@@ -160,7 +161,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
    * Most clients refuse messages above 4 MiB, and a client without paging gets a single response.
    */
   private GetGroupResponse fitting(GetGroupResponse answer) {
-    if (answer.getSerializedSize() <= broker.maxSendBytes()) {
+    if (answer.getSerializedSize() <= GrpcServers.SEND_BYTES_MAX) {
       return answer;
     }
     GetGroupResponse.Builder smaller = answer.toBuilder();

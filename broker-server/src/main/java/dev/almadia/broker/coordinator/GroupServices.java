@@ -3,7 +3,7 @@ package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.CoordinatorTopic;
-import dev.almadia.broker.partition.read.OffsetLookup;
+import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.internal.v1.ChangeGroupRequest;
@@ -27,7 +27,7 @@ public final class GroupServices {
 
   /** Begins to look after the groups whose coordinators this broker will lead. */
   public GroupServices(
-      ControlParts parts, GroupMachines machines, CoordinatorTopic topic, OffsetLookup offsets) {
+      ControlParts parts, GroupMachines machines, CoordinatorTopic topic, PositionLookup offsets) {
     local = new LocalCoordinators(parts.context(), machines);
     lagWatch = new LagWatch(parts.context(), local, new GroupLags(offsets), parts.load());
     calls = new Coordinators(parts, local, lagWatch, topic, Hop.PROXY);

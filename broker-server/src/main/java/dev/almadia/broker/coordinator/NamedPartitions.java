@@ -8,7 +8,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.partition.read.OffsetLookup;
+import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.v1.TopicPartition;
 import java.util.ArrayList;
@@ -24,9 +24,9 @@ public final class NamedPartitions {
   /** Most that one request may name. */
   static final int PARTITIONS_MAX = 10_000;
 
-  private final OffsetLookup places;
+  private final PositionLookup places;
 
-  public NamedPartitions(OffsetLookup places) {
+  public NamedPartitions(PositionLookup places) {
     this.places = places;
   }
 

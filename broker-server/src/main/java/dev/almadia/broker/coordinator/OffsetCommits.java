@@ -6,8 +6,9 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.partition.read.OffsetLookup;
+import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.CommitGroupOffsets;
 import dev.almadia.internal.v1.FoundPlace;
@@ -48,10 +49,10 @@ final class OffsetCommits {
 
   private final BrokerContext broker;
   private final CheckedGroupCalls groups;
-  private final OffsetLookup offsetLookup;
+  private final PositionLookup offsetLookup;
   private final NamedPartitions partitions;
 
-  OffsetCommits(BrokerContext broker, CheckedGroupCalls groups, OffsetLookup offsetLookup) {
+  OffsetCommits(BrokerContext broker, CheckedGroupCalls groups, PositionLookup offsetLookup) {
     this.broker = broker;
     this.groups = groups;
     this.offsetLookup = offsetLookup;
@@ -103,14 +104,14 @@ final class OffsetCommits {
     private CompletableFuture<CommitOffsetsResponse> run(
         List<Decision<PartitionOfTopic>> partitions) {
       List<Integer> known = new ArrayList<>();
-      List<OffsetLookup.Wanted> ends = new ArrayList<>();
+      List<PositionLookup.Query> ends = new ArrayList<>();
       for (int place = 0; place < partitions.size(); place++) {
         Decision<PartitionOfTopic> partition = partitions.get(place);
         if (partition.isRefused()) {
           refused.put(place, partition.error());
         } else {
           known.add(place);
-          ends.add(new OffsetLookup.Wanted(partition.value(), END, false));
+          ends.add(new PositionLookup.Query(partition.value(), END, false));
         }
       }
       return findEnds(known, ends).thenCompose(found -> commit(known, ends, found));
@@ -121,7 +122,7 @@ final class OffsetCommits {
      * high watermark.
      */
     private CompletableFuture<List<FoundPlace>> findEnds(
-        List<Integer> known, List<OffsetLookup.Wanted> ends) {
+        List<Integer> known, List<PositionLookup.Query> ends) {
       List<FoundPlace> found = new ArrayList<>();
       List<Integer> open = new ArrayList<>();
       for (int i = 0; i < known.size(); i++) {
@@ -147,7 +148,7 @@ final class OffsetCommits {
     }
 
     private CompletableFuture<CommitOffsetsResponse> commit(
-        List<Integer> known, List<OffsetLookup.Wanted> ends, List<FoundPlace> found) {
+        List<Integer> known, List<PositionLookup.Query> ends, List<FoundPlace> found) {
       List<Integer> committed = new ArrayList<>();
       CommitGroupOffsets.Builder commit =
           CommitGroupOffsets.newBuilder().setMetadataRevision(broker.image().revision());
@@ -227,7 +228,7 @@ final class OffsetCommits {
             (found, record) ->
                 paging.page(
                     request.getSourcesCount() == 0 ? all(record) : some(request, found, record),
-                    broker.maxSendBytes()));
+                    GrpcServers.SEND_BYTES_MAX));
   }
 
   private List<CommittedOffset> all(GroupRecord group) {

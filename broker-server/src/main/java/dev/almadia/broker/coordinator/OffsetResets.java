@@ -12,7 +12,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.NamePattern;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.partition.read.OffsetLookup;
+import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.read.Positions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -52,9 +52,9 @@ final class OffsetResets {
 
   private final BrokerContext broker;
   private final CheckedGroupCalls groups;
-  private final OffsetLookup places;
+  private final PositionLookup places;
 
-  OffsetResets(BrokerContext broker, CheckedGroupCalls groups, OffsetLookup places) {
+  OffsetResets(BrokerContext broker, CheckedGroupCalls groups, PositionLookup places) {
     this.broker = broker;
     this.groups = groups;
     this.places = places;
@@ -273,9 +273,9 @@ final class OffsetResets {
 
   private CompletableFuture<ResetOffsetsResponse> changes(
       ResetOffsetsRequest request, List<Move> moves, Context call) {
-    List<OffsetLookup.Wanted> wanted =
+    List<PositionLookup.Query> wanted =
         moves.stream()
-            .map(move -> new OffsetLookup.Wanted(move.partition(), move.target(), false))
+            .map(move -> new PositionLookup.Query(move.partition(), move.target(), false))
             .toList();
     return places
         .find(wanted, call, BUDGET_MS)

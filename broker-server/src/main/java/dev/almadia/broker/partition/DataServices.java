@@ -2,11 +2,16 @@
 package dev.almadia.broker.partition;
 
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.kafka.KafkaAppends;
+import dev.almadia.broker.partition.kafka.KafkaData;
+import dev.almadia.broker.partition.kafka.KafkaFetches;
+import dev.almadia.broker.partition.kafka.KafkaOffsets;
+import dev.almadia.broker.partition.log.Conversions;
+import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.produce.BatchRouter;
 import dev.almadia.broker.partition.produce.ByteBudget;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.partition.produce.GrownTopics;
-import dev.almadia.broker.partition.produce.KafkaAppends;
 import dev.almadia.broker.partition.produce.OpenProducerHandler;
 import dev.almadia.broker.partition.produce.PartitionAppender;
 import dev.almadia.broker.partition.produce.ProduceHandler;
@@ -16,13 +21,10 @@ import dev.almadia.broker.partition.produce.ProduceStreamSession;
 import dev.almadia.broker.partition.produce.ProducerQueries;
 import dev.almadia.broker.partition.produce.SealCalls;
 import dev.almadia.broker.partition.read.FetchHandler;
-import dev.almadia.broker.partition.read.KafkaFetches;
-import dev.almadia.broker.partition.read.KafkaOffsets;
 import dev.almadia.broker.partition.read.LeaderEndOffsets;
-import dev.almadia.broker.partition.read.LocalOffsetLookup;
-import dev.almadia.broker.partition.read.LogReader;
 import dev.almadia.broker.partition.read.OffsetLookup;
 import dev.almadia.broker.partition.read.PartitionReads;
+import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
 import dev.almadia.broker.partition.read.SubscribeHandler;
 import dev.almadia.broker.routing.BrokerContext;
@@ -68,24 +70,23 @@ public final class DataServices implements AutoCloseable {
   private final FetchHandler fetches;
   private final PartitionReads reads;
   private final SubscribeHandler subscriptions;
-  private final OffsetLookup offsetLookup;
+  private final PositionLookup offsetLookup;
   private final KafkaData kafka;
   private final Queue<ProduceStreamSession> streams = new ConcurrentLinkedQueue<>();
   private final Future<?> ticker;
 
-  /** Services of this broker. */
-  public DataServices(Leaders leaders, DataLimits limits) {
+  public DataServices(Leaders leaders, LocalPartitions partitions, DataLimits limits) {
     this.broker = leaders.broker();
     this.limits = limits;
     TopicLookup topics = new TopicLookup(broker);
-    LogReader reader = new LogReader(broker);
+    OffsetLookup lookup = new OffsetLookup(broker, partitions);
     ByteBudget budget = new ByteBudget(limits.produceBytesMax());
-    writer = new PartitionAppender(leaders);
-    seals = new SealCalls(leaders, topics);
-    openings = new OpenProducerHandler(leaders, topics, seals);
+    writer = new PartitionAppender(leaders, partitions);
+    seals = new SealCalls(leaders, partitions, topics);
+    openings = new OpenProducerHandler(leaders, partitions, topics, seals);
     var router = new BatchRouter(leaders, new GrownTopics(seals, openings));
     producing = new ProduceHandler(broker, topics, writer, budget, router);
-    queries = new ProducerQueries(leaders, topics);
+    queries = new ProducerQueries(leaders, partitions, topics);
     streaming =
         new ProduceStreamContext(
             new ProduceStreamOpener(topics, openings, leaders.router()),
@@ -93,13 +94,19 @@ public final class DataServices implements AutoCloseable {
             budget,
             router,
             topics);
-    var resolver = new ResolveOffsetsHandler(leaders, topics, reader);
+    var resolver = new ResolveOffsetsHandler(leaders, topics, lookup);
     reads =
         new PartitionReads(
-            leaders, topics, reader, resolver, new LeaderEndOffsets(broker, resolver));
+            leaders,
+            topics,
+            partitions,
+            new Conversions(broker.meters()),
+            lookup,
+            resolver,
+            new LeaderEndOffsets(broker, resolver));
     fetches = new FetchHandler(reads);
     subscriptions = new SubscribeHandler(reads);
-    offsetLookup = new OffsetLookup(leaders, topics, new LocalOffsetLookup(broker, reader));
+    offsetLookup = new PositionLookup(leaders, topics, lookup);
     kafka =
         new KafkaData(
             broker,
@@ -121,6 +128,10 @@ public final class DataServices implements AutoCloseable {
     return List.of(producer(), consumer(consumes));
   }
 
+  public LocalPartitions partitions() {
+    return reads.partitions();
+  }
+
   /** Reads for the sessions of other services. */
   public PartitionReads reads() {
     return reads;
@@ -132,7 +143,7 @@ public final class DataServices implements AutoCloseable {
   }
 
   /** The offset look-up across topics, for other services of this broker. */
-  public OffsetLookup offsetLookup() {
+  public PositionLookup offsetLookup() {
     return offsetLookup;
   }
 

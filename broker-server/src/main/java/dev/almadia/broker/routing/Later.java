@@ -83,6 +83,13 @@ public final class Later {
     return check.isRefused() ? refused(check.error()) : next.apply(check.value());
   }
 
+  /** The answer or the error of a future, as a future that never fails. */
+  public static <T> CompletableFuture<Decision<T>> decided(CompletableFuture<T> future) {
+    return future.handle(
+        (answer, thrown) ->
+            answer == null ? Decision.refuse(errorOf(thrown)) : Decision.accept(answer));
+  }
+
   /** A future that has failed. */
   public static <T> CompletableFuture<T> refused(BrokerError error) {
     return CompletableFuture.failedFuture(new BrokerException(error));

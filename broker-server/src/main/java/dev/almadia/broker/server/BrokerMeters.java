@@ -55,11 +55,6 @@ final class BrokerMeters {
     Metric.DISK_SIZE_BYTES.read(meters, disk, d -> d.space().deviceBytes());
   }
 
-  static void register(MeterRegistry meters, PartitionMachines machines) {
-    Metric.PRODUCERS.read(meters, machines, PartitionMachines::producers);
-    Metric.RECORD_IDS.read(meters, machines, PartitionMachines::recordIds);
-  }
-
   private static void register(MeterRegistry meters, RaftShard shard) {
     ofShard(Metric.SHARD_GROUPS, meters, shard, ShardStats::groups);
     ofShard(Metric.SHARD_LED_GROUPS, meters, shard, ShardStats::ledGroups);

@@ -5,7 +5,7 @@ import dev.almadia.broker.cluster.CatchUpCheck;
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.ControlServices;
 import dev.almadia.broker.cluster.CoordinatorTopic;
-import dev.almadia.broker.cluster.KafkaAdminGate;
+import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.cluster.access.AccessServiceImpl;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.BrokerConfig;
@@ -16,9 +16,8 @@ import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.partition.DataServices;
-import dev.almadia.broker.partition.KafkaData;
+import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.partition.produce.DataLimits;
-import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.partition.retention.RetentionLoop;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.security.tls.PeerIdentity;
@@ -38,7 +37,7 @@ public final class BrokerServices implements AutoCloseable {
   private final ConsumeSessions consuming;
   private final GroupServices groups;
   private final CatchUpCheck catchUp;
-  private final KafkaAdminGate kafkaAdmin;
+  private final KafkaAdminCalls kafkaAdmin;
   private final AccessGate gate;
   private final List<ServerServiceDefinition> forClients;
   private final List<ServerServiceDefinition> forBrokers;
@@ -51,6 +50,7 @@ public final class BrokerServices implements AutoCloseable {
     data =
         new DataServices(
             leaders,
+            running.partitions(),
             new DataLimits(
                 inflightBytes,
                 Math.min(usual.streamBytesMax(), inflightBytes / 2),
@@ -58,7 +58,7 @@ public final class BrokerServices implements AutoCloseable {
                 usual.retryMs()));
     ControlParts parts = controlParts(config, running);
     catchUp = new CatchUpCheck(parts, config.timing().electionTimeoutMs());
-    kafkaAdmin = new KafkaAdminGate(parts);
+    kafkaAdmin = new KafkaAdminCalls(parts);
     CoordinatorTopic coordinators = new CoordinatorTopic(parts);
     groups = new GroupServices(parts, running.groupMachines(), coordinators, data.offsetLookup());
     TransactionServices transactions =
@@ -69,7 +69,8 @@ public final class BrokerServices implements AutoCloseable {
             coordinators,
             config.limits().transactionTimeoutMaxMs());
     consuming = new ConsumeSessions(running, data.reads(), groups.calls(), transactions.calls());
-    new RetentionLoop(running, parts.logs(), name -> groups.calls().read(name, null)).start();
+    new RetentionLoop(running, running.partitions(), name -> groups.calls().read(name, null))
+        .start();
     List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming));
     for (BindableService service : ControlServices.forClients(parts, transactions.lister())) {
       open.add(service.bindService());
@@ -108,7 +109,7 @@ public final class BrokerServices implements AutoCloseable {
         running.router(),
         running.forwarder(),
         running.waits(),
-        new PartitionLogs(running),
+        running.partitions(),
         running.disk(),
         running.addresses(),
         running.securityState(),
@@ -125,7 +126,7 @@ public final class BrokerServices implements AutoCloseable {
   }
 
   /** For the admin APIs of the Kafka port. */
-  public KafkaAdminGate kafkaAdmin() {
+  public KafkaAdminCalls kafkaAdmin() {
     return kafkaAdmin;
   }
 

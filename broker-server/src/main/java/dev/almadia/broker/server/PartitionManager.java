@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import dev.almadia.broker.cluster.ControlContext;
+import dev.almadia.broker.coordinator.GroupMachines;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -8,7 +10,7 @@ import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
-import dev.almadia.broker.routing.BrokerIdentity;
+import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.LeaderCache;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.MemberTarget;
@@ -17,6 +19,7 @@ import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.shard.GroupSpec;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.RaftGroups;
+import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.store.RestoredGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +50,8 @@ final class PartitionManager implements MetadataListener {
   private final int self;
   private final String incarnation;
   private final RaftGroups groups;
-  private final PartitionMachines machines;
+  private final LocalPartitions partitions;
+  private final GroupMachines coordinators;
   private final LeaderCache leaders;
 
   /** The id of the local replica, by Raft group. */
@@ -74,15 +78,15 @@ final class PartitionManager implements MetadataListener {
   private volatile boolean caughtUp;
 
   PartitionManager(
-      BrokerIdentity identity,
-      int self,
-      RaftGroups groups,
-      PartitionMachines machines,
+      ControlContext broker,
+      LocalPartitions partitions,
+      GroupMachines coordinators,
       LeaderCache leaders) {
-    this.incarnation = identity.incarnation();
-    this.self = self;
-    this.groups = groups;
-    this.machines = machines;
+    this.incarnation = broker.identity().incarnation();
+    this.self = broker.brokerId();
+    this.groups = broker.groups();
+    this.partitions = partitions;
+    this.coordinators = coordinators;
     this.leaders = leaders;
   }
 
@@ -111,7 +115,7 @@ final class PartitionManager implements MetadataListener {
               GroupConfig.UNKNOWN,
               true,
               false,
-              machines.open(group.groupId())),
+              newMachine(group.groupId())),
           group);
     }
   }
@@ -275,8 +279,14 @@ final class PartitionManager implements MetadataListener {
             isFirst ? GroupConfig.of(first) : GroupConfig.UNKNOWN,
             TopicConfigs.isSynced(topic.config()),
             isFirst && partition.createdWith().get(0) == replicaId,
-            machines.open(partition.groupId())),
+            newMachine(partition.groupId())),
         null);
+  }
+
+  private StateMachine newMachine(long groupId) {
+    return MetadataImage.isCoordinator(groupId)
+        ? coordinators.open(groupId)
+        : partitions.open(groupId);
   }
 
   private void forget(long groupId) {
@@ -286,7 +296,8 @@ final class PartitionManager implements MetadataListener {
 
   private void destroy(long groupId) {
     Integer replicaId = running.remove(groupId);
-    machines.closed(groupId);
+    partitions.closed(groupId);
+    coordinators.closed(groupId);
     if (replicaId != null && replicaId != DAMAGED) {
       groups.close(groupId, true);
     }

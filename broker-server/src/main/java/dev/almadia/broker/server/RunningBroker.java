@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.DiskGuard;
 import dev.almadia.broker.cluster.StateTransfers;
 import dev.almadia.broker.cluster.membership.BrokerClocks;
@@ -21,10 +22,11 @@ import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Measurements;
 import dev.almadia.broker.metrics.Metric;
-import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.ImageWaits;
 import dev.almadia.broker.routing.LeaderCache;
+import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.broker.routing.ViewHub;
 import dev.almadia.broker.routing.core.Router;
@@ -47,19 +49,16 @@ import dev.almadia.raft.shard.RaftGroups;
 import dev.almadia.raft.shard.RaftNode;
 import dev.almadia.raft.shard.RaftNodeServices;
 import dev.almadia.raft.shard.RaftShard;
-import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.SecurityMode;
 import io.grpc.Deadline;
-import io.grpc.ManagedChannel;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -69,16 +68,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Wires the components between a broker's ports and its disk, and offers them to the services as
- * {@link BrokerContext}. {@link PeerConnections} reaches the other brokers, and {@link
+ * {@link ControlContext}. {@link PeerConnections} reaches the other brokers, and {@link
  * MembershipLoop} runs the periodic duties. {@link Broker} owns the ports, the store and the order
  * of a stop.
  *
  * <p>The shard thread of the metadata group owns the metadata and {@link PartitionManager}. The
  * timer thread owns {@link MembershipLoop} and {@link DiskGuard}. Any thread may use the rest.
  */
-public final class RunningBroker implements BrokerContext {
+public final class RunningBroker implements ControlContext {
   private static final Logger LOG = LoggerFactory.getLogger(RunningBroker.class);
-  private static final int SEND_BYTES_MAX = 3_670_016; // 3.5 MiB, api.md rule 7
+  // 3.5 MiB, api.md rule 7
 
   private final BrokerConfig config;
   private final BrokerIdentity identity;
@@ -95,8 +94,9 @@ public final class RunningBroker implements BrokerContext {
   private final RaftNode node;
   private final Router router;
   private final GroupMachines groupMachines = new GroupMachines(this::onView);
-  private final PartitionMachines machines;
-  private final PartitionManager partitions;
+  private final ReadPool readPool;
+  private final LocalPartitions partitions;
+  private final PartitionManager manager;
   private final ReplicatedCommands<MetadataStateMachine, MetadataResult> metadataCommands;
   private final DiskGuard disk;
   private final MembershipLoop membership;
@@ -133,7 +133,7 @@ public final class RunningBroker implements BrokerContext {
     this.platform = base.platform();
     waits = new ImageWaits(metadata::image, platform.timers());
     clocks = new BrokerClocks(config.brokerId(), platform.environment(), this::knownBrokers);
-    machines = new PartitionMachines(this::onView, groupMachines, this::mayCorrectLogTime);
+    readPool = new ReadPool(config.brokerId(), platform.reads());
     peers = new PeerConnections(config, base, metadata::image, clocks);
     node = new RaftNode(platform.limits(NodeSettings.of(config)), nodeServices(onFatal));
     peers.deliverTo(node);
@@ -149,7 +149,15 @@ public final class RunningBroker implements BrokerContext {
                 Router.METADATA,
                 MetadataImage.METADATA_GROUP,
                 MetadataStateMachine::resultOf));
-    partitions = new PartitionManager(identity, config.brokerId(), node, machines, leaders);
+    partitions =
+        new LocalPartitions(
+            this,
+            new LocalPartitions.Parts(
+                store, router, disk::checkWrite, this::onView, this::mayCorrectLogTime),
+            new LocalPartitions.Limits(
+                config.limits().maxProducersPerPartition(),
+                config.limits().maxRecordIdsPerPartition()));
+    manager = new PartitionManager(this, partitions, groupMachines, leaders);
     securityState = new SecurityState(config, identity, platform.tls(), this::replayedImage);
     SecurityRuntime runtime =
         new SecurityRuntime(this::wallMillis, this::nanoTime, platform.timers(), meters);
@@ -158,18 +166,15 @@ public final class RunningBroker implements BrokerContext {
     quotas = new Quotas(this::quotaOf, runtime);
     access = newAccessControl();
     forwarder = peers.forwarder().withCallers(access);
-    metadata.addListener(partitions);
+    metadata.addListener(manager);
     metadata.addListener(new MetadataObserver());
     metadata.addListener(new CatchUpThrottle(node, config.limits().catchUpBytesPerSecond()));
     membership =
         new MembershipLoop(
-            this,
-            config,
-            new MembershipLoop.Parts(platform, peers, partitions, disk),
-            restartEmpty);
+            this, config, new MembershipLoop.Parts(platform, peers, manager, disk), restartEmpty);
     readiness = membership.readiness();
     BrokerMeters.register(meters, node, hub, disk);
-    BrokerMeters.register(meters, machines);
+
     Metric.LEADER_CHANGES.read(meters, leaders, LeaderCache::changeCount);
   }
 
@@ -210,17 +215,17 @@ public final class RunningBroker implements BrokerContext {
       own = group.groupId() == MetadataImage.METADATA_GROUP ? group : own;
     }
     LOG.info("found {} Raft groups on disk", restored.size());
-    partitions.openRestored(restored, own == null);
+    manager.openRestored(restored, own == null);
     membership.start(registration, own);
   }
 
   private @Nullable MetadataImage replayedImage() {
-    return partitions.isCaughtUp() ? image() : null;
+    return manager.isCaughtUp() ? image() : null;
   }
 
   /** All broker ids; empty until the metadata is replayed. */
   private Set<Integer> knownBrokers() {
-    return partitions.isCaughtUp() ? image().brokers().keySet() : Set.of();
+    return manager.isCaughtUp() ? image().brokers().keySet() : Set.of();
   }
 
   private boolean mayCorrectLogTime() {
@@ -344,6 +349,11 @@ public final class RunningBroker implements BrokerContext {
     return groupMachines;
   }
 
+  /** The local replicas of partitions. */
+  public LocalPartitions partitions() {
+    return partitions;
+  }
+
   /** Links, for the internal port. */
   public PeerNetwork links() {
     return peers.links();
@@ -372,11 +382,6 @@ public final class RunningBroker implements BrokerContext {
   /** The broker's certificate. */
   public BrokerTls tls() {
     return platform.tls();
-  }
-
-  /** The effective security mode, which is also known before the metadata is replayed. */
-  public SecurityMode securityMode() {
-    return securityState.mode();
   }
 
   /** Identifies callers. */
@@ -423,8 +428,7 @@ public final class RunningBroker implements BrokerContext {
     return node;
   }
 
-  @Override
-  public LogStore store() {
+  LogStore store() {
     return store;
   }
 
@@ -433,14 +437,9 @@ public final class RunningBroker implements BrokerContext {
     return metadata.image();
   }
 
-  @Override
+  /** The known leader of each Raft group. */
   public LeaderCache leaders() {
     return leaders;
-  }
-
-  @Override
-  public @Nullable ManagedChannel channelTo(int brokerId) {
-    return peers.channelTo(brokerId);
   }
 
   @Override
@@ -454,8 +453,8 @@ public final class RunningBroker implements BrokerContext {
   }
 
   @Override
-  public Executor readPool() {
-    return platform.reads();
+  public ReadPool readPool() {
+    return readPool;
   }
 
   @Override
@@ -527,36 +526,6 @@ public final class RunningBroker implements BrokerContext {
   public CompletableFuture<MetadataResult> proposeMetadata(MetadataCommand command) {
     return metadataCommands.propose(
         MetadataImage.METADATA_GROUP, command.getSerializedSize(), unused -> command.toByteArray());
-  }
-
-  @Override
-  public int maxSendBytes() {
-    return SEND_BYTES_MAX;
-  }
-
-  @Override
-  public int producersPerPartitionMax() {
-    return config.limits().maxProducersPerPartition();
-  }
-
-  @Override
-  public int recordIdsPerPartitionMax() {
-    return config.limits().maxRecordIdsPerPartition();
-  }
-
-  @Override
-  public long loggedBytes(long groupId) {
-    return machines.loggedBytes(groupId);
-  }
-
-  @Override
-  public @Nullable StateMachine machineOf(long groupId) {
-    return machines.machineOf(groupId);
-  }
-
-  @Override
-  public Decision<Ok> checkWritable() {
-    return disk.checkWrite();
   }
 
   @Override

@@ -6,7 +6,6 @@ import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.almadia.broker.partition.retention.PartitionLogs;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.RaftNode;
@@ -92,7 +91,9 @@ class CutLogTest {
               .produce(DataServicesTest.request("cut", 0, "c"));
 
       StoreException gone =
-          catchThrowableOfType(StoreException.class, () -> new PartitionLogs(leader).bytes(before));
+          catchThrowableOfType(
+              StoreException.class,
+              () -> leader.partitions().get(before.groupId()).sizeBytes(before));
 
       assertThat(gone.reason()).isEqualTo(StoreException.Reason.NOT_FOUND);
     }

@@ -7,14 +7,13 @@ import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metrics.Measurements;
-import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.security.AccessControl;
@@ -24,7 +23,6 @@ import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.PeerLoops;
-import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.link.Leadership;
@@ -38,9 +36,7 @@ import dev.almadia.raft.shard.RaftNodeConfig;
 import dev.almadia.raft.shard.RaftNodeServices;
 import dev.almadia.raft.shard.RaftTimings;
 import dev.almadia.raft.shard.ShardEnvironment;
-import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.shard.StatePieces;
-import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.storage.RocksLogStore;
 import dev.almadia.storage.StoreOptions;
@@ -55,14 +51,11 @@ import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -95,6 +88,7 @@ final class LiveBroker implements BrokerContext {
   private final MeterRegistry meters = new SimpleMeterRegistry();
   private final Measurements measurements = Measurements.of(this::image);
   private final AtomicInteger readPoolUses = new AtomicInteger();
+  private final LocalPartitions partitions;
   private final DataServices services;
   private final @Nullable ConsumeSessions consuming;
   private final Server server;
@@ -137,7 +131,14 @@ final class LiveBroker implements BrokerContext {
     threads.values().forEach(Thread::start);
     Router router = new Router(brokerId, this::image, leaders(), node::view);
     Forwarder forwarder = new Forwarder(brokerId, ticker(), this::channelTo);
-    services = new DataServices(new Leaders(this, router, forwarder, limits.retryMs()), limits);
+    partitions =
+        new LocalPartitions(
+            this,
+            new LocalPartitions.Parts(store, router, Decision::ok, this::publish, () -> false),
+            new LocalPartitions.Limits(10_000, 200_000));
+    services =
+        new DataServices(
+            new Leaders(this, router, forwarder, limits.retryMs()), partitions, limits);
     consuming = groups == null ? null : new ConsumeSessions(this, services.reads(), groups, null);
     server =
         new GrpcServers(meters, method -> Decision.ok(), 10_000)
@@ -189,6 +190,10 @@ final class LiveBroker implements BrokerContext {
     return store.counters().readBytes();
   }
 
+  LocalPartitions partitions() {
+    return partitions;
+  }
+
   RaftNode node() {
     return node;
   }
@@ -203,7 +208,7 @@ final class LiveBroker implements BrokerContext {
               GroupConfig.ofVoters(replicas),
               TopicConfigs.isSynced(placed.topic().config()),
               replicas.get(0) == brokerId,
-              machine(placed.partition().groupId())),
+              partitions.open(placed.partition().groupId())),
           null);
     }
   }
@@ -218,7 +223,7 @@ final class LiveBroker implements BrokerContext {
               GroupConfig.UNKNOWN,
               true,
               false,
-              machine(group.groupId())),
+              partitions.open(group.groupId())),
           group);
     }
   }
@@ -260,18 +265,8 @@ final class LiveBroker implements BrokerContext {
   }
 
   @Override
-  public BrokerIdentity identity() {
-    throw new UnsupportedOperationException("no test asks for it");
-  }
-
-  @Override
   public RaftGroups groups() {
     return node;
-  }
-
-  @Override
-  public LogStore store() {
-    return store;
   }
 
   @Override
@@ -279,13 +274,11 @@ final class LiveBroker implements BrokerContext {
     return cluster.image();
   }
 
-  @Override
-  public LeaderTable leaders() {
+  private LeaderTable leaders() {
     return groupId -> leaders.getOrDefault(groupId, LeaderTable.NONE);
   }
 
-  @Override
-  public ManagedChannel channelTo(int other) {
+  private ManagedChannel channelTo(int other) {
     return new ChecksumChannel(cluster.channelTo(other), () -> {});
   }
 
@@ -295,9 +288,9 @@ final class LiveBroker implements BrokerContext {
   }
 
   @Override
-  public Executor readPool() {
+  public ReadPool readPool() {
     readPoolUses.incrementAndGet();
-    return readPool;
+    return new ReadPool(brokerId, readPool);
   }
 
   /** How often the services asked for the read pool. */
@@ -357,13 +350,27 @@ final class LiveBroker implements BrokerContext {
   }
 
   @Override
-  public CompletableFuture<MetadataResult> proposeMetadata(MetadataCommand command) {
-    throw new UnsupportedOperationException("there is no metadata group here");
+  public boolean isCutOff() {
+    return false;
   }
 
   @Override
-  public int maxSendBytes() {
-    return 3_500_000;
+  public long agingMillis(long limitMs) {
+    return wallMillis();
+  }
+
+  @Override
+  public boolean isShuttingDown() {
+    return stopping;
+  }
+
+  @Override
+  public boolean isLeaving() {
+    return stopping || !image().isActive(brokerId);
+  }
+
+  private void publish(GroupView view) {
+    listeners.getOrDefault(view.groupId(), List.of()).forEach(listener -> listener.accept(view));
   }
 
   @Override
@@ -378,14 +385,6 @@ final class LiveBroker implements BrokerContext {
         .flowControlWindow(1 << 20)
         .maxInboundMessageSize(16 << 20)
         .build();
-  }
-
-  private StateMachine machine(long groupId) {
-    return new PartitionMachine(
-        view ->
-            new ArrayList<>(listeners.getOrDefault(groupId, List.of()))
-                .forEach(listener -> listener.accept(view)),
-        () -> false);
   }
 
   private static final class Clock implements ShardEnvironment {

@@ -11,6 +11,9 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.raft.shard.RaftGroups;
+import dev.almadia.raft.store.LogStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ImportRulesTest {
   private static final String CORE = "dev.almadia.broker..core..";
+  private static final String PARTITION_LOG = "dev.almadia.broker.partition.log";
 
   /** The rooms of the broker. Each may use the ones before it. */
   private static final List<String> ROOMS =
@@ -87,6 +91,38 @@ class ImportRulesTest {
                   .toArray(String[]::new))
           .check(MAIN);
     }
+  }
+
+  @Test
+  void onlyThePartitionPackageTouchesTheStateOfAPartition() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(PARTITION_LOG, "..partition.core..")
+        .should()
+        .dependOnClassesThat()
+        .belongToAnyOf(PartitionMachine.class)
+        .check(MAIN);
+  }
+
+  @Test
+  void onlyThePartitionPackageReadsALog() {
+    Set<String> reads =
+        Set.of("read", "header", "indexOfOffset", "indexOfTimestamp", "digest", "logBytes");
+    noClasses()
+        .that()
+        .resideInAPackage("dev.almadia.broker..")
+        .and()
+        .resideOutsideOfPackage(PARTITION_LOG)
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "it reads entries",
+                access ->
+                    (access.getTargetOwner().isAssignableTo(LogStore.class)
+                            && reads.contains(access.getName()))
+                        || (access.getTargetOwner().isAssignableTo(RaftGroups.class)
+                            && access.getName().equals("cached"))))
+        .check(MAIN);
   }
 
   @Test

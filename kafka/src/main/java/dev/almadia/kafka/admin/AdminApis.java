@@ -6,7 +6,7 @@ import static dev.almadia.v1.Permission.PERMISSION_CLUSTER_OPERATE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_MANAGE;
 
-import dev.almadia.broker.cluster.KafkaAdminGate;
+import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.kafka.api.Api;
@@ -34,7 +34,7 @@ public final class AdminApis {
   private AdminApis() {}
 
   /** The APIs of one broker. */
-  public static List<Api> of(ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate) {
+  public static List<Api> of(ClusterView cluster, BrokerConfig settings, KafkaAdminCalls gate) {
     List<Api> apis = new ArrayList<>(basic(cluster, settings, gate));
     // The clients of a proxy know no real broker.
     if (!cluster.isProxy()) {
@@ -43,7 +43,7 @@ public final class AdminApis {
     return apis;
   }
 
-  private static List<Api> placement(ClusterView cluster, KafkaAdminGate gate) {
+  private static List<Api> placement(ClusterView cluster, KafkaAdminCalls gate) {
     var moves = new ReassignmentHandlers(cluster, gate);
     var members = new MembershipHandlers(cluster, gate);
     return List.of(
@@ -59,7 +59,7 @@ public final class AdminApis {
         Api.of(UnregisterBrokerRequestData.class, members::unregister, PERMISSION_CLUSTER_OPERATE));
   }
 
-  private static List<Api> basic(ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate) {
+  private static List<Api> basic(ClusterView cluster, BrokerConfig settings, KafkaAdminCalls gate) {
     var configs =
         new TopicConfigMapping(
             () ->

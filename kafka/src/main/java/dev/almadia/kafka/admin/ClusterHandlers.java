@@ -3,7 +3,7 @@ package dev.almadia.kafka.admin;
 
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
-import dev.almadia.broker.cluster.KafkaAdminGate;
+import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -33,9 +33,9 @@ import org.apache.kafka.common.protocol.Errors;
 final class ClusterHandlers {
   private final ClusterView cluster;
   private final BrokerConfig settings;
-  private final KafkaAdminGate gate;
+  private final KafkaAdminCalls gate;
 
-  ClusterHandlers(ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate) {
+  ClusterHandlers(ClusterView cluster, BrokerConfig settings, KafkaAdminCalls gate) {
     this.cluster = cluster;
     this.settings = settings;
     this.gate = gate;

@@ -4,7 +4,7 @@ package dev.almadia.kafka.admin;
 import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
 
 import com.google.protobuf.FieldMask;
-import dev.almadia.broker.cluster.KafkaAdminGate;
+import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -71,7 +71,7 @@ final class ConfigHandlers {
 
   private final ClusterView cluster;
   private final BrokerConfig settings;
-  private final KafkaAdminGate gate;
+  private final KafkaAdminCalls gate;
   private final TopicConfigMapping configs;
 
   private record Resource(byte type, String name) implements Comparable<Resource> {
@@ -88,7 +88,10 @@ final class ConfigHandlers {
   private record Change(Resource resource, Collection<AlterableConfig> edits, boolean replaces) {}
 
   ConfigHandlers(
-      ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate, TopicConfigMapping configs) {
+      ClusterView cluster,
+      BrokerConfig settings,
+      KafkaAdminCalls gate,
+      TopicConfigMapping configs) {
     this.cluster = cluster;
     this.settings = settings;
     this.gate = gate;

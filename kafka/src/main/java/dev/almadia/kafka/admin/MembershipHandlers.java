@@ -2,8 +2,8 @@
 package dev.almadia.kafka.admin;
 
 import com.google.common.primitives.Ints;
-import dev.almadia.broker.cluster.KafkaAdminGate;
-import dev.almadia.broker.cluster.KafkaAdminGate.Quorum;
+import dev.almadia.broker.cluster.KafkaAdminCalls;
+import dev.almadia.broker.cluster.KafkaAdminCalls.Quorum;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.RequestContext;
@@ -33,9 +33,9 @@ final class MembershipHandlers {
   private static final int DECOMMISSION_WAIT_MS = 20_000;
 
   private final ClusterView cluster;
-  private final KafkaAdminGate gate;
+  private final KafkaAdminCalls gate;
 
-  MembershipHandlers(ClusterView cluster, KafkaAdminGate gate) {
+  MembershipHandlers(ClusterView cluster, KafkaAdminCalls gate) {
     this.cluster = cluster;
     this.gate = gate;
   }

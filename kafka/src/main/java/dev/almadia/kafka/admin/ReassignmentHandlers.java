@@ -3,7 +3,7 @@ package dev.almadia.kafka.admin;
 
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
-import dev.almadia.broker.cluster.KafkaAdminGate;
+import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -47,9 +47,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReassignmentHandlers {
   private final ClusterView cluster;
-  private final KafkaAdminGate gate;
+  private final KafkaAdminCalls gate;
 
-  ReassignmentHandlers(ClusterView cluster, KafkaAdminGate gate) {
+  ReassignmentHandlers(ClusterView cluster, KafkaAdminCalls gate) {
     this.cluster = cluster;
     this.gate = gate;
   }

@@ -3,7 +3,7 @@ package dev.almadia.kafka.admin;
 
 import com.google.common.base.Strings;
 import com.google.protobuf.FieldMask;
-import dev.almadia.broker.cluster.KafkaAdminGate;
+import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
@@ -63,7 +63,7 @@ final class TopicHandlers {
 
   private final ClusterView cluster;
   private final BrokerConfig settings;
-  private final KafkaAdminGate gate;
+  private final KafkaAdminCalls gate;
   private final TopicConfigMapping configs;
 
   /** A topic to delete, by name or by id. */
@@ -78,7 +78,10 @@ final class TopicHandlers {
   }
 
   TopicHandlers(
-      ClusterView cluster, BrokerConfig settings, KafkaAdminGate gate, TopicConfigMapping configs) {
+      ClusterView cluster,
+      BrokerConfig settings,
+      KafkaAdminCalls gate,
+      TopicConfigMapping configs) {
     this.cluster = cluster;
     this.settings = settings;
     this.gate = gate;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
-import dev.almadia.broker.partition.KafkaData;
+import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.v1.Permission;

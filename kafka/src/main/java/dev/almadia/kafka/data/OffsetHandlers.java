@@ -3,7 +3,7 @@ package dev.almadia.kafka.data;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
-import dev.almadia.broker.partition.read.KafkaOffsets;
+import dev.almadia.broker.partition.kafka.KafkaOffsets;
 import dev.almadia.internal.v1.KafkaOffsetQuery;
 import dev.almadia.internal.v1.KafkaOffsetResult;
 import dev.almadia.kafka.api.ClusterView;

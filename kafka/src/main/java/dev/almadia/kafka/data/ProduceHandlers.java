@@ -3,9 +3,9 @@ package dev.almadia.kafka.data;
 
 import com.google.common.base.Splitter;
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.partition.KafkaData;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
-import dev.almadia.broker.partition.produce.KafkaProduceSession;
+import dev.almadia.broker.partition.kafka.KafkaData;
+import dev.almadia.broker.partition.kafka.KafkaProduceSession;
 import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaCompression;
 import dev.almadia.kafka.api.ClusterView;

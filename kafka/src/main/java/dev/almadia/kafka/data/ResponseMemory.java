@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
-import dev.almadia.broker.partition.read.FetchMemory;
+import dev.almadia.broker.partition.kafka.FetchMemory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 

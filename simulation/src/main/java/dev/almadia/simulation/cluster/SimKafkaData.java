@@ -2,8 +2,8 @@
 package dev.almadia.simulation.cluster;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.partition.KafkaData;
-import dev.almadia.broker.partition.produce.KafkaProduceSession;
+import dev.almadia.broker.partition.kafka.KafkaData;
+import dev.almadia.broker.partition.kafka.KafkaProduceSession;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.server.BrokerServices;

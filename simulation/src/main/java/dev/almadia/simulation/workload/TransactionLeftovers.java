@@ -2,11 +2,9 @@
 package dev.almadia.simulation.workload;
 
 import dev.almadia.broker.coordinator.core.GroupMachine;
-import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.history.PartitionId;
 import dev.almadia.raft.shard.GroupView;
-import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.disk.StoredGroup;
 import java.util.List;
@@ -23,13 +21,11 @@ record TransactionLeftovers(SimCluster cluster) {
         continue;
       }
       for (GroupView view : running.node().views()) {
-        StateMachine machine = running.machineOf(view.groupId());
+        GroupMachine coordinator = running.groupMachines().machineOf(view.groupId());
         boolean isStaged =
-            machine instanceof PartitionMachine partition
-                && partition.staged().summary().entries() > 0;
+            running.partitions().transactions().summary(view.groupId()).entries() > 0;
         if (isStaged
-            || (machine instanceof GroupMachine coordinator
-                && !coordinator.transactions().undelivered().isEmpty())) {
+            || (coordinator != null && !coordinator.transactions().undelivered().isEmpty())) {
           return "Raft group "
               + view.groupId()
               + " on broker "

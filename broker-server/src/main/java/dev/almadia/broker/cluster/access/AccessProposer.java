@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.access;
 
+import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.core.access.Administrators;
 import dev.almadia.broker.core.BrokerError;
@@ -11,7 +12,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.LeaderReads;
@@ -47,7 +47,7 @@ final class AccessProposer {
   private static final int WAITING_MAX = 256;
 
   private final ControlParts parts;
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Administrators admins;
   private final BrokerAccessCalls brokers;
   private final Semaphore room = new Semaphore(WAITING_MAX);

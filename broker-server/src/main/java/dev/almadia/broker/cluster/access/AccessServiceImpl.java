@@ -20,6 +20,7 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.security.audit.AuditLog;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.v1.AccessServiceGrpc;
 import dev.almadia.v1.ApiKey;
@@ -320,7 +321,7 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
     all.forEach(item -> sorted.put(keyOf.apply(item), item));
     List<T> rest = List.copyOf(sorted.tailMap(decode(token), false).values());
     int count =
-        new PageBytes(context.maxSendBytes())
+        new PageBytes(GrpcServers.SEND_BYTES_MAX)
             .count(rest, size == 0 ? PageRules.SIZE_DEFAULT : size);
     String lastKey = count < rest.size() ? keyOf.apply(rest.get(count - 1)) : "";
     return new Page<>(

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.membership;
 
+import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.routing.core.Router;
@@ -37,7 +37,7 @@ public final class ClusterMembership {
   private static final long VERSION_4 = 0x4000;
   private static final long VARIANT = 1L << 63;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final BrokerIdentity identity;
   private final Router router;
   private final Forwarder forwarder;
@@ -61,7 +61,7 @@ public final class ClusterMembership {
 
   /** The dependencies of the membership. */
   public record Parts(
-      BrokerContext context,
+      ControlContext context,
       BrokerIdentity identity,
       Router router,
       Forwarder forwarder,

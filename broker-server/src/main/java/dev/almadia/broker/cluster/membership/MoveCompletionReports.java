@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.membership;
 
+import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
@@ -32,14 +32,14 @@ public final class MoveCompletionReports {
   private static final long CALL_MS = 3000;
   private static final int GROUPS_MAX = 1000;
 
-  private final BrokerContext context;
+  private final ControlContext context;
   private final Router router;
   private final Forwarder forwarder;
   private long seenRevision;
   private List<Long> unsettled = List.of();
   private @Nullable CompletableFuture<?> call;
 
-  public MoveCompletionReports(BrokerContext context, Router router, Forwarder forwarder) {
+  public MoveCompletionReports(ControlContext context, Router router, Forwarder forwarder) {
     this.context = context;
     this.router = router;
     this.forwarder = forwarder;

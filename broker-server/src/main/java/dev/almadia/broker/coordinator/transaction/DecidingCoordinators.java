@@ -5,7 +5,7 @@ import dev.almadia.broker.coordinator.GroupMachines;
 import dev.almadia.broker.coordinator.core.GroupMachine;
 import dev.almadia.broker.coordinator.core.TransactionTable;
 import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.partition.transaction.PartitionTransactions;
+import dev.almadia.broker.partition.log.PartitionTransactions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderReads;
@@ -41,11 +41,13 @@ final class DecidingCoordinators
 
   private final Leaders leaders;
   private final BrokerContext broker;
+  private final GroupMachines machines;
   private final PartitionTransactions partitions;
   private final ReplicatedCommands<GroupMachine, GroupResult> commands;
   private final Map<Long, ReleaseCourier> couriers = new ConcurrentHashMap<>();
 
-  DecidingCoordinators(Leaders leaders, PartitionTransactions partitions) {
+  DecidingCoordinators(Leaders leaders, GroupMachines machines, PartitionTransactions partitions) {
+    this.machines = machines;
     this.leaders = leaders;
     this.broker = leaders.broker();
     this.partitions = partitions;
@@ -100,7 +102,8 @@ final class DecidingCoordinators
         broker,
         log,
         view -> {
-          if (broker.machineOf(log) instanceof GroupMachine machine) {
+          GroupMachine machine = machines.machineOf(log);
+          if (machine != null) {
             return step.apply(machine.transactions());
           }
           throw new BrokerException(LeaderReads.noLeader(broker, log));

@@ -3,7 +3,7 @@ package dev.almadia.broker.coordinator.transaction;
 
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
-import dev.almadia.broker.partition.transaction.PartitionTransactions;
+import dev.almadia.broker.partition.log.PartitionTransactions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.DecideResponse;
 import dev.almadia.internal.v1.TransactionCommit;

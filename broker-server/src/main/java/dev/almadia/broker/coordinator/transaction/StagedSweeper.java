@@ -8,7 +8,7 @@ import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
 import dev.almadia.broker.partition.core.transaction.StagedTransaction;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
-import dev.almadia.broker.partition.transaction.PartitionTransactions;
+import dev.almadia.broker.partition.log.PartitionTransactions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderReads;

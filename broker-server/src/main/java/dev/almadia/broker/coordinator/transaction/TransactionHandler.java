@@ -12,7 +12,7 @@ import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
-import dev.almadia.broker.partition.read.OffsetLookup;
+import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -43,10 +43,10 @@ final class TransactionHandler {
 
   private final BrokerContext broker;
   private final DecisionCalls calls;
-  private final OffsetLookup lookup;
+  private final PositionLookup lookup;
   private final NamedPartitions partitions;
 
-  TransactionHandler(BrokerContext broker, DecisionCalls calls, OffsetLookup lookup) {
+  TransactionHandler(BrokerContext broker, DecisionCalls calls, PositionLookup lookup) {
     this.broker = broker;
     this.calls = calls;
     this.lookup = lookup;
@@ -139,7 +139,7 @@ final class TransactionHandler {
       List<Decision<MetadataImage.PartitionOfTopic>> found,
       CallContext call) {
     List<ComparedOffset> doubtful = new ArrayList<>();
-    List<OffsetLookup.Wanted> ends = new ArrayList<>();
+    List<PositionLookup.Query> ends = new ArrayList<>();
     for (int i = 0; i < offsets.size(); i++) {
       if (found.get(i).isRefused()
           && found.get(i).error().reason() == ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND) {
@@ -160,7 +160,7 @@ final class TransactionHandler {
       if (offset.getOffset() > (view == null ? 0 : view.highWatermark())) {
         doubtful.add(offset);
         ends.add(
-            new OffsetLookup.Wanted(
+            new PositionLookup.Query(
                 partition,
                 Position.newBuilder().setLatest(Latest.getDefaultInstance()).build(),
                 false));

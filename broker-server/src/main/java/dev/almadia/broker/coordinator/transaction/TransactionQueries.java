@@ -7,7 +7,7 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.PageRules;
 import dev.almadia.broker.partition.core.transaction.StagedTransaction;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
-import dev.almadia.broker.partition.transaction.PartitionTransactions;
+import dev.almadia.broker.partition.log.PartitionTransactions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderReads;

@@ -7,7 +7,7 @@ import dev.almadia.broker.coordinator.GroupMachines;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.DataServices;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
-import dev.almadia.broker.partition.transaction.PartitionTransactions;
+import dev.almadia.broker.partition.log.PartitionTransactions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Leaders;
@@ -36,8 +36,8 @@ public final class TransactionServices {
       CoordinatorTopic topic,
       int timeoutMsMax) {
     BrokerContext broker = leaders.broker();
-    partitions = new PartitionTransactions(broker);
-    DecidingCoordinators coordinators = new DecidingCoordinators(leaders, partitions);
+    partitions = data.partitions().transactions();
+    DecidingCoordinators coordinators = new DecidingCoordinators(leaders, machines, partitions);
     machines.listenToDecisions(coordinators);
     decider = new LocalDecider(broker, coordinators, new DecidingPartitions(broker, partitions));
     calls = new DecisionCalls(leaders, decider, topic, timeoutMsMax);

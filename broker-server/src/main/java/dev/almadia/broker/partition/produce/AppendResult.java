@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The result of a write to one partition. */
-sealed interface AppendResult {
+public sealed interface AppendResult {
   /**
    * The records are in the log, as durable as the topic demands.
    *
@@ -20,7 +20,7 @@ sealed interface AppendResult {
    */
   record Applied(PartitionResult appended, List<Long> duplicateOffsets) implements AppendResult {
     /** Encodes the result for the forwarding broker, which knows the batches that it refers to. */
-    List<PartitionResult> forwarded() {
+    public List<PartitionResult> forwarded() {
       List<PartitionResult> results = new ArrayList<>(1 + duplicateOffsets.size());
       results.add(appended);
       for (long offset : duplicateOffsets) {

@@ -10,14 +10,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Splits the result of a merged write into results per batch, in order. */
-final class AppliedParts {
+public final class AppliedParts {
   /**
    * A batch.
    *
    * @param count number of its records
    * @param sequences of them, null if the producer has no name
    */
-  record Batch(int count, @Nullable Segment sequences) {}
+  public record Batch(int count, @Nullable Segment sequences) {}
 
   private final AppendResult.Applied applied;
   private int place;
@@ -35,7 +35,7 @@ final class AppliedParts {
    * @param batches the batches that were written together
    * @return the results of each batch; none if the write failed
    */
-  static List<List<PartitionResult>> of(AppendResult result, List<Batch> batches) {
+  public static List<List<PartitionResult>> of(AppendResult result, List<Batch> batches) {
     List<List<PartitionResult>> results = new ArrayList<>(batches.size());
     if (result instanceof AppendResult.Applied applied) {
       AppliedParts parts = new AppliedParts(applied);

@@ -7,7 +7,6 @@ import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.RetryBudget;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -48,9 +47,7 @@ final class BatchChecker<T> {
       next.accept(check());
       return;
     }
-    try {
-      broker.readPool().execute(() -> next.accept(guarded()));
-    } catch (RejectedExecutionException e) {
+    if (!broker.readPool().maybeRun(() -> next.accept(guarded()))) {
       if (budget.nextPauseMs() < 0) {
         next.accept(Decision.refuse(Errors.throttled("read pool", 0)));
       } else {

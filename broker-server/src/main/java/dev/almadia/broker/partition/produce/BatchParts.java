@@ -124,4 +124,8 @@ final class BatchParts {
     }
     return parts;
   }
+
+  static List<Integer> partitionsOf(List<Part> parts) {
+    return parts.stream().map(Part::partition).toList();
+  }
 }

@@ -10,6 +10,7 @@ import dev.almadia.broker.partition.core.record.KeySplitter;
 import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
+import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.Leaders;
@@ -20,7 +21,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -201,9 +201,7 @@ public final class BatchRouter {
   }
 
   private void offShard(Runnable step) {
-    try {
-      broker.readPool().execute(step);
-    } catch (RejectedExecutionException e) {
+    if (!broker.readPool().maybeRun(step)) {
       Later.run(broker, step, 0);
     }
   }

@@ -136,7 +136,7 @@ public final class ByteBudget {
   }
 
   /** Takes bytes for a caller that cannot wait, if there is room for it. */
-  synchronized boolean tryTake(Object caller, long bytes) {
+  public synchronized boolean tryTake(Object caller, long bytes) {
     Account account = accountOf(caller);
     // The principal's streams keep its share full, and would otherwise shut out its small calls.
     boolean fits =
@@ -188,7 +188,7 @@ public final class ByteBudget {
     next.forEach(served -> served.taken.run());
   }
 
-  void giveBack(Object caller, long bytes) {
+  public void giveBack(Object caller, long bytes) {
     List<Turn> next;
     synchronized (this) {
       Account account = accounts.get(caller);
@@ -228,7 +228,7 @@ public final class ByteBudget {
     return Math.min(REST_NANOS_MAX, REST_MAX * tookNanos * inTheWay / MANY);
   }
 
-  long bytesMax() {
+  public long bytesMax() {
     return bytesMax;
   }
 

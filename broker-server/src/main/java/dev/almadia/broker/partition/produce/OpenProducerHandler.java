@@ -11,6 +11,8 @@ import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
 import dev.almadia.broker.partition.core.producer.ProducerErrors;
+import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.ProduceMeters;
 import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
@@ -62,14 +64,17 @@ public final class OpenProducerHandler {
   private static final int SESSION_HALF = 1 << 30;
 
   private final Leaders leaders;
+  private final LocalPartitions replicas;
   private final BrokerContext broker;
   private final TopicLookup topics;
   private final ProduceMeters meters;
   private final SealCalls seals;
 
-  public OpenProducerHandler(Leaders leaders, TopicLookup topics, SealCalls seals) {
+  public OpenProducerHandler(
+      Leaders leaders, LocalPartitions replicas, TopicLookup topics, SealCalls seals) {
     this.seals = seals;
     this.leaders = leaders;
+    this.replicas = replicas;
     this.broker = leaders.broker();
     this.topics = topics;
     this.meters = new ProduceMeters(broker.meters());
@@ -246,25 +251,13 @@ public final class OpenProducerHandler {
   /** Tries a partition that should be led here; the answer is empty if it is not. */
   private CompletableFuture<PartitionOpening> openIn(
       TopicImage topic, int partition, OpenInPartitionsRequest request) {
-    ProducerEpochEntry opening = ProducerEpochEntry.of(request.getOpening());
     Route route = leaders.router().route(topic.name(), partition, Hop.FORWARDED);
     if (!(route instanceof Route.Local local)) {
       return CompletableFuture.completedFuture(PartitionOpening.getDefaultInstance());
     }
-    Decision<Ok> writable = broker.checkWritable();
-    if (writable.isRefused()) {
-      return Later.refused(writable.error());
-    }
-    CompletableFuture<PartitionOpening> opened = new CompletableFuture<>();
-    ProducerEpochProposal.Target target =
-        new ProducerEpochProposal.Target(
-            topic.name(),
-            partition,
-            broker.producersPerPartitionMax(),
-            request.getGeneration(),
-            request.getInherited());
-    broker.groups().propose(local.groupId(), new ProducerEpochProposal(opening, target, opened));
-    return opened;
+    return Later.ifAccepted(
+        replicas.checkWritable(),
+        ok -> replicas.get(local.groupId()).openProducer(topic.name(), partition, request));
   }
 
   /** One call, with all epochs that it tries. */

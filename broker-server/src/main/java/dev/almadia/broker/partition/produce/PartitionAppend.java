@@ -3,6 +3,8 @@ package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.log.Append;
+import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.transport.grpc.CallContext;
 import java.util.function.Consumer;
 
@@ -17,7 +19,7 @@ import java.util.function.Consumer;
  * @param waitsWhenOverloaded whether to retry on a full queue instead of failing with THROTTLED
  * @param done receives the result once, on any thread
  */
-record PartitionAppend(
+public record PartitionAppend(
     TopicImage topic,
     int partition,
     ProducedBatch batch,
@@ -25,7 +27,11 @@ record PartitionAppend(
     CallContext call,
     boolean waitsWhenOverloaded,
     Consumer<AppendResult> done) {
-  /** The same with other records. */
+  Append append() {
+    return new Append(topic, partition, batch, conditions);
+  }
+
+  /** Returns a copy with other records. */
   PartitionAppend with(ProducedBatch other) {
     return new PartitionAppend(
         topic, partition, other, conditions, call, waitsWhenOverloaded, done);

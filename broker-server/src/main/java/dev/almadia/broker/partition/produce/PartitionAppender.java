@@ -5,28 +5,20 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.partition.core.producer.GrowthSeals;
-import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
-import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
-import dev.almadia.broker.partition.core.record.StoredBatches;
-import dev.almadia.broker.partition.core.record.TransactionFields;
-import dev.almadia.broker.partition.core.recordid.DedupSetting;
 import dev.almadia.broker.partition.core.recordid.Originals;
-import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
-import dev.almadia.broker.partition.core.retention.LogGrowth;
 import dev.almadia.broker.partition.core.transaction.Handles;
-import dev.almadia.broker.partition.core.transaction.PendingStaging;
-import dev.almadia.broker.partition.core.transaction.Receipt;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
-import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.broker.partition.log.AppendConditions;
+import dev.almadia.broker.partition.log.AppendOutcome;
+import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.ProduceMeters;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
@@ -34,50 +26,32 @@ import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
-import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.AppendKafkaRequest;
+import dev.almadia.internal.v1.AppendKafkaResponse;
 import dev.almadia.internal.v1.OpaqueProduceRequest;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
-import dev.almadia.internal.v1.StagedRange;
 import dev.almadia.internal.v1.TransactionHandle;
-import dev.almadia.raft.core.EntryDraft;
-import dev.almadia.raft.core.EntryKind;
-import dev.almadia.raft.shard.GroupView;
-import dev.almadia.raft.shard.Proposal;
-import dev.almadia.raft.shard.ProposalFailure;
-import dev.almadia.raft.shard.ReadCallback;
-import dev.almadia.raft.shard.StateMachine;
-import dev.almadia.v1.Durability;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.PartitionResult;
-import dev.almadia.v1.WriteOutcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Appends a batch to a partition, locally or by forwarding it to the leader. The batch gets its
- * offset in {@code BatchProposal.draft}, unless a transaction stages it. A plain write with an
+ * Appends a batch to a partition, locally or by forwarding it to the leader. A plain write with an
  * unknown outcome is never retried, because that could duplicate it. Any thread; nothing blocks.
  */
 public final class PartitionAppender {
-  private static final Logger LOG = LoggerFactory.getLogger(PartitionAppender.class);
-
-  /** Most bytes that an entry has for its producer: the name, three numbers, tags. */
-  private static final int PRODUCER_BYTES_MAX = 200;
-
-  /** Most bytes more for each batch of it: three numbers, tags. */
-  private static final int SEQUENCES_BYTES_MAX = 32;
 
   private final Leaders leaders;
+  private final LocalPartitions replicas;
   private final BrokerContext broker;
   private final ProduceMeters meters;
 
@@ -85,14 +59,15 @@ public final class PartitionAppender {
   private BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> handleCheck =
       (handle, call) -> Later.refused(TransactionErrors.unknownLog());
 
-  public PartitionAppender(Leaders leaders) {
+  public PartitionAppender(Leaders leaders, LocalPartitions replicas) {
     this.leaders = leaders;
+    this.replicas = replicas;
     this.broker = leaders.broker();
     this.meters = new ProduceMeters(broker.meters());
   }
 
   /** Starts a write. */
-  void write(PartitionAppend part) {
+  public void write(PartitionAppend part) {
     Write write = new Write(part);
     Later.whenDone(
         write.start(),
@@ -142,7 +117,8 @@ public final class PartitionAppender {
         return new Route.NoLeader(TransactionErrors.unknownLog());
       }
       Route route = leaders.route(part.topic(), part.partition(), part.call().hop());
-      Decision<Ok> writable = route instanceof Route.Local ? broker.checkWritable() : Decision.ok();
+      Decision<Ok> writable =
+          route instanceof Route.Local ? replicas.checkWritable() : Decision.ok();
       return writable.isRefused() ? new Route.Refused(writable.error()) : route;
     }
 
@@ -169,19 +145,16 @@ public final class PartitionAppender {
     @Override
     public CompletableFuture<AppendResult> here(Route.Local local) {
 
-      TopicImage now = broker.image().topic(part.topic().name());
-      BatchProposal proposal =
-          new BatchProposal(part, now == null ? part.topic() : now, local.groupId());
-      broker.groups().propose(local.groupId(), proposal);
-      return proposal.validated.thenCompose(this::afterValidation);
+      return replicas.get(local.groupId()).append(part.append()).thenCompose(this::afterValidation);
     }
 
-    private CompletableFuture<AppendResult> afterValidation(Validated validated) {
-      if (validated instanceof Validated.Found found) {
+    private CompletableFuture<AppendResult> afterValidation(AppendOutcome outcome) {
+      if (outcome instanceof AppendOutcome.Found found) {
         return found(found);
       }
-      return validated instanceof Validated.Written written
-          ? CompletableFuture.completedFuture(written.result())
+      return outcome instanceof AppendOutcome.Written written
+          ? CompletableFuture.completedFuture(
+              new AppendResult.Applied(written.appended(), written.duplicateOffsets()))
           : rebuild(ProducedBatch::withIds);
     }
 
@@ -189,7 +162,7 @@ public final class PartitionAppender {
      * Continues without the duplicates. Their originals are committed, whatever happens to the
      * rest.
      */
-    private CompletableFuture<AppendResult> found(Validated.Found found) {
+    private CompletableFuture<AppendResult> found(AppendOutcome.Found found) {
       Originals known = originals;
       originals = known == null ? found.originals() : known.with(found.originals());
       return found.originals().newCount() == 0
@@ -200,31 +173,27 @@ public final class PartitionAppender {
 
     /** Rebuilds the batch on the read pool, because that is slow, and starts the write again. */
     private CompletableFuture<AppendResult> rebuild(UnaryOperator<ProducedBatch> change) {
-      CompletableFuture<PartitionAppend> rebuilt = new CompletableFuture<>();
-      try {
-        broker
-            .readPool()
-            .execute(
-                () -> {
-                  try {
-                    rebuilt.complete(part.with(change.apply(part.batch())));
-                  } catch (RuntimeException e) {
-                    LOG.error("a batch for topic {} was not remade", part.topic().name(), e);
-                    rebuilt.completeExceptionally(
-                        new BrokerException(Errors.internal(broker.brokerId())));
-                  }
-                });
-      } catch (RejectedExecutionException e) {
-        long pauseMs = budget.nextPauseMs();
-        return pauseMs < 0
-            ? Later.refused(Errors.throttled("read pool", 0))
-            : Later.pause(broker, pauseMs).thenCompose(unused -> rebuild(change));
-      }
-      return rebuilt.thenCompose(
-          next -> {
-            part = next;
-            return start();
-          });
+      return onReadPool(() -> part.with(change.apply(part.batch())))
+          .thenCompose(
+              next -> {
+                part = next;
+                return start();
+              });
+    }
+
+    /** Waits while the pool is full, as long as the budget lasts. */
+    private <T> CompletableFuture<T> onReadPool(Supplier<T> work) {
+      return broker
+          .readPool()
+          .supply(work)
+          .exceptionallyCompose(
+              thrown -> {
+                long pauseMs =
+                    Retryable.isOverload(Later.errorOf(thrown)) ? budget.nextPauseMs() : -1;
+                return pauseMs < 0
+                    ? CompletableFuture.failedFuture(thrown)
+                    : Later.pause(broker, pauseMs).thenCompose(unused -> onReadPool(work));
+              });
     }
 
     /** Adds the duplicates that were removed earlier to the result. */
@@ -243,7 +212,7 @@ public final class PartitionAppender {
     @Override
     public CompletableFuture<AppendResult> there(int brokerId) {
       if (part.batch().form() == RecordForm.KAFKA) {
-        return KafkaAppends.forward(leaders, brokerId, part).thenApply(this::resultOf);
+        return forwardKafka(brokerId, part).thenApply(this::resultOf);
       }
       return leaders
           .forwarder()
@@ -260,7 +229,8 @@ public final class PartitionAppender {
 
     /** Decodes the answer to a forwarded write. */
     private AppendResult resultOf(List<PartitionResult> results) {
-      // In another partition: a leader of an earlier version finds no flipped bits.
+      // A leader of an earlier version checks no checksum, so a flipped bit can change the
+      // partition.
       boolean isForeign = results.isEmpty() || results.get(0).getPartition() != part.partition();
       if (!isForeign
           && part.conditions().producer() == null
@@ -269,7 +239,7 @@ public final class PartitionAppender {
       }
       if (isForeign || results.size() > 1 + batchesOf(part)) {
         throw new BrokerException(
-            outcomeUnknown(part, "the leader's answer could not be understood", 0));
+            part.append().outcomeUnknown("the leader's answer could not be understood", 0));
       }
       return AppendResult.Applied.of(results);
     }
@@ -280,49 +250,21 @@ public final class PartitionAppender {
     }
   }
 
-  /** The outcome of a proposal, after all entries that it depends on have committed. */
-  private sealed interface Validated {
-    /** All of it is in the log. */
-    record Written(AppendResult result) implements Validated {}
-
-    /**
-     * Some records are duplicates by id, so nothing was appended.
-     *
-     * @param template the fields that all results share
-     */
-    record Found(Originals originals, PartitionResult template) implements Validated {}
-
-    /** The ids of its records are needed. */
-    record NeedsIds() implements Validated {}
-  }
-
-  private BrokerError errorOf(PartitionAppend part, ProposalFailure failure, long term) {
-    return switch (failure) {
-      case NOT_LEADER, NOT_READY, NO_SUCH_GROUP ->
-          Errors.noLeader(part.topic().name(), part.partition());
-      case OVERLOADED -> Errors.throttled("queue of uncommitted entries", 0);
-      case FULL -> Errors.disksFull(part.topic().name(), part.partition());
-      case STOPPING -> Errors.stopping(broker.brokerId());
-      case OUTCOME_UNKNOWN ->
-          outcomeUnknown(part, "the leader lost its role before it was committed", term);
-    };
-  }
-
-  private static BrokerError outcomeUnknown(PartitionAppend part, String why, long term) {
-    return BrokerError.of(
-        ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
-        "The batch may or may not be in partition "
-            + part.partition()
-            + " of topic '"
-            + part.topic().name()
-            + "': "
-            + why,
-        "topic",
-        part.topic().name(),
-        "partition",
-        part.partition(),
-        "term",
-        term);
+  private CompletableFuture<List<PartitionResult>> forwardKafka(
+      int brokerId, PartitionAppend part) {
+    AppendKafkaRequest request =
+        AppendKafkaRequest.newBuilder()
+            .setGroupId(part.topic().partitions().get(part.partition()).groupId())
+            .setBatches(ByteSlices.share(part.batch().records()))
+            .setOldest(KafkaProducers.isOldest(part.conditions().producer()))
+            .setSomeWithoutTimestamp(part.batch().someWithoutTimestamp())
+            .build();
+    Forwarder.Effect effect =
+        part.conditions().producer() == null ? Forwarder.Effect.WRITE : Forwarder.Effect.WRITE_ONCE;
+    return leaders
+        .forwarder()
+        .unary(Forwarder.Destination.of(brokerId), DataMethods.APPEND_KAFKA, request, effect, null)
+        .thenApply(AppendKafkaResponse::getResultsList);
   }
 
   private static OpaqueRecordBatch.Builder opaque(ProducedBatch batch) {
@@ -364,225 +306,5 @@ public final class PartitionAppender {
   private static int batchesOf(PartitionAppend part) {
     ProducerWrite write = part.conditions().producer();
     return write == null ? 0 : write.parts().size();
-  }
-
-  /**
-   * Validates a batch at the leader, assigns its offsets and drafts its entry. Shard thread only.
-   */
-  private final class BatchProposal implements Proposal {
-    private final PartitionAppend part;
-    private final long groupId;
-
-    /** Completed once; fails with a refusal, or if the batch did not get into the log. */
-    private final CompletableFuture<Validated> validated = new CompletableFuture<>();
-
-    private final AppendValidator validator;
-    private long firstOffset;
-    private long appendTimeMs;
-    private Runnable unregisterStaged = () -> {};
-    private Runnable uncountBytes = () -> {};
-    private long term;
-
-    private BatchProposal(PartitionAppend part, TopicImage topic, long groupId) {
-      this.part = part;
-      this.groupId = groupId;
-      this.validator =
-          new AppendValidator(
-              part,
-              new AppendValidator.Limits(
-                  broker.producersPerPartitionMax(),
-                  broker.recordIdsPerPartitionMax(),
-                  new DedupSetting(topic.revision(), topic.config().getDedupWindowMs()),
-                  broker.recordIdAgingMillis(topic.config().getDedupWindowMs())));
-    }
-
-    @Override
-    public int costBytes() {
-      ProducerWrite write = part.conditions().producer();
-      int producerBytes =
-          write == null ? 0 : PRODUCER_BYTES_MAX + write.parts().size() * SEQUENCES_BYTES_MAX;
-      return part.batch().records().length()
-          + StoredBatches.OVERHEAD_BYTES_MAX
-          + RecordIdStamp.BYTES_MAX
-          + part.batch().ids().size() * RecordIdStamp.ID_BYTES_MAX
-          + producerBytes
-          + (part.conditions().isStaged() ? Handles.BYTES_MAX : 0);
-    }
-
-    @Override
-    public @Nullable EntryDraft draft(Place offered, StateMachine machine) {
-      term = offered.term();
-      LogGrowth growth = ((PartitionMachine) machine).growth();
-      PendingStaging staging = ((PartitionMachine) machine).pendingStaging();
-      // The log's clock never goes back, whoever leads.
-      Place place =
-          new Place(
-              term,
-              offered.nextOffset(),
-              offered.lastMaxTimestampMs(),
-              growth.timeOf(term, offered.nowMs()));
-      if (!validator.mayAppend(place, machine)) {
-        return null;
-      }
-      ProducedBatch batch = validator.batch();
-      TransactionHandle transaction = part.conditions().transaction();
-      if (transaction != null) {
-        unregisterStaged = staging.stage(batch.ids().size());
-        return staged(place, transaction, batch);
-      }
-      firstOffset = place.nextOffset();
-      appendTimeMs = place.nowMs();
-      AppendValidator.Stamps stamps = validator.append(place);
-      byte[] payload =
-          StoredBatches.write(
-              new StoredBatches.Stored(
-                  firstOffset,
-                  appendTimeMs,
-                  term,
-                  batch.records(),
-                  batch.crc32c(),
-                  batch.count(),
-                  batch.form(),
-                  stamps.producer(),
-                  stamps.recordIds(),
-                  growth.bytes(term),
-                  TransactionFields.ofPlain(staging.keptFrom())));
-      if (batch.form() == RecordForm.KAFKA) {
-        KafkaBatches.place(payload, part.topic().topicId());
-      }
-      growth.appended(term, appendTimeMs, payload.length);
-      int payloadBytes = payload.length;
-      uncountBytes = () -> growth.rollBack(term, payloadBytes);
-      return new EntryDraft(
-          EntryKind.DATA,
-          firstOffset + batch.count(),
-          Math.max(place.lastMaxTimestampMs(), batch.highestTimestampMs(appendTimeMs)),
-          payload);
-    }
-
-    private EntryDraft staged(Place place, TransactionHandle transaction, ProducedBatch batch) {
-      byte[] payload =
-          StoredBatches.write(
-              new StoredBatches.Stored(
-                  0,
-                  0,
-                  0,
-                  batch.records(),
-                  batch.crc32c(),
-                  batch.count(),
-                  batch.form(),
-                  ByteSlice.EMPTY,
-                  validator.stagedIds(),
-                  0,
-                  TransactionFields.ofStaged(transaction, batch)));
-      return new EntryDraft(
-          EntryKind.STAGED, place.nextOffset(), place.lastMaxTimestampMs(), payload);
-    }
-
-    @Override
-    public void onCommitted(long index, long committedTerm) {
-      ProducedBatch stored = validator.batch();
-      broker
-          .measurements()
-          .traffic()
-          .written(part.topic(), stored.count(), stored.records().length());
-      TransactionHandle transaction = part.conditions().transaction();
-      if (transaction != null) {
-        unregisterStaged.run();
-        StagedRange all =
-            StagedRange.newBuilder()
-                .setIndex(index)
-                .setTerm(committedTerm)
-                .setRecordCount(part.batch().count())
-                .build();
-        Receipt receipt = new Receipt(TransactionId.of(transaction.getId()).low(), groupId, all);
-        applied(
-            result(WriteOutcome.WRITE_OUTCOME_STAGED)
-                .setFirstOffset(-1)
-                .setReceipt(receipt.encode()));
-        return;
-      }
-      meters.duplicates(part.batch().count() - validator.batch().count());
-      applied(
-          result(WriteOutcome.WRITE_OUTCOME_APPLIED)
-              .setFirstOffset(firstOffset)
-              .setAppendTimeMs(appendTimeMs));
-    }
-
-    /** Nothing was appended, and all entries that the validation saw have committed. */
-    @Override
-    public void onSettled() {
-      Decision<Ok> decision = validator.decision();
-      if (decision.isRefused()) {
-        broker.groups().read(groupId, new Confirmation(decision.error()));
-        return;
-      }
-      Originals originals = validator.originals();
-      if (originals != null) {
-        meters.duplicates(part.batch().count() - originals.newCount());
-        validated.complete(
-            new Validated.Found(originals, result(WriteOutcome.WRITE_OUTCOME_DUPLICATE).build()));
-      } else if (validator.needsIds()) {
-        validated.complete(new Validated.NeedsIds());
-      } else {
-        meters.duplicates(part.batch().count());
-        applied(result(WriteOutcome.WRITE_OUTCOME_DUPLICATE));
-      }
-    }
-
-    private void applied(PartitionResult.Builder appended) {
-      validated.complete(
-          new Validated.Written(
-              new AppendResult.Applied(appended.build(), validator.duplicateOffsets())));
-    }
-
-    /**
-     * Confirms the leadership before a refusal is sent. A newer leader may have the records that
-     * are missing here.
-     */
-    private final class Confirmation implements ReadCallback {
-      private final BrokerError refusal;
-
-      private Confirmation(BrokerError refusal) {
-        this.refusal = refusal;
-      }
-
-      @Override
-      public void onReady(GroupView view) {
-        if (view.term() == term) {
-          meters.refused(refusal);
-          validated.completeExceptionally(new BrokerException(refusal));
-        } else {
-          fail(ProposalFailure.NOT_LEADER);
-        }
-      }
-
-      @Override
-      public void onFailed(ProposalFailure failure) {
-        fail(failure == ProposalFailure.STOPPING ? failure : ProposalFailure.NOT_LEADER);
-      }
-    }
-
-    private PartitionResult.Builder result(WriteOutcome outcome) {
-      boolean synced = TopicConfigs.isSynced(part.topic().config());
-      return PartitionResult.newBuilder()
-          .setPartition(part.partition())
-          .setOutcome(outcome)
-          .setDurability(
-              synced ? Durability.DURABILITY_QUORUM_SYNCED : Durability.DURABILITY_QUORUM_BUFFERED)
-          .setHint(leaders.router().hint(groupId));
-    }
-
-    @Override
-    public void onFailed(ProposalFailure failure) {
-      unregisterStaged.run();
-      uncountBytes.run();
-      validator.failed(failure);
-      fail(failure);
-    }
-
-    private void fail(ProposalFailure failure) {
-      validated.completeExceptionally(new BrokerException(errorOf(part, failure, term)));
-    }
   }
 }

@@ -10,6 +10,8 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.Segment;
+import dev.almadia.broker.partition.log.AppendConditions;
+import dev.almadia.broker.partition.log.ProduceMeters;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.TopicLookup;
@@ -257,7 +259,10 @@ public final class ProduceHandler {
     }
     if (!request.getTransaction().isEmpty()) {
       return AppendConditions.staging(
-              request.getTransaction(), claim.isNamed() || hasExpected, incoming.topic(), parts)
+              request.getTransaction(),
+              claim.isNamed() || hasExpected,
+              incoming.topic(),
+              BatchParts.partitionsOf(parts))
           .map(staged -> part -> staged);
     }
     if (!claim.isNamed()) {

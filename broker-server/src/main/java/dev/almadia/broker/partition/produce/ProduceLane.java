@@ -7,6 +7,7 @@ import dev.almadia.broker.partition.core.producer.StreamNumbering;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.RecordIds;
+import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.transport.core.ByteSlice;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

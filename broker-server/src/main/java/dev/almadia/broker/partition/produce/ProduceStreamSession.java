@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerErrors;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
+import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
 import dev.almadia.broker.routing.Later;

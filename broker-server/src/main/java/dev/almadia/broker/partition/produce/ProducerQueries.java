@@ -7,6 +7,8 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
+import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.ProducerStateQuery;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderFanOut;
 import dev.almadia.broker.routing.Leaders;
@@ -47,10 +49,12 @@ public final class ProducerQueries {
   private static final int HELD_MAX = 50_000;
 
   private final Leaders leaders;
+  private final LocalPartitions replicas;
   private final TopicLookup topics;
 
-  public ProducerQueries(Leaders leaders, TopicLookup topics) {
+  public ProducerQueries(Leaders leaders, LocalPartitions replicas, TopicLookup topics) {
     this.leaders = leaders;
+    this.replicas = replicas;
     this.topics = topics;
   }
 
@@ -149,16 +153,9 @@ public final class ProducerQueries {
   /** The answer is empty if the partition is not led here. */
   private CompletableFuture<KnownProducers> readIn(
       String topic, int partition, ProducerStateQuery.Question question) {
-    CompletableFuture<KnownProducers> read = new CompletableFuture<>();
-    if (leaders.router().route(topic, partition, Hop.FORWARDED) instanceof Route.Local local) {
-      leaders
-          .broker()
-          .groups()
-          .propose(local.groupId(), new ProducerStateQuery(partition, question, read));
-    } else {
-      read.complete(KnownProducers.getDefaultInstance());
-    }
-    return read;
+    return leaders.router().route(topic, partition, Hop.FORWARDED) instanceof Route.Local local
+        ? replicas.get(local.groupId()).producers(partition, question)
+        : CompletableFuture.completedFuture(KnownProducers.getDefaultInstance());
   }
 
   /** What each partition of the topic knows; fails if one does not tell. */

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.GrowthRules;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderFanOut;
@@ -28,11 +29,13 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class SealCalls {
   private final Leaders leaders;
+  private final LocalPartitions replicas;
   private final BrokerContext broker;
   private final TopicLookup topics;
 
-  public SealCalls(Leaders leaders, TopicLookup topics) {
+  public SealCalls(Leaders leaders, LocalPartitions replicas, TopicLookup topics) {
     this.leaders = leaders;
+    this.replicas = replicas;
     this.broker = leaders.broker();
     this.topics = topics;
   }
@@ -88,9 +91,7 @@ public final class SealCalls {
     if (!(leaders.route(topic, asked.getPartition(), Hop.FORWARDED) instanceof Route.Local local)) {
       return Later.refused(Errors.noLeader(topic.name(), asked.getPartition()));
     }
-    SealProposal proposal = new SealProposal(broker, topic, request, asked);
-    broker.groups().propose(local.groupId(), proposal);
-    return proposal.reply();
+    return replicas.get(local.groupId()).seal(topic, request, asked);
   }
 
   /** The steps of one call. */

@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
+import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueProduceStreamBatch;
@@ -118,7 +119,10 @@ final class StreamRouting {
     boolean expects = sent.hasExpectedNextOffset();
     if (!sent.getTransaction().isEmpty()) {
       return AppendConditions.staging(
-          sent.getTransaction(), isNamed || expects, routed.topic(), routed.parts().value());
+          sent.getTransaction(),
+          isNamed || expects,
+          routed.topic(),
+          BatchParts.partitionsOf(routed.parts().value()));
     }
     return Decision.accept(
         expects

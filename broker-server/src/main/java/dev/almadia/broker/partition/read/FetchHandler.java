@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;

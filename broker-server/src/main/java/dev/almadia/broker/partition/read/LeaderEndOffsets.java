@@ -66,7 +66,7 @@ public final class LeaderEndOffsets {
    *
    * @return completes on any thread; fails with a {@link BrokerException} if no leader answers
    */
-  CompletableFuture<End> endOf(Partition partition, long ageNanosMax) {
+  CompletableFuture<End> endOf(Source partition, long ageNanosMax) {
     Query query;
     synchronized (this) {
       Query last = queries.get(partition.groupId());
@@ -84,10 +84,10 @@ public final class LeaderEndOffsets {
   }
 
   /** A partition and its Raft group. */
-  record Partition(String topic, long topicId, int number, long groupId) {}
+  record Source(String topic, long topicId, int number, long groupId) {}
 
   /** Uses its own context, because other readers may wait for the same response. */
-  private void ask(Partition partition, Query query) {
+  private void ask(Source partition, Query query) {
     Context.CancellableContext context =
         Context.ROOT.withDeadline(broker.deadlineAfter(ANSWER_MS_MAX), broker.timers());
     Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();

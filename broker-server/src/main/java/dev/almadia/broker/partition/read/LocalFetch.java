@@ -6,12 +6,13 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.LongPoll;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.raft.shard.GroupView;
-import dev.almadia.raft.shard.ProposalFailure;
-import dev.almadia.raft.shard.ReadCallback;
 import dev.almadia.v1.EmptyReason;
 import dev.almadia.v1.FetchRequest;
 import io.grpc.Deadline;
@@ -28,7 +29,8 @@ import java.util.function.Predicate;
  */
 final class LocalFetch {
   private final BrokerContext broker;
-  private final LogReader log;
+  private final Partition partition;
+  private final ReadPool filterLane;
   private final FetchRequest spec;
   private final PartitionReader.Read read;
   private final Deadline waitUntil;
@@ -45,39 +47,40 @@ final class LocalFetch {
 
   LocalFetch(
       PartitionReads reads,
-      FetchRequest spec,
+      long groupId,
       PartitionReader.Read read,
       Deadline waitUntil,
       Predicate<GroupView> mayServe) {
     this.broker = reads.leaders().broker();
-    this.log = reads.log();
-    this.spec = spec;
+    this.partition = reads.partitions().get(groupId);
+    this.filterLane = reads.partitions().filterLane();
+    this.spec = read.spec();
     this.read = read;
     this.waitUntil = waitUntil;
     this.mayServe = mayServe;
   }
 
   /** Reads, or waits and then reads. Fails with NO_LEADER if the replica may not answer. */
-  CompletableFuture<OpaqueFetchResponse> start(long groupId) {
-    resolve(groupId);
+  CompletableFuture<OpaqueFetchResponse> start() {
+    resolve();
     return done;
   }
 
-  private void resolve(long groupId) {
-    GroupView view = broker.groups().view(groupId);
+  private void resolve() {
+    GroupView view = partition.view();
     if (view == null || !mayServe.test(view)) {
       fail(noLeader());
     } else if (view.highWatermark() < spec.getMinOffset()) {
-      awaitMinOffset(view);
+      awaitMinOffset();
     } else if (Positions.needsStore(read.position()) && offset < 0) {
       onReadPool(
           () -> {
-            offset = Positions.resolve(read.position(), view, log);
+            offset = Positions.resolve(read.position(), view, partition);
             readOrWait(view);
           });
     } else {
       if (offset < 0) {
-        offset = Positions.resolve(read.position(), view, log);
+        offset = Positions.resolve(read.position(), view, partition);
       }
       readOrWait(view);
     }
@@ -85,7 +88,7 @@ final class LocalFetch {
 
   private void readOrWait(GroupView view) {
     if (offset > view.highWatermark()) {
-      confirmEnd(view.groupId(), offset);
+      confirmEnd(offset);
       return;
     }
     Decision<Ok> inRange = Positions.checkRange(spec.getTopic(), spec.getPartition(), offset, view);
@@ -98,7 +101,7 @@ final class LocalFetch {
     } else if (isOver()) {
       done.complete(empty(view, EmptyReason.EMPTY_REASON_CAUGHT_UP));
     } else {
-      await(view, offset + 1);
+      await(offset + 1);
     }
   }
 
@@ -107,91 +110,88 @@ final class LocalFetch {
   }
 
   /** The position is resolved after this wait, so that "latest" is never below min_offset. */
-  private void awaitMinOffset(GroupView seen) {
+  private void awaitMinOffset() {
     if (isOver()) {
-      confirmEnd(seen.groupId(), spec.getMinOffset());
+      confirmEnd(spec.getMinOffset());
     } else {
-      await(seen, spec.getMinOffset());
+      await(spec.getMinOffset());
     }
   }
 
   /** Continues if a linearizable view shows that the partition reaches this offset. */
-  private void confirmEnd(long groupId, long wanted) {
-    broker
-        .groups()
-        .read(
-            groupId,
-            new ReadCallback() {
-              @Override
-              public void onReady(GroupView view) {
-                Decision<Ok> inRange =
-                    Positions.checkRange(spec.getTopic(), spec.getPartition(), wanted, view);
-                if (inRange.isRefused()) {
-                  fail(inRange.error());
-                } else {
-                  onReadPool(() -> resolve(groupId));
-                }
-              }
-
-              @Override
-              public void onFailed(ProposalFailure failure) {
-                fail(noLeader());
-              }
-            });
+  private void confirmEnd(long endOffset) {
+    Later.whenDone(
+        partition.confirmLeader(),
+        view -> {
+          Decision<Ok> inRange =
+              Positions.checkRange(spec.getTopic(), spec.getPartition(), endOffset, view);
+          if (inRange.isRefused()) {
+            fail(inRange.error());
+          } else {
+            onReadPool(this::resolve);
+          }
+        },
+        error -> fail(noLeader()));
   }
 
   private void read(GroupView view) {
-    LogReader.Wanted wanted = read.wanted(view.groupId(), offset);
-    if (wanted.filter() != null) {
-      work().run(log.filterLane(), () -> readFiltered(view, wanted));
+    Scan.Range range = read.range(view.groupId(), offset);
+    if (read.sink().filters()) {
+      run(filterLane, () -> readFiltered(view, range));
       return;
     }
-    LogReader.Chunk chunk = log.tryCached(view, wanted);
-    if (chunk != null) {
-      complete(view, chunk);
-      return;
+    Scan cached = partition.scanCached(view, range, read.sink());
+    if (cached != null) {
+      complete(view, cached);
+    } else {
+      onReadPool(() -> complete(view, partition.scan(view, range, read.sink())));
     }
-    onReadPool(() -> complete(view, log.read(view, wanted)));
   }
 
   /** Without a match the wait goes on, until the scan limit makes the caller queue again. */
-  private void readFiltered(GroupView view, LogReader.Wanted wanted) {
-    LogReader.Chunk chunk = log.read(view, wanted);
-    if (!chunk.batches().isEmpty()) {
-      complete(view, chunk);
+  private void readFiltered(GroupView view, Scan.Range range) {
+    Scan scan = partition.scan(view, range, read.sink());
+    if (!scan.batches().isEmpty()) {
+      complete(view, scan);
       return;
     }
-    advance(view, chunk);
-    if (filteredBytes >= LogReader.FILTERED_BYTES_MAX) {
+    advance(view, scan);
+    if (filteredBytes >= Scan.FILTERED_BYTES_MAX) {
       done.complete(empty(view, EmptyReason.EMPTY_REASON_FILTERED));
     } else {
       readOrWait(view);
     }
   }
 
-  private void advance(GroupView view, LogReader.Chunk chunk) {
-    offset = chunk.nextOffset();
-    filteredBytes += chunk.filteredBytes();
-    read.cursor().remember(view.groupId(), offset, chunk.nextIndex());
+  private void advance(GroupView view, Scan scan) {
+    offset = scan.nextOffset();
+    filteredBytes += scan.filteredBytes();
+    read.cursor().remember(view.groupId(), offset, scan.nextIndex());
   }
 
   /** Waits until the high watermark reaches an offset, the replica may not serve, or time is up. */
-  private void await(GroupView seen, long end) {
-    LongPoll.await(
-        broker,
-        seen.groupId(),
+  private void await(long end) {
+    partition.await(
         view -> view.highWatermark() >= end || !mayServe.test(view),
         waitUntil,
         read.context(),
-        () -> onReadPool(() -> resolve(seen.groupId())));
+        () -> onReadPool(this::resolve));
   }
 
   private void onReadPool(Runnable step) {
-    work().run(broker.readPool(), step);
+    run(broker.readPool(), step);
   }
 
-  private ReadPoolWork work() {
-    return new ReadPoolWork(broker.brokerId(), spec.getTopic(), spec.getPartition(), this::fail);
+  private void run(ReadPool pool, Runnable step) {
+    Later.whenDone(
+        partition.read(
+            pool,
+            () -> {
+              step.run();
+              return Ok.OK;
+            }),
+        ok -> {},
+        this::fail);
   }
 
   private void fail(BrokerError error) {
@@ -206,10 +206,10 @@ final class LocalFetch {
     return response(view).setNextOffset(offset).setEmptyReason(reason).build();
   }
 
-  private void complete(GroupView view, LogReader.Chunk chunk) {
-    advance(view, chunk);
-    broker.measurements().traffic().read(read.topic(), chunk.records(), chunk.bytes());
-    done.complete(response(view).addAllBatches(chunk.batches()).setNextOffset(offset).build());
+  private void complete(GroupView view, Scan scan) {
+    advance(view, scan);
+    broker.measurements().traffic().read(read.topic(), scan.records(), scan.bytes());
+    done.complete(response(view).addAllBatches(scan.batches()).setNextOffset(offset).build());
   }
 
   private OpaqueFetchResponse.Builder response(GroupView view) {

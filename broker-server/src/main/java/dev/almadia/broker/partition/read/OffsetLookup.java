@@ -1,173 +1,111 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.read;
 
+import com.google.common.collect.Lists;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderFanOut;
-import dev.almadia.broker.routing.Leaders;
-import dev.almadia.broker.routing.RetryBudget;
-import dev.almadia.broker.routing.TopicLookup;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.Hop;
-import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.broker.transport.grpc.Forwarder;
-import dev.almadia.broker.transport.grpc.Statuses;
-import dev.almadia.internal.v1.FindPlacesRequest;
-import dev.almadia.internal.v1.FindPlacesResponse;
-import dev.almadia.internal.v1.FoundPlace;
-import dev.almadia.internal.v1.PlaceServiceGrpc;
-import dev.almadia.internal.v1.WantedPlace;
-import dev.almadia.v1.Position;
-import io.grpc.Context;
-import io.grpc.Deadline;
+import dev.almadia.raft.shard.GroupView;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
- * Resolves positions in partitions of any topics, with one call to each broker that leads some of
- * them. Partitions without a leader are retried until the budget ends. Any thread; nothing blocks.
+ * Asks the leaders of many partitions for offsets, with one call to each broker. Each leader first
+ * confirms that it leads. Any thread; nothing blocks.
+ *
+ * <p>Three RPCs use it, each with its own messages: ResolveOffsets, FindPlaces and ResolveKafka.
  */
-public final class OffsetLookup {
-  private final Leaders leaders;
-  private final BrokerContext broker;
-  private final TopicLookup topics;
-  private final LocalOffsetLookup here;
+public record OffsetLookup(BrokerContext broker, LocalPartitions partitions) {
+  /** A call may name more partitions than the read pool can queue, so each lane takes this many. */
+  private static final int LANE_QUERIES = 50;
 
-  public OffsetLookup(Leaders leaders, TopicLookup topics, LocalOffsetLookup here) {
-    this.leaders = leaders;
-    this.broker = leaders.broker();
-    this.topics = topics;
-    this.here = here;
+  /**
+   * How one RPC asks.
+   *
+   * @param <Q> the query for one partition
+   * @param <R> its answer
+   */
+  public interface Protocol<Q, R> {
+    long groupId(Q query);
+
+    Route route(Q query, Hop hop);
+
+    /** Answers at the leader. It runs on the shard's thread. */
+    CompletableFuture<R> answer(Q query, Leader leader);
+
+    /** Asks another broker. The answers are in the order of the queries. */
+    CompletableFuture<List<Decision<R>>> forward(int brokerId, List<Q> queries);
   }
 
-  /**
-   * A position to resolve.
-   *
-   * @param position an offset is returned unchanged, even if it is out of range
-   * @param measured whether to measure the {@link Backlog} after it too
-   */
-  public record Wanted(PartitionOfTopic partition, Position position, boolean measured) {}
+  /** A local partition whose leadership was just confirmed. */
+  public record Leader(Partition partition, GroupView view, ReadPool pool) {
+    /** Computes an answer at once, or on the read pool if that needs the store. */
+    public <T> CompletableFuture<T> compute(boolean needsStore, Supplier<T> work) {
+      return needsStore
+          ? partition.read(pool, work)
+          : CompletableFuture.completedFuture(work.get());
+    }
+  }
 
-  /**
-   * Resolves positions.
-   *
-   * @param call cancels the look-up when it ends
-   * @param budgetMs limit for retries without a leader, and for the wait for one broker
-   * @return one result or failure per position, in order; the future never fails
-   */
-  public CompletableFuture<List<FoundPlace>> find(
-      List<Wanted> wanted, Context call, long budgetMs) {
-    RetryBudget budget = RetryBudget.of(broker, call.getDeadline(), budgetMs);
+  /** Returns one answer for each query, in order. It retries partitions without a leader. */
+  public <Q, R> CompletableFuture<List<Decision<R>>> find(
+      LeaderFanOut.Asker asker, List<Q> queries, Protocol<Q, R> protocol) {
     return LeaderFanOut.start(
-            new LeaderFanOut.Asker(broker, Hop.PROXY, call, budget),
-            wanted.size(),
-            new Search(wanted, call, budgetMs))
-        .thenApply(found -> found.stream().map(OffsetLookup::messageOf).toList());
+        asker,
+        queries.size(),
+        new LeaderFanOut.Steps<R>() {
+          @Override
+          public Route route(int item) {
+            return protocol.route(queries.get(item), asker.hop());
+          }
+
+          @Override
+          public CompletableFuture<List<Decision<R>>> here(List<Integer> items) {
+            return findLocally(
+                items.stream().map(queries::get).toList(), protocol::groupId, protocol::answer);
+          }
+
+          @Override
+          public CompletableFuture<List<Decision<R>>> there(int brokerId, List<Integer> items) {
+            return protocol.forward(brokerId, items.stream().map(queries::get).toList());
+          }
+
+          @Override
+          public BrokerError noAnswer(int item) {
+            return LeaderReads.noLeader(broker, protocol.groupId(queries.get(item)));
+          }
+        });
   }
 
-  private static FoundPlace messageOf(Decision<FoundPlace> found) {
-    return found.isRefused()
-        ? FoundPlace.newBuilder().setFailure(Statuses.toFailure(found.error())).build()
-        : found.value();
-  }
-
-  private static List<Decision<FoundPlace>> decisionsOf(List<FoundPlace> places) {
-    return places.stream()
-        .map(
-            place ->
-                place.hasFailure()
-                    ? Decision.<FoundPlace>refuse(Statuses.errorOf(place.getFailure()))
-                    : Decision.accept(place))
-        .toList();
-  }
-
-  /** Finds a topic, waiting briefly for one just created elsewhere. The future never fails. */
-  public CompletableFuture<Decision<TopicImage>> topic(String name) {
-    return topic(name, 0);
-  }
-
-  /** The same, waiting briefly for a partition that may just have been added. */
-  public CompletableFuture<Decision<TopicImage>> topic(String name, int partition) {
-    return topics
-        .find(name, partition, CallContext.current())
-        .handle(
-            (topic, thrown) ->
-                topic == null ? Decision.refuse(Later.errorOf(thrown)) : Decision.accept(topic));
-  }
-
-  /** Serves another broker's look-up for partitions that this broker leads. */
-  public CompletableFuture<FindPlacesResponse> findHere(FindPlacesRequest request) {
-    return here.find(request.getPlacesList())
-        .thenApply(found -> FindPlacesResponse.newBuilder().addAllPlaces(found).build());
-  }
-
-  /** The steps of one look-up. */
-  private final class Search implements LeaderFanOut.Steps<FoundPlace> {
-    private final List<Wanted> wanted;
-    private final Context call;
-    private final long budgetMs;
-
-    private Search(List<Wanted> wanted, Context call, long budgetMs) {
-      this.wanted = wanted;
-      this.call = call;
-      this.budgetMs = budgetMs;
+  /** Answers queries for partitions that this broker should lead. The future never fails. */
+  <Q, R> CompletableFuture<List<Decision<R>>> findLocally(
+      List<Q> queries,
+      ToLongFunction<Q> groupId,
+      BiFunction<Q, Leader, CompletableFuture<R>> answer) {
+    List<CompletableFuture<Decision<R>>> answers = new ArrayList<>();
+    for (List<Q> some : Lists.partition(queries, LANE_QUERIES)) {
+      ReadPool lane = broker.readPool().newLane();
+      for (Q query : some) {
+        Partition partition = partitions.get(groupId.applyAsLong(query));
+        answers.add(
+            Later.decided(
+                partition
+                    .confirmLeader()
+                    .thenCompose(view -> answer.apply(query, new Leader(partition, view, lane)))));
+      }
     }
-
-    @Override
-    public Route route(int place) {
-      PartitionOfTopic partition = wanted.get(place).partition();
-      return leaders.route(partition.topic(), partition.partition().partition(), Hop.PROXY);
-    }
-
-    @Override
-    public BrokerError noAnswer(int place) {
-      PartitionOfTopic partition = wanted.get(place).partition();
-      return Errors.noLeader(partition.topic().name(), partition.partition().partition());
-    }
-
-    @Override
-    public CompletableFuture<List<Decision<FoundPlace>>> here(List<Integer> places) {
-      return here.find(messagesOf(places)).thenApply(OffsetLookup::decisionsOf);
-    }
-
-    @Override
-    public CompletableFuture<List<Decision<FoundPlace>>> there(int brokerId, List<Integer> places) {
-      return leaders
-          .forwarder()
-          .unary(
-              Forwarder.Destination.of(brokerId),
-              PlaceServiceGrpc.getFindPlacesMethod(),
-              FindPlacesRequest.newBuilder().addAllPlaces(messagesOf(places)).build(),
-              Forwarder.Effect.READ,
-              broker.deadlineAfter(callMs()))
-          .thenApply(answer -> decisionsOf(answer.getPlacesList()));
-    }
-
-    /** The timeout of a forwarded call. */
-    private long callMs() {
-      Deadline deadline = call.getDeadline();
-      return deadline == null
-          ? budgetMs
-          : Math.min(budgetMs, deadline.timeRemaining(TimeUnit.MILLISECONDS));
-    }
-
-    private List<WantedPlace> messagesOf(List<Integer> places) {
-      return places.stream()
-          .map(wanted::get)
-          .map(
-              one ->
-                  WantedPlace.newBuilder()
-                      .setGroupId(one.partition().partition().groupId())
-                      .setPosition(one.position())
-                      .setMeasured(one.measured())
-                      .build())
-          .toList();
-    }
+    return Later.all(answers);
   }
 }

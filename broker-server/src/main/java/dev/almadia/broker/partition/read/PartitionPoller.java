@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.read;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.DataLosses;
+import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;

@@ -8,6 +8,8 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.CodecSet;
 import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
+import dev.almadia.broker.partition.log.ReadCursor;
+import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
@@ -66,8 +68,7 @@ public final class PartitionReader {
   private final BrokerContext broker;
   private final FetchRequest spec;
   private final CallContext call;
-  private final CodecSet codecs;
-  private final @Nullable RecordFilter filter;
+  private final GrpcSink sink;
   private final ReadCursor cursor;
 
   /** Null until the first read has found the topic. A new topic of the same name is never read. */
@@ -89,8 +90,11 @@ public final class PartitionReader {
     this.broker = leaders.broker();
     this.spec = spec;
     this.call = call;
-    this.codecs = CodecSet.of(spec.getAcceptCodecsValueList());
-    this.filter = RecordFilter.of(spec.getFilter());
+    this.sink =
+        new GrpcSink(
+            reads.conversions(),
+            CodecSet.of(spec.getAcceptCodecsValueList()),
+            RecordFilter.of(spec.getFilter()));
     this.cursor = cursor;
     this.position = spec.getPosition();
   }
@@ -213,14 +217,13 @@ public final class PartitionReader {
 
     private CompletableFuture<OpaqueFetchResponse> readLocal(
         long groupId, Deadline until, Predicate<GroupView> mayServe) {
-      return new LocalFetch(reads, spec, this, until, mayServe).start(groupId);
+      return new LocalFetch(reads, groupId, this, until, mayServe).start();
     }
 
     /** Waits only while the leader's end offset is fresh enough, then asks for it again. */
     private CompletableFuture<OpaqueFetchResponse> readFollower(long groupId) {
       var partition =
-          new LeaderEndOffsets.Partition(
-              topic.name(), topic.topicId(), spec.getPartition(), groupId);
+          new LeaderEndOffsets.Source(topic.name(), topic.topicId(), spec.getPartition(), groupId);
       return reads
           .leaderEnds()
           .endOf(partition, stalenessNanosMax())
@@ -293,6 +296,14 @@ public final class PartitionReader {
               || error.reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION);
     }
 
+    FetchRequest spec() {
+      return spec;
+    }
+
+    GrpcSink sink() {
+      return sink;
+    }
+
     TopicImage topic() {
       return topic;
     }
@@ -310,18 +321,17 @@ public final class PartitionReader {
     }
 
     /** The range and limits for reading the local log from an offset. */
-    LogReader.Wanted wanted(long groupId, long offset) {
-      long sendBytes = call.clientBytesMax() > 0 ? call.clientBytesMax() : broker.maxSendBytes();
+    Scan.Range range(long groupId, long offset) {
+      long sendBytes =
+          call.clientBytesMax() > 0 ? call.clientBytesMax() : GrpcServers.SEND_BYTES_MAX;
       long bytes = limits.bytesMax() == 0 ? BYTES_DEFAULT : limits.bytesMax();
-      return new LogReader.Wanted(
+      return new Scan.Range(
           offset,
           cursor.indexOf(groupId, offset),
           endOffsetOf(spec),
           limits.recordsMax() == 0 ? Long.MAX_VALUE : limits.recordsMax(),
-          Math.max(1, Math.min(bytes, Math.min(sendBytes, broker.maxSendBytes()) - FRAME_BYTES)),
-          codecs,
-          filter,
-          0);
+          Math.max(
+              1, Math.min(bytes, Math.min(sendBytes, GrpcServers.SEND_BYTES_MAX) - FRAME_BYTES)));
     }
   }
 }

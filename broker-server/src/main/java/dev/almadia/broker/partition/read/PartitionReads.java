@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.read;
 
+import dev.almadia.broker.partition.log.Conversions;
+import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.TopicLookup;
 
@@ -8,6 +10,8 @@ import dev.almadia.broker.routing.TopicLookup;
 public record PartitionReads(
     Leaders leaders,
     TopicLookup topics,
-    LogReader log,
+    LocalPartitions partitions,
+    Conversions conversions,
+    OffsetLookup lookup,
     ResolveOffsetsHandler offsets,
     LeaderEndOffsets leaderEnds) {}

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.read;
 
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerContext;
@@ -20,8 +18,6 @@ import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.raft.shard.GroupView;
-import dev.almadia.raft.shard.ProposalFailure;
-import dev.almadia.raft.shard.ReadCallback;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ResolveOffsetsRequest;
 import dev.almadia.v1.ResolveOffsetsResponse;
@@ -40,13 +36,13 @@ public final class ResolveOffsetsHandler {
   private final Leaders leaders;
   private final BrokerContext broker;
   private final TopicLookup topics;
-  private final LogReader reader;
+  private final OffsetLookup lookup;
 
-  public ResolveOffsetsHandler(Leaders leaders, TopicLookup topics, LogReader reader) {
+  public ResolveOffsetsHandler(Leaders leaders, TopicLookup topics, OffsetLookup lookup) {
     this.leaders = leaders;
     this.broker = leaders.broker();
     this.topics = topics;
-    this.reader = reader;
+    this.lookup = lookup;
   }
 
   /** Resolves the position in each partition; single partitions may fail. */
@@ -67,11 +63,12 @@ public final class ResolveOffsetsHandler {
     if (distinct.isRefused()) {
       return Later.refused(distinct.error());
     }
-    return LeaderFanOut.start(
+    return lookup
+        .find(
             new LeaderFanOut.Asker(
                 broker, call.hop(), call.context(), leaders.budget(call.deadline())),
-            partitions.size(),
-            new Lookup(topic, partitions, request.getPosition(), call))
+            partitions,
+            new ResolveOffsets(leaders, topic, request.getPosition(), call.caller()))
         .thenCompose(offsets -> answer(topic, partitions, offsets));
   }
 
@@ -133,80 +130,38 @@ public final class ResolveOffsetsHandler {
         : ReadChecks.invalid("partitions", partitions.size() + " partitions", "must be distinct");
   }
 
-  /** The steps of one call. */
-  private final class Lookup implements LeaderFanOut.Steps<ResolvedOffset> {
-    private final TopicImage topic;
-    private final List<Integer> partitions;
-    private final Position position;
-    private final Hop hop;
-    private final Caller caller;
-
-    private Lookup(
-        TopicImage topic, List<Integer> partitions, Position position, CallContext call) {
-      this.topic = topic;
-      this.partitions = partitions;
-      this.position = position;
-      this.hop = call.hop();
-      this.caller = call.caller();
+  private record ResolveOffsets(Leaders leaders, TopicImage topic, Position position, Caller caller)
+      implements OffsetLookup.Protocol<Integer, ResolvedOffset> {
+    @Override
+    public long groupId(Integer partition) {
+      return topic.partitions().get(partition).groupId();
     }
 
     @Override
-    public Route route(int place) {
-      return leaders.route(topic, partitions.get(place), hop);
+    public Route route(Integer partition, Hop hop) {
+      return leaders.route(topic, partition, hop);
     }
 
     @Override
-    public BrokerError noAnswer(int place) {
-      return Errors.noLeader(topic.name(), partitions.get(place));
-    }
-
-    @Override
-    public CompletableFuture<List<Decision<ResolvedOffset>>> here(List<Integer> places) {
-      return Later.all(places.stream().map(this::readHere).toList());
-    }
-
-    private CompletableFuture<Decision<ResolvedOffset>> readHere(int place) {
-      CompletableFuture<Decision<ResolvedOffset>> read = new CompletableFuture<>();
-      int partition = partitions.get(place);
-      broker
-          .groups()
-          .read(
-              topic.partitions().get(partition).groupId(),
-              new ReadCallback() {
-                @Override
-                public void onReady(GroupView view) {
-                  if (Positions.needsStore(position)) {
-                    new ReadPoolWork(
-                            broker.brokerId(),
-                            topic.name(),
-                            partition,
-                            error -> read.complete(Decision.refuse(error)))
-                        .run(broker.readPool(), () -> read.complete(resolved(partition, view)));
-                  } else {
-                    read.complete(resolved(partition, view));
-                  }
-                }
-
-                @Override
-                public void onFailed(ProposalFailure failure) {
-                  read.complete(Decision.refuse(noAnswer(place)));
-                }
-              });
-      return read;
-    }
-
-    private Decision<ResolvedOffset> resolved(int partition, GroupView view) {
-      long offset = Positions.resolve(position, view, reader);
-      return Positions.checkRange(topic.name(), partition, offset, view)
-          .map(
-              ok ->
-                  ResolvedOffset.newBuilder()
-                      .setPartition(partition)
-                      .setOffset(offset)
-                      .setAdded(partition >= topic.partitionsAt(0))
-                      .setLogStartOffset(view.logStartOffset())
-                      .setHighWatermark(view.highWatermark())
-                      .build());
+    public CompletableFuture<ResolvedOffset> answer(Integer partition, OffsetLookup.Leader leader) {
+      GroupView view = leader.view();
+      return leader
+          .compute(
+              Positions.needsStore(position),
+              () -> Positions.resolve(position, view, leader.partition()))
+          .thenCompose(
+              offset ->
+                  Later.ifAccepted(
+                      Positions.checkRange(topic.name(), partition, offset, view),
+                      ok ->
+                          CompletableFuture.completedFuture(
+                              ResolvedOffset.newBuilder()
+                                  .setPartition(partition)
+                                  .setOffset(offset)
+                                  .setAdded(partition >= topic.partitionsAt(0))
+                                  .setLogStartOffset(view.logStartOffset())
+                                  .setHighWatermark(view.highWatermark())
+                                  .build())));
     }
 
     /**
@@ -214,16 +169,16 @@ public final class ResolveOffsetsHandler {
      * The call itself may have no deadline, as with a Consume stream.
      */
     @Override
-    public CompletableFuture<List<Decision<ResolvedOffset>>> there(
-        int brokerId, List<Integer> places) {
+    public CompletableFuture<List<Decision<ResolvedOffset>>> forward(
+        int brokerId, List<Integer> partitions) {
       return leaders
           .forwarder()
           .unary(
               Leaders.at(brokerId, topic).onBehalfOf(caller),
               DataMethods.RESOLVE,
-              requestOf(topic.name(), places.stream().map(partitions::get).toList(), position),
+              requestOf(topic.name(), partitions, position),
               Forwarder.Effect.READ,
-              broker.deadlineAfter(leaders.retryMs() / 2))
+              leaders.broker().deadlineAfter(leaders.retryMs() / 2))
           .thenApply(ResolveOffsetsHandler::decisionsOf);
     }
   }

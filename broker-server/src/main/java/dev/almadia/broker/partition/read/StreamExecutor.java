@@ -6,7 +6,6 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Later;
 import io.grpc.SynchronizationContext;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,9 +39,7 @@ public final class StreamExecutor {
 
   /** Runs a step on the read pool. A shard uses this, as queued steps may send many records. */
   public void handOff(Runnable step) {
-    try {
-      broker.readPool().execute(() -> execute(step));
-    } catch (RejectedExecutionException e) {
+    if (!broker.readPool().maybeRun(() -> execute(step))) {
       Later.run(broker, () -> execute(step), 1);
     }
   }

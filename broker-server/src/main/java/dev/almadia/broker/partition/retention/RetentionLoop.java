@@ -7,6 +7,8 @@ import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
+import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.raft.core.Role;
@@ -50,8 +52,7 @@ public final class RetentionLoop {
   private static final int READ_MAX = 500;
 
   private final BrokerContext broker;
-  private final PartitionLogs logs;
-  private final LogTrims trimmer;
+  private final LocalPartitions partitions;
   private final GroupHolds holds;
   private final Counter trims;
   private final Counter records;
@@ -81,11 +82,10 @@ public final class RetentionLoop {
    */
   public RetentionLoop(
       BrokerContext broker,
-      PartitionLogs logs,
+      LocalPartitions partitions,
       Function<String, CompletableFuture<ReadGroupsResponse>> groups) {
     this.broker = broker;
-    this.logs = logs;
-    this.trimmer = new LogTrims(broker);
+    this.partitions = partitions;
     this.holds = new GroupHolds(groups, broker::nanoTime);
     this.trims = Metric.RETENTION_CUTS.counter(broker.meters());
     this.records = Metric.RETENTION_RECORDS.counter(broker.meters());
@@ -126,16 +126,17 @@ public final class RetentionLoop {
     MetadataImage image = broker.image();
     List<GroupView> due = new ArrayList<>();
     for (GroupView view : broker.groups().views()) {
-      PartitionOfTopic partition =
-          view.groupId() < MetadataImage.FIRST_PARTITION_GROUP
-              ? null
-              : image.partitionOf(view.groupId());
+      if (view.groupId() < MetadataImage.FIRST_PARTITION_GROUP) {
+        continue;
+      }
+      PartitionOfTopic partition = image.partitionOf(view.groupId());
+      LogTrims log = logOf(view);
       if (partition == null || view.role() != Role.LEADER || !view.confirmed()) {
-        logs.forget(view.groupId());
+        log.forget();
         cooldowns.remove(view.groupId());
         continue;
       }
-      trimmer.removeUnreadable(view, logs.neededIndex(view));
+      log.removeUnreadable(view);
       if (due.size() < READ_MAX && isDue(view, partition)) {
         due.add(view);
       }
@@ -154,34 +155,32 @@ public final class RetentionLoop {
     if (cooldown != null && cooldown.failed() && isCoolingDown) {
       return false;
     }
+    LogTrims log = logOf(view);
     if (view.logStartOffset() == view.highWatermark()) {
-      return !trimmer.hasSeenTransactions(view.groupId())
+      return !log.hasSeenTransactions()
           && TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex());
     }
-    LoggedBatch first = logs.knownFirst(view);
+    LoggedBatch first = log.knownFirst(view);
     if (first == null) {
       return true;
     }
     RetentionLimits limits = RetentionLimits.of(partition.topic().config());
-    RetentionLimits.LogEnd end = logs.end(view, limits);
+    RetentionLimits.LogEnd end = log.end(view, limits);
     return (isCoolingDown ? limits.withSlack() : limits).isOutside(first, end)
         && !holds.of(partition).keeps(first, end);
   }
 
   private void read(MetadataImage image, List<GroupView> due) {
     reading = true;
-    try {
-      broker
-          .readPool()
-          .execute(
-              () -> {
-                try {
-                  due.forEach(view -> trimQuietly(image, view));
-                } finally {
-                  reading = false;
-                }
-              });
-    } catch (RejectedExecutionException e) {
+    Runnable task =
+        () -> {
+          try {
+            due.forEach(view -> trimQuietly(image, view));
+          } finally {
+            reading = false;
+          }
+        };
+    if (!broker.readPool().maybeRun(task)) {
       reading = false; // readers come first
     }
   }
@@ -202,21 +201,26 @@ public final class RetentionLoop {
   }
 
   private void trim(GroupView view, PartitionOfTopic partition) {
-    LoggedBatch first = logs.first(view);
+    LogTrims log = logOf(view);
+    LoggedBatch first = log.first(view);
     if (first != null && !isDue(view, partition)) {
-      return; // nothing was known of it but that it is there
+      return; // It was due only because its first batch was unknown.
     }
     RetentionLimits limits = RetentionLimits.of(partition.topic().config());
-    TrimPoint trim = logs.beyond(view, limits, holds.of(partition));
+    TrimPoint trim = log.beyond(view, limits, holds.of(partition));
     if (trim.index() == 0) {
       return;
     }
-    trimmer.trim(view.groupId(), trim);
+    log.trim(trim);
     cooldown(view, false);
     trims.increment();
     records.increment((double) trim.records());
     bytes.increment((double) trim.bytes());
     LOG.debug("group {} is trimmed to {}", view.groupId(), trim);
+  }
+
+  private LogTrims logOf(GroupView view) {
+    return partitions.get(view.groupId()).trims();
   }
 
   private void cooldown(GroupView view, boolean failed) {

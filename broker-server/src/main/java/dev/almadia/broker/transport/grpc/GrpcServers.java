@@ -43,6 +43,12 @@ public final class GrpcServers {
   /** Up to this a message is read, so that its refusal can say what is wrong. */
   public static final int PUBLIC_READ_BYTES_MAX = 16 << 20;
 
+  /**
+   * The most that a response is filled with. It leaves room below the 4 MiB that gRPC's clients
+   * accept by default.
+   */
+  public static final int SEND_BYTES_MAX = 3_670_016;
+
   /** Largest message on the internal port: a frame with one entry of any size, or many small. */
   public static final int INTERNAL_MESSAGE_BYTES_MAX = 16 << 20;
 

@@ -79,7 +79,8 @@ final class TransactionFaults {
         continue;
       }
       for (long groupId : LeaderReads.ledGroups(running)) {
-        if (running.machineOf(groupId) instanceof GroupMachine machine) {
+        GroupMachine machine = running.groupMachines().machineOf(groupId);
+        if (machine != null) {
           machine
               .transactions()
               .undelivered()

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.cluster;
+
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.log.LogSizes;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.AwaitAccessRequest;
+import dev.almadia.internal.v1.BrokerAccessServiceGrpc;
+import dev.almadia.internal.v1.FollowerReport;
+import dev.almadia.internal.v1.ReplicaReport;
+import dev.almadia.raft.core.config.GroupConfig;
+import dev.almadia.raft.core.config.GroupConfigCodec;
+import dev.almadia.raft.core.config.ReplicaId;
+import dev.almadia.raft.store.StoreSpace;
+import dev.almadia.v1.ReplicaRole;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * What Kafka's admin APIs need besides the public services. The caller checks permissions. Any
+ * thread.
+ */
+public final class KafkaAdminCalls {
+  private static final long PROPAGATION_MS = 1_000;
+
+  private final BrokerContext context;
+  private final DiskGuard disk;
+  private final LogSizes sizes;
+  private final Forwarder forwarder;
+  private final ReplicaReports reports;
+
+  /**
+   * The metadata group as its leader sees it.
+   *
+   * @param voters the last known index of each, by broker; likewise the learners
+   */
+  public record Quorum(
+      int leaderId,
+      long term,
+      long commitIndex,
+      Map<Integer, Long> voters,
+      Map<Integer, Long> learners,
+      long timeMs) {}
+
+  /** Creates the gate of one broker. */
+  public KafkaAdminCalls(ControlParts parts) {
+    context = parts.context();
+    disk = parts.disk();
+    forwarder = parts.forwarder();
+    sizes = new LogSizes(parts.partitions());
+    reports = new ReplicaReports(parts);
+  }
+
+  /**
+   * Completes when the other brokers have this broker's metadata, or after a second. Kafka's
+   * clients send their next request to any broker. Never fails.
+   */
+  public CompletableFuture<?> awaitPropagation() {
+    MetadataImage image = context.image();
+    AwaitAccessRequest request =
+        AwaitAccessRequest.newBuilder().setRevision(image.revision()).build();
+    return Later.all(
+        image.brokers().keySet().stream()
+            .filter(id -> id != context.brokerId() && context.isReachable(id))
+            .map(
+                id ->
+                    forwarder
+                        .unary(
+                            Forwarder.Destination.of(id),
+                            BrokerAccessServiceGrpc.getAwaitAccessMethod(),
+                            request,
+                            Forwarder.Effect.READ,
+                            context.deadlineAfter(PROPAGATION_MS))
+                        .handle((answer, thrown) -> id))
+            .toList());
+  }
+
+  /** The sizes of the local partition replicas, by Raft group. */
+  public CompletableFuture<Map<Long, Long>> logBytes() {
+    return sizes.current(
+        context.image().partitionsByGroup().keySet().stream()
+            .filter(group -> context.groups().view(group) != null)
+            .toList());
+  }
+
+  /** Asks the metadata leader. Empty if that broker does not answer or no longer leads. */
+  public CompletableFuture<Optional<Quorum>> quorum(int leaderId) {
+    long groupId = MetadataImage.METADATA_GROUP;
+    return reports
+        .ask(List.of(leaderId), List.of(groupId))
+        .thenApply(
+            answers ->
+                Optional.ofNullable(answers.of(leaderId, groupId))
+                    .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_LEADER)
+                    .map(report -> quorumOf(leaderId, report)));
+  }
+
+  private Quorum quorumOf(int leaderId, ReplicaReport leader) {
+    GroupConfig config = GroupConfigCodec.decode(leader.getConfig().toByteArray());
+    Map<Integer, Long> voters = new TreeMap<>(Map.of(leaderId, leader.getLastIndex()));
+    Map<Integer, Long> learners = new TreeMap<>();
+    for (FollowerReport follower : leader.getFollowersList()) {
+      (config.learners().contains(follower.getReplicaId()) ? learners : voters)
+          .put(ReplicaId.broker(follower.getReplicaId()), follower.getMatchIndex());
+    }
+    return new Quorum(
+        leaderId,
+        leader.getTerm(),
+        leader.getCommitIndex(),
+        voters,
+        learners,
+        context.wallMillis());
+  }
+
+  /** The size and free space of the disk. */
+  public StoreSpace space() {
+    return disk.space();
+  }
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.kafka;
+
+/** The memory of one Kafka fetch. One thread at a time. */
+public interface FetchMemory {
+  /** For a forwarded fetch, whose sender has bounded it. */
+  FetchMemory UNBOUNDED =
+      new FetchMemory() {
+        @Override
+        public int reserve(int wantedBytes) {
+          return wantedBytes;
+        }
+
+        @Override
+        public int floorBytes() {
+          return Integer.MAX_VALUE;
+        }
+      };
+
+  /**
+   * Reserves memory before a read, in place of the earlier reservation. A fetch reserves 0 before
+   * it waits.
+   *
+   * @return the bytes that may be read
+   */
+  int reserve(int wantedBytes);
+
+  /** The bytes that may be read without a reservation. */
+  int floorBytes();
+}

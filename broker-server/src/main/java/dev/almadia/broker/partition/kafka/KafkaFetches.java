@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.kafka;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.partition.log.ReadCursor;
+import dev.almadia.broker.partition.read.PartitionReads;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.DataMethods;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.FetchKafkaRequest;
+import dev.almadia.internal.v1.FetchKafkaResponse;
+import dev.almadia.internal.v1.KafkaReadResult;
+import io.grpc.Context;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Reads partitions as Kafka batches. Any thread; nothing blocks.
+ *
+ * <p>A proxy splits a fetch by leader. It first asks all leaders without waiting. If that gives too
+ * little, all leaders wait, and the first answer ends the others.
+ */
+public final class KafkaFetches {
+  /** Leaves room in a message between brokers for an oversized first batch and the other fields. */
+  private static final int FORWARDED_BYTES_MAX = 8 << 20;
+
+  private static final long FORWARD_MARGIN_MS = 5_000;
+
+  private final PartitionReads reads;
+  private final Leaders leaders;
+  private final BrokerContext broker;
+  private final ReadCursor cursors = new ReadCursor.Shared();
+
+  public KafkaFetches(PartitionReads reads) {
+    this.reads = reads;
+    this.leaders = reads.leaders();
+    this.broker = leaders.broker();
+  }
+
+  /**
+   * Returns one result per partition, in order.
+   *
+   * @param executor reads from the tail cache after a wait; the thread that sends the response
+   *     saves a hop
+   */
+  public CompletableFuture<List<KafkaReadResult>> fetch(
+      FetchKafkaRequest request, FetchMemory memory, CallContext call, Executor executor) {
+    var parts = new LocalKafkaFetch.Parts(reads, cursors, executor);
+    return call.hop() == Hop.PROXY && request.getReadsCount() > 0
+        ? new ProxiedFetch(request, memory, parts).start(call.context())
+        : new LocalKafkaFetch(parts, request, memory, call.context()).start();
+  }
+
+  /** Serves a proxy's fetch. */
+  public CompletableFuture<FetchKafkaResponse> fetchHere(
+      FetchKafkaRequest request, CallContext call) {
+    return fetch(request, FetchMemory.UNBOUNDED, call, broker.readPool().executor())
+        .thenApply(results -> FetchKafkaResponse.newBuilder().addAllResults(results).build());
+  }
+
+  /** The size of the records in these results. */
+  public static long bytesOf(List<KafkaReadResult> results) {
+    long bytes = 0;
+    for (KafkaReadResult result : results) {
+      for (ByteString piece : result.getPiecesList()) {
+        bytes += piece.size();
+      }
+    }
+    return bytes;
+  }
+
+  static KafkaReadResult failure(BrokerError error) {
+    return KafkaReadResult.newBuilder().setFailure(Failures.of(error)).build();
+  }
+
+  /** One leader's results, and their positions in the request. */
+  private record Answer(List<Integer> places, List<KafkaReadResult> results) {}
+
+  /** One fetch of a proxy. One step at a time. */
+  private final class ProxiedFetch {
+    private final FetchKafkaRequest request;
+    private final FetchMemory memory;
+    private final LocalKafkaFetch.Parts parts;
+
+    /** Positions in the request by leader. Partitions without a leader wait on this broker. */
+    private final Map<Integer, List<Integer>> byLeader = new TreeMap<>();
+
+    private final List<KafkaReadResult> results;
+
+    private ProxiedFetch(
+        FetchKafkaRequest request, FetchMemory memory, LocalKafkaFetch.Parts parts) {
+      this.request = request;
+      this.memory = memory;
+      this.parts = parts;
+      this.results =
+          new ArrayList<>(
+              Collections.nCopies(request.getReadsCount(), KafkaReadResult.getDefaultInstance()));
+      for (int place = 0; place < request.getReadsCount(); place++) {
+        Route route = leaders.route(request.getReads(place).getGroupId(), Hop.PROXY);
+        int leader =
+            route instanceof Route.Forward forward ? forward.brokerId() : broker.brokerId();
+        byLeader.computeIfAbsent(leader, id -> new ArrayList<>()).add(place);
+      }
+    }
+
+    private CompletableFuture<List<KafkaReadResult>> start(Context context) {
+      if (byLeader.keySet().equals(Set.of(broker.brokerId()))) {
+        return new LocalKafkaFetch(parts, request, memory, context).start();
+      }
+      return askAllNow(context)
+          .thenCompose(
+              all -> {
+                long bytes = bytesOf(all);
+                if (bytes >= request.getMinBytes()
+                    || request.getMaxWaitMs() <= 0
+                    || all.stream().anyMatch(KafkaReadResult::hasFailure)) {
+                  return CompletableFuture.completedFuture(all);
+                }
+                // A waiting fetch holds no records, so those that were too few are read again.
+                results.replaceAll(result -> result.toBuilder().clearPieces().build());
+                return bytes == 0
+                    ? awaitFirst(context)
+                    : awaitFirst(context).thenCompose(unused -> askAllNow(context));
+              });
+    }
+
+    private CompletableFuture<List<KafkaReadResult>> askAllNow(Context context) {
+      return Later.all(askAll(0, memory.reserve(request.getMaxBytes()), context))
+          .thenApply(this::merge);
+    }
+
+    private CompletableFuture<List<KafkaReadResult>> awaitFirst(Context context) {
+      Context.CancellableContext waits = context.withCancellation();
+      CompletableFuture<Answer> first = new CompletableFuture<>();
+      int unused = memory.reserve(0);
+      askAll(request.getMaxWaitMs(), Math.min(request.getMaxBytes(), memory.floorBytes()), waits)
+          .forEach(one -> Later.whenDone(one, (answer, thrown) -> first.complete(answer)));
+      return first.thenApply(
+          answer -> {
+            waits.close();
+            return merge(List.of(answer));
+          });
+    }
+
+    private List<KafkaReadResult> merge(List<Answer> answers) {
+      for (Answer answer : answers) {
+        for (int i = 0; i < answer.places().size(); i++) {
+          results.set(answer.places().get(i), answer.results().get(i));
+        }
+      }
+      return results;
+    }
+
+    /** Each leader gets an equal share of the bytes. The futures never fail. */
+    private List<CompletableFuture<Answer>> askAll(int waitMs, int bytesMax, Context context) {
+      List<CompletableFuture<Answer>> answers = new ArrayList<>();
+      byLeader.forEach(
+          (leader, places) -> {
+            FetchKafkaRequest part =
+                FetchKafkaRequest.newBuilder()
+                    .addAllReads(places.stream().map(request::getReads).toList())
+                    .setMinBytes(-Math.floorDiv(-request.getMinBytes(), byLeader.size()))
+                    .setMaxBytes(Math.min(FORWARDED_BYTES_MAX, bytesMax / byLeader.size()))
+                    .setMaxWaitMs(waitMs)
+                    .build();
+            answers.add(
+                ask(leader, part, context)
+                    .handle(
+                        (told, thrown) ->
+                            new Answer(
+                                places,
+                                told != null
+                                    ? told
+                                    : Collections.nCopies(
+                                        places.size(), failure(Later.errorOf(thrown))))));
+          });
+      return answers;
+    }
+
+    private CompletableFuture<List<KafkaReadResult>> ask(
+        int leader, FetchKafkaRequest part, Context context) {
+      if (leader == broker.brokerId()) {
+        return new LocalKafkaFetch(parts, part, FetchMemory.UNBOUNDED, context).start();
+      }
+      Context before = context.attach();
+      try {
+        return leaders
+            .forwarder()
+            .unary(
+                Forwarder.Destination.of(leader),
+                DataMethods.FETCH_KAFKA,
+                part,
+                Forwarder.Effect.READ,
+                broker.deadlineAfter(part.getMaxWaitMs() + FORWARD_MARGIN_MS))
+            .thenApply(FetchKafkaResponse::getResultsList);
+      } finally {
+        context.detach(before);
+      }
+    }
+  }
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.kafka;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.log.ReadCursor;
+import dev.almadia.broker.partition.log.Scan;
+import dev.almadia.broker.partition.read.PartitionReads;
+import dev.almadia.broker.partition.read.Positions;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.LongPoll;
+import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.internal.v1.FetchKafkaRequest;
+import dev.almadia.internal.v1.KafkaRead;
+import dev.almadia.internal.v1.KafkaReadResult;
+import dev.almadia.raft.core.Role;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.StoreException;
+import io.grpc.Context;
+import io.grpc.Deadline;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One Kafka fetch of partitions that this broker should lead. Steps run one at a time, on the
+ * caller's executor or the read pool.
+ *
+ * <p>A pass reads the partitions in order. It moves to the read pool at the first one that needs
+ * the store or a conversion. A pass with too few bytes is dropped, so a waiting fetch holds no
+ * records. One wait covers all partitions.
+ */
+final class LocalKafkaFetch {
+  /**
+   * A wait ends this often, to notice a shutdown and changes of partitions without a local replica.
+   */
+  private static final long WAIT_STEP_MS = 500;
+
+  private static final long POOL_PAUSE_MS = 10;
+
+  /** What a fetch reads with. The executor runs the reads from the tail cache. */
+  record Parts(PartitionReads reads, ReadCursor cursors, Executor executor) {}
+
+  private final Leaders leaders;
+  private final BrokerContext broker;
+  private final PartitionReads reads;
+  private final ReadCursor cursors;
+  private final FetchKafkaRequest request;
+  private final FetchMemory memory;
+  private final Context context;
+  private final Executor executor;
+  private final Deadline until;
+  private final CompletableFuture<List<KafkaReadResult>> done = new CompletableFuture<>();
+
+  // The current pass.
+  private final List<KafkaReadResult> results = new ArrayList<>();
+  private final Map<Long, Predicate<GroupView>> wakers = new LinkedHashMap<>();
+  private final List<Runnable> traffic = new ArrayList<>();
+  private long bytes;
+  private int reservedBytes;
+  private boolean isFull;
+
+  /** Whether the pass is answered regardless of its size: it has an error, or more can be read. */
+  private boolean isDue;
+
+  /** Estimated bytes that the wait still needs. Shard threads lower it. */
+  private final AtomicLong missingBytes = new AtomicLong();
+
+  LocalKafkaFetch(Parts parts, FetchKafkaRequest request, FetchMemory memory, Context context) {
+    this.reads = parts.reads();
+    this.memory = memory;
+    this.leaders = reads.leaders();
+    this.broker = leaders.broker();
+
+    this.cursors = parts.cursors();
+    this.request = request;
+    this.context = context;
+    this.executor = parts.executor();
+    this.until = broker.deadlineAfter(request.getMaxWaitMs());
+  }
+
+  CompletableFuture<List<KafkaReadResult>> start() {
+    continuePass(false);
+    return done;
+  }
+
+  private void continuePass(boolean mayBlock) {
+    while (results.size() < request.getReadsCount()) {
+      KafkaReadResult result = readOrFail(request.getReads(results.size()), mayBlock);
+      if (result == null) {
+        return;
+      }
+      results.add(result);
+    }
+    if (isDue || bytes >= request.getMinBytes() || isOver()) {
+      traffic.forEach(Runnable::run);
+      done.complete(results);
+      return;
+    }
+    Map<Long, Predicate<GroupView>> conditions = new LinkedHashMap<>(wakers);
+    missingBytes.set(request.getMinBytes() - bytes);
+    results.clear();
+    wakers.clear();
+    traffic.clear();
+    bytes = 0;
+    reservedBytes = memory.reserve(0);
+    LongPoll.awaitAny(
+        broker,
+        conditions,
+        until.minimum(broker.deadlineAfter(WAIT_STEP_MS)),
+        context,
+        () -> resume(false));
+  }
+
+  /** Timers count whole milliseconds. */
+  private boolean isOver() {
+    return until.timeRemaining(TimeUnit.MILLISECONDS) <= 0
+        || context.isCancelled()
+        || broker.isShuttingDown();
+  }
+
+  private void resume(boolean mayBlock) {
+    try {
+      (mayBlock ? broker.readPool().executor() : executor).execute(() -> continuePass(mayBlock));
+    } catch (RejectedExecutionException e) {
+      // The client gets what was read so far, and asks again.
+      isFull = true;
+      isDue = true;
+      Later.run(broker, () -> continuePass(false), POOL_PAUSE_MS);
+    }
+  }
+
+  /** Returns null if the pass continues on another thread. */
+  private @Nullable KafkaReadResult readOrFail(KafkaRead read, boolean mayBlock) {
+    long groupId = read.getGroupId();
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(groupId);
+    Route route = leaders.route(groupId, Hop.DIRECT);
+    Partition partition = reads.partitions().get(groupId);
+    GroupView view = partition.view();
+    if (route instanceof Route.Refused refused) {
+      return failed(refused.error());
+    }
+    if (known == null || view == null || !(route instanceof Route.Local)) {
+      if (view != null) {
+        wakers.put(groupId, now -> !(leaders.route(groupId, Hop.DIRECT) instanceof Route.NoLeader));
+      }
+      return KafkaFetches.failure(LeaderReads.noLeader(broker, groupId));
+    }
+    try {
+      return read(read, known, view, mayBlock);
+    } catch (StoreException e) {
+      return failed(partition.errorOf(e));
+    } catch (RuntimeException e) {
+      return failed(Later.errorOf(e));
+    }
+  }
+
+  private @Nullable KafkaReadResult read(
+      KafkaRead read, MetadataImage.PartitionOfTopic known, GroupView view, boolean mayBlock) {
+    long offset = read.getOffset();
+    if (offset > view.highWatermark()) {
+      confirmEnd(known, offset);
+      return null;
+    }
+    if (offset < view.logStartOffset() || offset == view.highWatermark() || isFull) {
+      return withoutRecords(known, offset, view);
+    }
+    if (reservedBytes == 0) {
+      long wantedBytes = request.getReadsList().stream().mapToLong(KafkaRead::getMaxBytes).sum();
+      reservedBytes =
+          memory.reserve((int) Math.max(1, Math.min(wantedBytes, request.getMaxBytes())));
+    }
+    long leftBytes = reservedBytes - bytes;
+    long bytesMax = Math.max(1, Math.min(read.getMaxBytes(), leftBytes));
+    var range = new Scan.Range(offset, cursors.indexOf(view.groupId(), offset), bytesMax);
+    var sink = new KafkaSink(reads.conversions(), known.topic().topicId());
+    Partition partition = reads.partitions().get(view.groupId());
+    Scan scan =
+        mayBlock ? partition.scan(view, range, sink) : partition.scanCached(view, range, sink);
+    if (scan == null) {
+      resume(true);
+      return null;
+    }
+    isFull = scan.bytes() >= leftBytes;
+    isDue |= isFull;
+    if (bytes > 0 && scan.bytes() > bytesMax) {
+      return withoutRecords(known, offset, view);
+    }
+    bytes += scan.bytes();
+    cursors.remember(view.groupId(), scan.nextOffset(), scan.nextIndex());
+    traffic.add(
+        () -> broker.measurements().traffic().read(known.topic(), scan.records(), scan.bytes()));
+    return reached(scan.nextOffset(), view).addAllPieces(scan.batches()).build();
+  }
+
+  /**
+   * A view lags by a turn, and a deposed leader by more. A consumer would reset its position, so
+   * only a linearizable view may refuse it.
+   */
+  private void confirmEnd(MetadataImage.PartitionOfTopic known, long offset) {
+    Later.whenDone(
+        reads.partitions().get(known.partition().groupId()).confirmLeader(),
+        (view, thrown) -> {
+          results.add(
+              view == null ? failed(Later.errorOf(thrown)) : withoutRecords(known, offset, view));
+          resume(false);
+        });
+  }
+
+  private KafkaReadResult withoutRecords(
+      MetadataImage.PartitionOfTopic known, long offset, GroupView view) {
+    Decision<Decision.Ok> inRange =
+        Positions.checkRange(known.topic().name(), known.partition().partition(), offset, view);
+    return inRange.isRefused() ? failed(inRange.error()) : reached(offset, view).build();
+  }
+
+  /** Notes how far the pass has read a partition. */
+  private KafkaReadResult.Builder reached(long offset, GroupView view) {
+    long groupId = view.groupId();
+    isDue |= offset < view.highWatermark();
+    Partition partition = reads.partitions().get(groupId);
+    AtomicLong countedBytes = new AtomicLong(partition.loggedBytes());
+    wakers.put(
+        groupId,
+        now -> {
+          if (now.role() != Role.LEADER || now.highWatermark() <= offset) {
+            return now.role() != Role.LEADER;
+          }
+          long logged = partition.loggedBytes();
+          return missingBytes.addAndGet(-Math.max(1, logged - countedBytes.getAndSet(logged))) <= 0;
+        });
+    return KafkaReadResult.newBuilder()
+        .setLogStartOffset(view.logStartOffset())
+        .setHighWatermark(view.highWatermark());
+  }
+
+  private KafkaReadResult failed(BrokerError error) {
+    isDue = true;
+    return KafkaFetches.failure(error);
+  }
+}

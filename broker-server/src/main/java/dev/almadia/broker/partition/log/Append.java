@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.v1.ErrorReason;
+
+/**
+ * A checked batch for one partition.
+ *
+ * @param topic the topic as it was when the call arrived
+ */
+public record Append(
+    TopicImage topic, int partition, ProducedBatch batch, AppendConditions conditions) {
+  /** The error for a batch that may or may not be in the log. */
+  public BrokerError outcomeUnknown(String why, long term) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
+        "The batch may or may not be in partition "
+            + partition
+            + " of topic '"
+            + topic.name()
+            + "': "
+            + why,
+        "topic",
+        topic.name(),
+        "partition",
+        partition,
+        "term",
+        term);
+  }
+}

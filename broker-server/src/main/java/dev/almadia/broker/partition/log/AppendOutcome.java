@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.partition.core.recordid.Originals;
+import dev.almadia.v1.PartitionResult;
+import java.util.List;
+
+/** The outcome of an append, after all entries that it depends on have committed. */
+public sealed interface AppendOutcome {
+  /**
+   * All records are in the log.
+   *
+   * @param duplicateOffsets the first offset of each leading batch that was there before
+   */
+  record Written(PartitionResult appended, List<Long> duplicateOffsets) implements AppendOutcome {}
+
+  /**
+   * Some records are duplicates by id, so nothing was appended.
+   *
+   * @param template the fields that all results share
+   */
+  record Found(Originals originals, PartitionResult template) implements AppendOutcome {}
+
+  /** The ids of the records must be read before the batch can be validated. */
+  record NeedsIds() implements AppendOutcome {}
+}

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.partition.core.producer.GrowthSeals;
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.core.producer.PartitionProducers;
+import dev.almadia.broker.partition.core.producer.ProducerErrors;
+import dev.almadia.broker.partition.core.producer.ProducerStamp;
+import dev.almadia.broker.partition.core.producer.ProducerStamps;
+import dev.almadia.broker.partition.core.producer.ProducerWrite;
+import dev.almadia.broker.partition.core.producer.Verdict;
+import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.recordid.DedupSetting;
+import dev.almadia.broker.partition.core.recordid.IdVerdict;
+import dev.almadia.broker.partition.core.recordid.Originals;
+import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
+import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.internal.v1.TransactionHandle;
+import dev.almadia.raft.shard.Proposal;
+import dev.almadia.raft.shard.ProposalFailure;
+import dev.almadia.v1.ErrorReason;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides at the leader whether one write is appended. The decision also depends on pending
+ * entries, so it is sent only after they commit. Shard thread only.
+ *
+ * <p>If some records are duplicates by id, nothing is appended; the appender removes them and
+ * proposes the rest. For a named producer the sequences detect duplicates, and ids are only stored.
+ *
+ * <p>A write merged from several batches is refused as a whole. If its first batches are
+ * duplicates, only the others are appended.
+ */
+final class AppendValidator {
+  private static final String IDS_SETTING = "max-record-ids-per-partition";
+
+  /**
+   * What a partition may remember, and for how long.
+   *
+   * @param producersMax most producers
+   * @param idsMax most record ids
+   * @param dedup the topic's setting, as far as this broker has heard
+   * @param agingMs a time that has certainly been reached
+   */
+  record Limits(int producersMax, int idsMax, DedupSetting dedup, long agingMs) {}
+
+  /** The encoded stamps of an entry; each is empty if it is not needed. */
+  record Stamps(ByteSlice producer, ByteSlice recordIds) {}
+
+  private final Append part;
+  private final Limits limits;
+  private @Nullable PartitionProducers producers;
+  private @Nullable PartitionRecordIds recordIds;
+  private long term;
+
+  /** Rollback mark among the pending producer entries; -1 if nothing is pending. */
+  private int producerMark = -1;
+
+  /** Rollback mark among the pending record id entries; -1 if nothing is pending. */
+  private int recordIdMark = -1;
+
+  /** The limit for record ids, less those that are staged. */
+  private int idsMax;
+
+  private Decision<Ok> decision = Decision.ok();
+  private @Nullable Originals originals;
+  private boolean needsIds;
+
+  /** First offsets of the leading batches that are duplicates by sequence. */
+  private List<Long> duplicateOffsets = List.of();
+
+  /** The batch without those duplicates; null until it is needed. */
+  private @Nullable ProducedBatch newRecords;
+
+  AppendValidator(Append part, Limits limits) {
+    this.part = part;
+    this.limits = limits;
+  }
+
+  /** Whether to append. If not, see {@link #decision}, {@link #originals} and {@link #needsIds}. */
+  boolean mayAppend(Proposal.Place at, PartitionMachine partition) {
+    term = at.term();
+    int generation = part.conditions().generation();
+    boolean isRecognizable = part.conditions().producer() != null || part.batch().ids().size() > 0;
+    if (isRecognizable && partition.seals().refuses(generation)) {
+      decision = Decision.refuse(GrowthSeals.stale(part.topic().name(), generation));
+      return false;
+    }
+    if (!passesSequences(partition.producers()) || !passesRecordIds(at, partition)) {
+      return false;
+    }
+    TransactionHandle transaction = part.conditions().transaction();
+    if (transaction != null) {
+      decision =
+          partition.pendingStaging().checkRoom(transaction.getId(), part.batch().ids().size());
+      return !decision.isRefused();
+    }
+    long expected = part.conditions().expectedNextOffset();
+    if (expected != AppendConditions.ANY && expected != at.nextOffset()) {
+      decision = Decision.refuse(ProducerErrors.offsetMismatch(expected, at.nextOffset()));
+      return false;
+    }
+    return true;
+  }
+
+  private boolean passesSequences(PartitionProducers table) {
+    ProducerWrite write = part.conditions().producer();
+    if (write == null) {
+      return true;
+    }
+    producers = table;
+    Verdict verdict = table.validate(term, table.unfold(term, write), limits.producersMax());
+    if (verdict instanceof Verdict.Append append) {
+      duplicateOffsets = append.offsets();
+      return true;
+    }
+    if (verdict instanceof Verdict.Duplicate duplicate) {
+      duplicateOffsets = duplicate.offsets();
+    } else if (verdict instanceof Verdict.Refused refused) {
+      decision =
+          Decision.refuse(
+              ProducerErrors.of(
+                  refused, write, part.topic().name(), part.partition(), limits.producersMax()));
+    }
+    return false;
+  }
+
+  private boolean passesRecordIds(Proposal.Place at, PartitionMachine partition) {
+    PartitionRecordIds index = partition.recordIds();
+    // A release is never refused, so staged ids have their room already.
+    idsMax = limits.idsMax() - partition.pendingStaging().recordIds();
+    recordIds = index;
+    ProducedBatch batch = batch();
+    boolean isDeduplicated = part.conditions().producer() == null && !part.conditions().isStaged();
+    IdVerdict verdict =
+        index.validate(
+            term,
+            new PartitionRecordIds.Batch(batch.ids(), batch.count(), isDeduplicated),
+            idLimits(at));
+    if (verdict instanceof IdVerdict.Append) {
+      return true;
+    }
+    if (verdict instanceof IdVerdict.Unread) {
+      needsIds = true;
+    } else if (verdict instanceof IdVerdict.Known some) {
+      originals = some.originals();
+    } else if (verdict instanceof IdVerdict.Full full) {
+      decision = Decision.refuse(recordIdLimit(full));
+    }
+    return false;
+  }
+
+  /** The records to append, without leading duplicates. */
+  ProducedBatch batch() {
+    ProducerWrite write = part.conditions().producer();
+    if (write == null || duplicateOffsets.isEmpty()) {
+      return part.batch();
+    }
+    ProducedBatch remaining = newRecords;
+    if (remaining == null) {
+      int duplicates = 0;
+      for (ProducerWrite.Part first : write.parts().subList(0, duplicateOffsets.size())) {
+        duplicates += first.segment().count();
+      }
+      remaining = part.batch().from(duplicates);
+      newRecords = remaining;
+    }
+    return remaining;
+  }
+
+  /** Records the write as pending, and returns the stamps of its entry. */
+  Stamps append(Proposal.Place at) {
+    return new Stamps(appendProducer(at), appendIds(at));
+  }
+
+  /** The record ids for a staged entry. The partition remembers them from the release on. */
+  ByteSlice stagedIds() {
+    ProducedBatch batch = part.batch();
+    return batch.ids().size() == 0
+        ? ByteSlice.EMPTY
+        : new RecordIdStamp(limits.dedup(), batch.ids()).encode(batch.count());
+  }
+
+  private ByteSlice appendProducer(Proposal.Place at) {
+    ProducerWrite write = part.conditions().producer();
+    PartitionProducers table = producers;
+    if (write == null || table == null) {
+      return ByteSlice.EMPTY;
+    }
+    ProducerStamp stamp = table.unfold(term, write).stampFrom(duplicateOffsets.size());
+    producerMark = table.appended(stamp, at.nextOffset(), at.nowMs());
+    return ProducerStamps.encode(stamp);
+  }
+
+  private PartitionRecordIds.Limits idLimits(Proposal.Place at) {
+    return new PartitionRecordIds.Limits(limits.dedup(), at.nowMs(), limits.agingMs(), idsMax);
+  }
+
+  private ByteSlice appendIds(Proposal.Place at) {
+    PartitionRecordIds index = recordIds;
+    ProducedBatch batch = batch();
+    RecordIdStamp stamp = index == null ? null : index.stamp(batch.ids(), idLimits(at));
+    if (index == null || stamp == null) {
+      return ByteSlice.EMPTY;
+    }
+    recordIdMark = index.appended(stamp, at.nextOffset(), at.nowMs());
+    return stamp.encode(batch.count());
+  }
+
+  /** Rolls the pending state back if the log certainly rejected the entry. */
+  void failed(ProposalFailure failure) {
+    boolean isRefused =
+        switch (failure) {
+          case NOT_LEADER, NOT_READY, OVERLOADED, FULL -> true;
+          case OUTCOME_UNKNOWN, NO_SUCH_GROUP, STOPPING -> false;
+        };
+    if (!isRefused) {
+      return;
+    }
+    PartitionProducers table = producers;
+    if (table != null && producerMark >= 0) {
+      table.rollBack(term, producerMark);
+      producerMark = -1;
+    }
+    PartitionRecordIds index = recordIds;
+    if (index != null && recordIdMark >= 0) {
+      index.rollBack(term, recordIdMark);
+      recordIdMark = -1;
+    }
+  }
+
+  /** The duplicates by record id that prevented the append; null if there are none. */
+  @Nullable Originals originals() {
+    return originals;
+  }
+
+  /** Whether the batch's record ids must be read before it can be validated. */
+  boolean needsIds() {
+    return needsIds;
+  }
+
+  /** Whether the write was refused, and why. A duplicate is not refused. */
+  Decision<Ok> decision() {
+    return decision;
+  }
+
+  /** First offset of each leading batch that is a duplicate; -1 if it is no longer known. */
+  List<Long> duplicateOffsets() {
+    return duplicateOffsets;
+  }
+
+  private BrokerError recordIdLimit(IdVerdict.Full full) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_RECORD_ID_LIMIT,
+        "Partition "
+            + part.partition()
+            + " of topic '"
+            + part.topic().name()
+            + "' remembers record ids for "
+            + full.windowMs()
+            + " ms, and has no room for those of this batch; "
+            + IDS_SETTING
+            + " is "
+            + limits.idsMax(),
+        "limit",
+        limits.idsMax(),
+        "setting",
+        IDS_SETTING,
+        "window_ms",
+        full.windowMs(),
+        "oldest_ms",
+        full.oldestMs(),
+        "topic",
+        part.topic().name(),
+        "partition",
+        part.partition());
+  }
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ReadPool;
+import dev.almadia.broker.routing.core.Router;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.shard.StateMachine;
+import dev.almadia.raft.store.LogStore;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The replicas of partitions on this broker, and what they share. Any thread. */
+public final class LocalPartitions {
+  private static final long UNFINISHED_BYTES_MAX = 16 << 20;
+
+  /**
+   * What the partitions use of the broker.
+   *
+   * @param writable refuses writes while the disk is nearly full
+   * @param views receives each new view of a partition, on its shard's thread
+   * @param steadyTime whether the clock has run without a jump for a long time
+   */
+  public record Parts(
+      LogStore store,
+      Router router,
+      Supplier<Decision<Ok>> writable,
+      Consumer<GroupView> views,
+      BooleanSupplier steadyTime) {}
+
+  /** How many producers and record ids one partition remembers. */
+  public record Limits(int producersMax, int recordIdsMax) {}
+
+  final BrokerContext broker;
+  final Parts parts;
+  final Limits limits;
+  final ProduceMeters meters;
+  final UnfinishedEntries unfinished = new UnfinishedEntries(UNFINISHED_BYTES_MAX);
+  private final ReadPool filterLane;
+  private final PartitionTransactions transactions;
+  private final Map<Long, Partition> open = new ConcurrentHashMap<>();
+
+  /** The state of a partition that has no replica here. No entry is ever applied to it. */
+  private final PartitionMachine none = new PartitionMachine(view -> {}, () -> false);
+
+  public LocalPartitions(BrokerContext broker, Parts parts, Limits limits) {
+    this.broker = broker;
+    this.parts = parts;
+    this.limits = limits;
+    meters = new ProduceMeters(broker.meters());
+    filterLane =
+        new ReadPool(broker.brokerId(), task -> broker.readPool().executor().execute(task))
+            .newLane();
+    transactions = new PartitionTransactions(this);
+    Metric.PRODUCERS.read(broker.meters(), this, all -> all.sum(PartitionMachine::producerCount));
+    Metric.RECORD_IDS.read(broker.meters(), this, all -> all.sum(PartitionMachine::recordIdCount));
+  }
+
+  /** Adds a replica, and returns the state machine to open its Raft group with. */
+  public StateMachine open(long groupId) {
+    PartitionMachine machine = new PartitionMachine(parts.views(), parts.steadyTime());
+    open.put(groupId, new Partition(this, groupId, machine));
+    return machine;
+  }
+
+  public void closed(long groupId) {
+    open.remove(groupId);
+  }
+
+  /**
+   * The partition of a Raft group. Without a replica here it has no view, and its calls fail with
+   * NO_LEADER.
+   */
+  public Partition get(long groupId) {
+    Partition partition = open.get(groupId);
+    return partition != null ? partition : new Partition(this, groupId, none);
+  }
+
+  /** Refuses writes while the disk is nearly full. */
+  public Decision<Ok> checkWritable() {
+    return parts.writable().get();
+  }
+
+  public PartitionTransactions transactions() {
+    return transactions;
+  }
+
+  /**
+   * Runs all filtered scans, on one thread of the read pool at a time. Flow control slows other
+   * readers, but a filter that matches nothing would scan all partitions at full speed.
+   */
+  public ReadPool filterLane() {
+    return filterLane;
+  }
+
+  /** The state of the replica that is open now; null if there is none. */
+  @Nullable PartitionMachine machineOf(long groupId) {
+    Partition partition = open.get(groupId);
+    return partition == null ? null : partition.machine;
+  }
+
+  /**
+   * The time by which record ids age. Until the upgrade is finished, only the log's time counts.
+   */
+  long recordIdAgingMillis(long windowMs) {
+    return Features.isUsed(Feature.LOG_TIME_CORRECTION, broker.image())
+        ? broker.agingMillis(windowMs)
+        : Long.MAX_VALUE;
+  }
+
+  private long sum(ToLongFunction<PartitionMachine> count) {
+    return open.values().stream().mapToLong(one -> count.applyAsLong(one.machine)).sum();
+  }
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryHeader;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.LogStore;
+import dev.almadia.raft.store.StoreException;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the committed entries of one replica, from the tail cache first and then from the store.
+ * {@link Partition} says which methods block.
+ */
+final class LogReader {
+
+  /** Reading this many bytes takes about as long as a search for an offset. */
+  private static final long SEARCH_BYTES_MIN = 32 << 10;
+
+  private static final int NEAR_ENTRIES = 3;
+
+  private final BrokerContext broker;
+  private final LogStore store;
+  private final UnfinishedEntries unfinished;
+  private final long groupId;
+  private final PartitionMachine machine;
+
+  LogReader(LocalPartitions shared, long groupId, PartitionMachine machine) {
+    this.broker = shared.broker;
+    this.store = shared.parts.store();
+    this.unfinished = shared.unfinished;
+    this.groupId = groupId;
+    this.machine = machine;
+  }
+
+  @Nullable Scan scanCached(GroupView view, Scan.Range range, Scan.Sink sink) {
+    if (range.index() == 0) {
+      return null;
+    }
+    Scan scan = new Scan(range, sink, range.index(), false);
+    var source =
+        new EntryBatches((from, to, bytesMax) -> broker.groups().cached(groupId, from, bytesMax));
+    while (!scan.isFull() && scan.nextIndex() <= view.commitIndex()) {
+      List<Entry> entries = broker.groups().cached(groupId, scan.nextIndex(), scan.bytesLeft());
+      if (entries.isEmpty()) {
+        break;
+      }
+      scan.take(entries, view.commitIndex(), source);
+    }
+    return scan.batches().isEmpty() ? null : scan;
+  }
+
+  Scan scan(GroupView view, Scan.Range range, Scan.Sink sink) {
+    long index = range.index() >= view.firstIndex() ? range.index() : indexOf(view, range.offset());
+    Scan scan = new Scan(range, sink, index, true);
+    EntryBatches source = batchesOf(view);
+    // The entries between two releases are staged for later ones, or aborted. Where they are large,
+    // a search for the next release costs less than reading them.
+    boolean searches = machine.staged().summary().lastUsedIndex() >= view.firstIndex();
+    while (!scan.isFull()
+        && scan.nextIndex() <= view.commitIndex()
+        && scan.nextOffset() < view.highWatermark()) {
+      if (searches) {
+        scan.skipTo(indexNear(view, scan.nextIndex(), scan.nextOffset()));
+      }
+      long before = scan.scannedBytes();
+      load(view, scan, source, searches);
+      long gained = scan.scannedBytes() - before;
+      searches = searches ? gained >= SEARCH_BYTES_MIN : gained == 0;
+      if (!sink.filters() && !scan.batches().isEmpty() && gained > scan.bytesLeft()) {
+        // Another one like it would be loaded and then not fit.
+        break;
+      }
+    }
+    checkStart(range.offset());
+    return scan;
+  }
+
+  /** Gives the scan its next entries. */
+  private void load(GroupView view, Scan scan, EntryBatches source, boolean onlyOne) {
+    long index = scan.nextIndex();
+    Entry kept = unfinished.take(groupId, index);
+    List<Entry> entries =
+        kept != null
+            ? List.of(kept)
+            : entries(
+                view,
+                index,
+                onlyOne ? index : view.commitIndex(),
+                onlyOne ? 1 : scan.bytesToLoad());
+    scan.take(entries, view.commitIndex(), source);
+    Entry last = entries.get(entries.size() - 1);
+    if (last.index() == scan.nextIndex()
+        && last.index() <= view.commitIndex()
+        && last.costBytes() >= SEARCH_BYTES_MIN) {
+      unfinished.keep(groupId, last);
+    }
+  }
+
+  long offsetOfTime(GroupView view, long timestampMs) {
+    return new TimeLookup(
+            new StoredLog(view),
+            view.commitIndex(),
+            view.logStartOffset(),
+            view.highWatermark(),
+            timestampMs)
+        .offset();
+  }
+
+  /** A log for look-ups by time. */
+  private final class StoredLog implements TimeLookup.Log {
+    private final GroupView view;
+
+    private StoredLog(GroupView view) {
+      this.view = view;
+    }
+
+    @Override
+    public long indexOfTime(long timestampMs) {
+
+      long index = reporting(() -> store.indexOfTimestamp(groupId, timestampMs));
+
+      return withinDurable(view, index);
+    }
+
+    @Override
+    public long indexOfOffset(long offset) {
+      return indexOf(view, offset);
+    }
+
+    @Override
+    public List<Entry> entries(long index, long bytesMax) {
+      return LogReader.this.entries(view, index, bytesMax);
+    }
+
+    @Override
+    public EntryBatches batches() {
+      return batchesOf(view);
+    }
+
+    @Override
+    public StoredBatches.Stored plain(StoredBatches.Stored batch) {
+      return new Conversions(broker.meters()).toPlain(batch);
+    }
+  }
+
+  /**
+   * Detects a trim since the view was taken. The store would map the offset to the first remaining
+   * entry, and the reader would silently miss records. The view with the new log start is published
+   * before the store is trimmed.
+   */
+  private void checkStart(long offset) {
+    GroupView now = broker.groups().view(groupId);
+    if (now == null || now.logStartOffset() > offset) {
+      throw new StoreException(
+          StoreException.Reason.NOT_FOUND, "Raft group " + groupId + " starts behind " + offset);
+    }
+  }
+
+  /**
+   * Searches for an entry at or shortly before the one that holds an offset. Read pool only.
+   *
+   * @param offset from the log start to below the high watermark
+   */
+  long indexOf(GroupView view, long offset) {
+    long found = reporting(() -> store.indexOfOffset(groupId, offset));
+    return withinDurable(view, found);
+  }
+
+  /**
+   * The store may lag what is committed. After the durable index it then has nothing, or entries
+   * that a truncation is about to replace, so a search cannot rely on them.
+   *
+   * @param found 0 if the search found nothing
+   */
+  private static long withinDurable(GroupView view, long found) {
+    long next = Math.max(view.firstIndex(), view.durableIndex() + 1);
+    return found == 0 ? next : Math.min(found, next);
+  }
+
+  long endOfTerm(GroupView view, long term) {
+    long endOffset = view.logStartOffset();
+    long low = view.firstIndex();
+    long high = view.commitIndex();
+    while (low <= high) {
+      long middle = low + (high - low) / 2;
+      EntryHeader header =
+          middle <= view.durableIndex()
+              ? header(middle)
+              : entries(view, middle, middle, 1).get(0).header();
+      if (header.term() <= term) {
+        endOffset = Math.max(endOffset, header.nextOffset());
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return endOffset;
+  }
+
+  /** Entries from an index that is committed; at least one. Read pool only. */
+  List<Entry> entries(GroupView view, long index, long bytesMax) {
+    return entries(view, index, view.commitIndex(), bytesMax);
+  }
+
+  /** As {@link #indexOf}, for an entry that most often is one of the next few. */
+  private long indexNear(GroupView view, long fromIndex, long offset) {
+    long last = Math.min(fromIndex + NEAR_ENTRIES, view.durableIndex());
+    for (long index = fromIndex; index <= last; index++) {
+      if (header(index).nextOffset() > offset) {
+        return index;
+      }
+    }
+    return Math.max(fromIndex, indexOf(view, offset));
+  }
+
+  private EntryBatches batchesOf(GroupView view) {
+    return new EntryBatches((from, to, bytesMax) -> entries(view, from, to, bytesMax));
+  }
+
+  private List<Entry> entries(GroupView view, long index, long toIndex, long bytesMax) {
+    List<Entry> cached = broker.groups().cached(groupId, index, bytesMax);
+    if (!cached.isEmpty()) {
+      return cached;
+    }
+    // A newer view, because the entry may have become durable and left the cache since.
+    GroupView now = broker.groups().view(groupId);
+    long lastIndex = Math.min(toIndex, now == null ? 0 : now.durableIndex());
+    if (index > lastIndex) {
+      throw new StoreException(
+          StoreException.Reason.NOT_FOUND, "entry " + index + " is not on this disk yet");
+    }
+    return reporting(() -> store.read(groupId, index, lastIndex, bytesMax));
+  }
+
+  /** The header of an entry that is durable here. Read pool only. */
+  EntryHeader header(long index) {
+    return reporting(() -> store.header(groupId, index));
+  }
+
+  /** Reports a failed read, so that the damaged replica gets replaced. */
+  private <T> T reporting(Supplier<T> read) {
+    try {
+      return read.get();
+    } catch (StoreException e) {
+      broker.groups().report(groupId, e);
+      throw e;
+    }
+  }
+}

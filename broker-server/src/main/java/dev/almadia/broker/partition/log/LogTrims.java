@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.retention.AppendTimeBounds;
+import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.broker.partition.core.retention.PartitionLog;
+import dev.almadia.broker.partition.core.retention.RetentionHold;
+import dev.almadia.broker.partition.core.retention.RetentionLimits;
+import dev.almadia.broker.partition.core.retention.TrimPoint;
+import dev.almadia.broker.partition.core.transaction.StagedTable;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.LogStore;
+import dev.almadia.raft.store.StoreException;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds trim points in one partition, and trims it if this replica leads. Callers repeat a trim
+ * until the view shows it. The first batch is cached, so size and age are known without a read. Any
+ * thread, but methods that read the store must run on the read pool.
+ *
+ * <p>A release names staged entries that may lie far before it. So a partition that has seen a
+ * transaction is trimmed in two steps: an entry says from which offset it may be read, and then the
+ * log's start moves as far as the kept releases and the open transactions allow.
+ *
+ * <pre>
+ *   index      101        102     103        104        105                  106
+ *   entry      staged A   plain   staged B   staged A   release A: 101, 104  plain
+ *   offsets    -          40      -          -          41, 42               43
+ *   kept_from             101                           101                  103
+ * </pre>
+ *
+ * <p>To keep records from 43 on, reading starts at 43 and the log at 103.
+ */
+public final class LogTrims {
+  /** The clock skew between leaders stays below this. */
+  private static final long FUTURE_MS_MIN = 1000;
+
+  /**
+   * The first batch of a log.
+   *
+   * @param startOffset the log start when the batch was read
+   * @param batch the batch with its effective append time
+   * @param timeBounds bounds on the append times of later batches
+   * @param neededIndex the lowest index that this batch or a later one names
+   */
+  private record First(
+      long startOffset, LoggedBatch batch, AppendTimeBounds timeBounds, long neededIndex) {}
+
+  private final LocalPartitions shared;
+  private final BrokerContext broker;
+  private final LogStore store;
+  private final long groupId;
+  private final PartitionMachine machine;
+
+  // Written on the read pool, read by any thread. It is stale once the log's start has moved.
+  private volatile @Nullable First cached;
+
+  LogTrims(LocalPartitions shared, long groupId, PartitionMachine machine) {
+    this.shared = shared;
+    this.broker = shared.broker;
+    this.store = shared.parts.store();
+    this.groupId = groupId;
+    this.machine = machine;
+  }
+
+  /** Starts to remove the records before a point that was found in applied entries. */
+  public void trim(TrimPoint point) {
+    if (!hasSeenTransactions()) {
+      broker.groups().advanceLogStart(groupId, point.index());
+    } else if (point.records() > 0) {
+      var unused = hideBefore(point.startOffset());
+    }
+  }
+
+  /** Makes the records before an offset unreadable, even inside a batch. */
+  public CompletableFuture<Decision.Ok> hideBefore(long offset) {
+    return shared.transactions().readFrom(groupId, offset);
+  }
+
+  /** Removes the entries that nobody can read or release any more. */
+  public void removeUnreadable(GroupView view) {
+    long neededIndex = neededIndex(view);
+    StagedTable.Summary staged = shared.transactions().summary(groupId);
+    if (staged.lastUsedIndex() == 0) {
+      return;
+    }
+    if (neededIndex > view.firstIndex()) {
+      broker.groups().advanceLogStart(groupId, neededIndex - 1);
+    } else if (isEmpty(view)
+        && staged.lowestIndex() != view.firstIndex()
+        && (staged.lastUsedIndex() >= view.firstIndex()
+            || TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex()))) {
+      // On the shard's thread: no release may come between the view and the table.
+      var unused = LeaderReads.read(broker, groupId, this::maybeRemoveAllButStaged);
+    }
+  }
+
+  private boolean maybeRemoveAllButStaged(GroupView view) {
+    PartitionMachine current = shared.machineOf(groupId);
+    if (!isEmpty(view) || current == null) {
+      return false;
+    }
+    long lowestStaged = current.staged().summary().lowestIndex();
+    long last =
+        Math.min(view.durableIndex(), lowestStaged == 0 ? view.appliedIndex() : lowestStaged - 1);
+    broker.groups().advanceLogStart(groupId, last);
+    return true;
+  }
+
+  public boolean hasSeenTransactions() {
+    return shared.transactions().summary(groupId).lastUsedIndex() != 0;
+  }
+
+  private static boolean isEmpty(GroupView view) {
+    return view.logStartOffset() == view.highWatermark();
+  }
+
+  /**
+   * The log up to the last entry that is both applied and durable here. Its look-ups read the
+   * store, so they must run on the read pool. They throw NOT_FOUND if the log was trimmed since the
+   * view.
+   */
+  public PartitionLog log(GroupView view) {
+    return of(view, AppendTimeBounds.ITSELF);
+  }
+
+  private PartitionLog of(GroupView view, AppendTimeBounds timeBounds) {
+    long last = Math.min(view.appliedIndex(), view.durableIndex());
+    long end;
+    if (last < view.firstIndex()) {
+      end = view.logStartOffset();
+    } else if (last == view.commitIndex()) {
+      end = view.highWatermark();
+    } else {
+      end = Math.max(view.logStartOffset(), store.header(groupId, last).nextOffset());
+    }
+    return new PartitionLog(
+        view.firstIndex(),
+        last,
+        view.logStartOffset(),
+        end,
+        offset -> timeBounds.of(batchAt(offset)));
+  }
+
+  private LoggedBatch batchAt(long offset) {
+    Entry entry = entryAt(offset);
+    return LoggedBatch.of(entry.index(), entry.payload());
+  }
+
+  private Entry entryAt(long offset) {
+    long index = store.indexOfOffset(groupId, offset);
+    if (index != 0) {
+      Entry entry = store.read(groupId, index, index, 1).get(0);
+      // If the log was trimmed since the view, it may begin with an entry without records.
+      if (entry.kind() == EntryKind.DATA
+          && StoredBatches.read(entry.payload()).firstOffset() <= offset) {
+        return entry;
+      }
+    }
+    throw new StoreException(
+        StoreException.Reason.NOT_FOUND, "Raft group " + groupId + " has no offset " + offset);
+  }
+
+  /** The first batch that is kept, if it has been asked for before. Any thread. */
+  public @Nullable LoggedBatch knownFirst(GroupView view) {
+    First first = cached;
+    return first != null && first.startOffset() == view.logStartOffset() ? first.batch() : null;
+  }
+
+  /** The first batch that is kept; null if there is none. Read pool only. */
+  public @Nullable LoggedBatch first(GroupView view) {
+    LoggedBatch known = knownFirst(view);
+    if (known != null || view.logStartOffset() == view.highWatermark()) {
+      return known;
+    }
+    return readFirst(view);
+  }
+
+  private LoggedBatch readFirst(GroupView view) {
+    Entry entry = entryAt(view.logStartOffset());
+    LoggedBatch found = LoggedBatch.of(entry.index(), entry.payload());
+    PartitionLog log = log(view);
+    if (log.isEmpty()) {
+      return found; // it is not on this disk yet
+    }
+    AppendTimeBounds timeBounds =
+        AppendTimeBounds.of(log, found, broker.wallMillis() + FUTURE_MS_MIN);
+    LoggedBatch first = timeBounds.of(found);
+    long keptFrom = StoredBatches.read(entry.payload()).transaction().keptFrom();
+    cached =
+        new First(
+            view.logStartOffset(), first, timeBounds, keptFrom == 0 ? entry.index() : keptFrom);
+    return first;
+  }
+
+  /**
+   * Bytes of the batches that are kept, as retention counts them. Read pool only.
+   *
+   * @throws StoreException if the start of the log cannot be read
+   */
+  long keptBytes(GroupView view) {
+    LoggedBatch first = first(view);
+    return first == null ? 0 : Math.max(0, machine.loggedBytes() - first.startBytes());
+  }
+
+  /** Finds the trim point of a led partition for these limits. Read pool only. */
+  public TrimPoint beyond(GroupView view, RetentionLimits limits, RetentionHold hold) {
+    // Reading the first batch also finds the bounds on the append times of the later ones.
+    LoggedBatch unused = first(view);
+    First known = cached;
+    AppendTimeBounds timeBounds = known == null ? AppendTimeBounds.ITSELF : known.timeBounds();
+    return TrimPoint.beyond(of(view, timeBounds), limits, end(view, limits), hold);
+  }
+
+  /** The end of the log, from which the limits count. Any thread. */
+  public RetentionLimits.LogEnd end(GroupView view, RetentionLimits limits) {
+    return new RetentionLimits.LogEnd(
+        view.highWatermark(), machine.loggedBytes(), broker.agingMillis(limits.timeMs()));
+  }
+
+  /** Forgets the first batch, when this replica does not lead. */
+  public void forget() {
+    cached = null;
+  }
+
+  /** The lowest index that readers may need; 0 unless the first batch is known. Any thread. */
+  private long neededIndex(GroupView view) {
+    First first = cached;
+    return first != null
+            && first.startOffset() <= view.logStartOffset()
+            && view.logStartOffset() < view.highWatermark()
+        ? first.neededIndex()
+        : 0;
+  }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.LongPoll;
+import dev.almadia.broker.routing.ReadPool;
+import dev.almadia.internal.v1.KnownProducers;
+import dev.almadia.internal.v1.OpenInPartitionsRequest;
+import dev.almadia.internal.v1.PartitionOpening;
+import dev.almadia.internal.v1.PartitionToSeal;
+import dev.almadia.internal.v1.SealPartitionsRequest;
+import dev.almadia.internal.v1.SealedPartition;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.StoreException;
+import io.grpc.Context;
+import io.grpc.Deadline;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The local replica of one partition. Every read, write and trim of its log goes through this
+ * class.
+ *
+ * <p>A {@link GroupView} holds the partition's bounds and leadership at one moment. A caller takes
+ * one from {@link #view} or {@link #confirmLeader}, and passes it to the methods that read. Those
+ * marked "blocks" may use the store, so they must run in {@link #read}. They throw a {@link
+ * StoreException}: NOT_FOUND if the log was trimmed since the view. Any thread may call the others.
+ */
+public final class Partition {
+  private static final Logger LOG = LoggerFactory.getLogger(Partition.class);
+
+  final PartitionMachine machine;
+  private final LocalPartitions shared;
+  private final BrokerContext broker;
+  private final long groupId;
+  private final LogReader reader;
+  private final LogTrims trims;
+
+  Partition(LocalPartitions shared, long groupId, PartitionMachine machine) {
+    this.shared = shared;
+    this.broker = shared.broker;
+    this.groupId = groupId;
+    this.machine = machine;
+    this.reader = new LogReader(shared, groupId, machine);
+    this.trims = new LogTrims(shared, groupId, machine);
+  }
+
+  public long groupId() {
+    return groupId;
+  }
+
+  /**
+   * The latest view, which lags by up to one turn of the shard; null if the replica does not run.
+   */
+  public @Nullable GroupView view() {
+    return broker.groups().view(groupId);
+  }
+
+  /**
+   * A view that includes everything acknowledged before the call. It fails with NO_LEADER unless
+   * this replica leads.
+   */
+  public CompletableFuture<GroupView> confirmLeader() {
+    return LeaderReads.read(broker, groupId, view -> view);
+  }
+
+  /**
+   * Runs a step once, when a view meets the condition, time is up, or the call ends. The step must
+   * not block.
+   */
+  public void await(Predicate<GroupView> condition, Deadline until, Context call, Runnable next) {
+    LongPoll.await(broker, groupId, condition, until, call, next);
+  }
+
+  /** Runs work that blocks on the read pool or one of its lanes. */
+  public <T> CompletableFuture<T> read(ReadPool pool, Supplier<T> work) {
+    return pool.supply(
+        () -> {
+          try {
+            return work.get();
+          } catch (StoreException e) {
+            throw new BrokerException(errorOf(e));
+          }
+        });
+  }
+
+  /** The client's error for a failed read of the store. */
+  public BrokerError errorOf(StoreException failure) {
+    // The damage was logged when it was reported; retrying readers would flood the log.
+    LOG.debug("Raft group {} cannot be read", groupId, failure);
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(groupId);
+    return known == null
+        ? LeaderReads.noLeader(broker, groupId)
+        : StoreFailures.errorOf(
+            failure, known.topic().name(), known.partition().partition(), broker.brokerId());
+  }
+
+  /**
+   * Passes the committed batches of a range to a sink. Blocks. A filtered scan may find no records.
+   *
+   * @param range starts at the log start or later, and below the high watermark
+   */
+  public Scan scan(GroupView view, Scan.Range range, Scan.Sink sink) {
+    return reader.scan(view, range, sink);
+  }
+
+  /** Scans only the tail cache, and converts nothing. Returns null if that gives no batch. */
+  public @Nullable Scan scanCached(GroupView view, Scan.Range range, Scan.Sink sink) {
+    return reader.scanCached(view, range, sink);
+  }
+
+  /**
+   * The offset of the first record at or after a time; the high watermark if there is none. Blocks.
+   */
+  public long offsetOfTime(GroupView view, long timestampMs) {
+    return reader.offsetOfTime(view, timestampMs);
+  }
+
+  /** The highest timestamp that was ever committed, even if its record was trimmed. Blocks. */
+  public long highestTimestampMs(GroupView view) {
+    return reader.entries(view, view.commitIndex(), 1).get(0).header().maxTimestampMs();
+  }
+
+  /** The first offset of a term above this one; the high watermark if there is none. Blocks. */
+  public long endOfTerm(GroupView view, long term) {
+    return reader.endOfTerm(view, term);
+  }
+
+  /** Measures the records from an offset on, which must be readable. Blocks. */
+  public Backlog backlog(GroupView view, long offset) {
+    return Backlog.behind(view, offset, reader);
+  }
+
+  /** The bytes of the batches that are kept, as retention counts them. Blocks. */
+  public long sizeBytes(GroupView view) {
+    return trims.keptBytes(view);
+  }
+
+  /** The bytes of all batches that were applied since the partition's beginning. */
+  public long loggedBytes() {
+    return machine.loggedBytes();
+  }
+
+  /** Finds trim points, and trims the log. */
+  public LogTrims trims() {
+    return trims;
+  }
+
+  /**
+   * Validates a batch and appends it, if this replica leads. It gets its offset in {@link
+   * BatchProposal#draft}.
+   */
+  public CompletableFuture<AppendOutcome> append(Append append) {
+    BatchProposal proposal = new BatchProposal(shared, groupId, append);
+    broker.groups().propose(groupId, proposal);
+    return proposal.outcome;
+  }
+
+  /** Opens an epoch of a producer. An answer without content asks for another try. */
+  public CompletableFuture<PartitionOpening> openProducer(
+      String topic, int partition, OpenInPartitionsRequest request) {
+    var proposal =
+        new ProducerEpochProposal(topic, partition, request, shared.limits.producersMax());
+    broker.groups().propose(groupId, proposal);
+    return proposal.reply;
+  }
+
+  /** Reads the state of producers; linearizable. An answer without content asks for another try. */
+  public CompletableFuture<KnownProducers> producers(
+      int partition, ProducerStateQuery.Question question) {
+    var query = new ProducerStateQuery(partition, question);
+    broker.groups().propose(groupId, query);
+    return query.reply;
+  }
+
+  /** Seals the partition of a topic that has grown, and reports what it held before. */
+  public CompletableFuture<SealedPartition> seal(
+      TopicImage topic, SealPartitionsRequest request, PartitionToSeal asked) {
+    var proposal = new SealProposal(shared, topic, request, asked);
+    broker.groups().propose(groupId, proposal);
+    return proposal.reply;
+  }
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.v1.ErrorReason;
+
+/** Turns failed reads of the store into errors for clients. */
+final class StoreFailures {
+  private StoreFailures() {}
+
+  static BrokerError errorOf(StoreException e, String topic, int partition, int brokerId) {
+    return switch (e.reason()) {
+      case CORRUPT ->
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_DATA_CORRUPTION,
+              "Partition "
+                  + partition
+                  + " of topic '"
+                  + topic
+                  + "' is damaged on broker "
+                  + brokerId
+                  + " and is not served there",
+              "topic",
+              topic,
+              "partition",
+              partition,
+              "broker_id",
+              brokerId);
+      // A replica that only a newer version can read stops, and another one leads.
+      case NOT_FOUND, NEWER_VERSION -> Errors.noLeader(topic, partition);
+      // Other readers free their files soon. A device error that lasts gives up the replica.
+      case EXHAUSTED, IO ->
+          BrokerError.of(
+                  ErrorReason.ERROR_REASON_READ_TIMEOUT,
+                  "Broker "
+                      + brokerId
+                      + (e.reason() == StoreException.Reason.IO
+                          ? " cannot read its disk at present"
+                          : " has reached its limit of open files"),
+                  "broker_id",
+                  brokerId,
+                  "topic",
+                  topic,
+                  "partition",
+                  partition)
+              .retryAfter(Errors.RETRY_AFTER_MS);
+      case WRONG_DIRECTORY, LOCKED ->
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_INTERNAL,
+              "Broker " + brokerId + " cannot read its disk",
+              "broker_id",
+              brokerId,
+              "topic",
+              topic,
+              "partition",
+              partition);
+    };
+  }
+}

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.record.RecordForm;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.record.TransactionFields;
+import dev.almadia.broker.partition.core.recordid.DedupSetting;
+import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
+import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
+import dev.almadia.broker.partition.core.retention.LogGrowth;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.internal.v1.PartitionControl;
+import dev.almadia.internal.v1.Release;
+import dev.almadia.raft.core.EntryDraft;
+import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.shard.ProposalFailure;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One entry about transactions on its way into a partition's log. Shard thread only.
+ *
+ * <p>The entry is drafted from applied state. While another entry about the same subjects is
+ * pending, the proposal waits until that one is applied, and then tries again.
+ *
+ * @param <R> the answer
+ */
+final class TransactionProposal<R> implements PartitionProposal {
+  private static final int OVERHEAD_BYTES = 128;
+
+  /**
+   * What differs between the kinds of entries.
+   *
+   * @param <R> the answer
+   */
+  interface Step<R> {
+    /**
+     * Appends at most one entry through the proposal.
+     *
+     * @return makes the answer when that entry is applied
+     */
+    Supplier<R> draft(TransactionProposal<R> proposal, Place place, PartitionMachine machine);
+  }
+
+  private final CompletableFuture<R> answer = new CompletableFuture<>();
+  private final LocalPartitions shared;
+  private final BrokerContext broker;
+  private final long partition;
+  private final Collection<?> subjects;
+  private final int bytes;
+  private final Step<R> step;
+  private @Nullable EntryDraft entry;
+
+  /** Null until the step has run. */
+  private @Nullable Supplier<R> result;
+
+  private Runnable unlock = () -> {};
+
+  /** Undoes what the draft told the leader's state, if the log does not take it. */
+  private final List<Runnable> rollBacks = new ArrayList<>();
+
+  TransactionProposal(
+      LocalPartitions shared, long partition, Collection<?> subjects, int bytes, Step<R> step) {
+    this.shared = shared;
+    this.broker = shared.broker;
+    this.partition = partition;
+    this.subjects = subjects;
+    this.bytes = bytes;
+    this.step = step;
+  }
+
+  /** Proposes; any thread. */
+  CompletableFuture<R> start() {
+    broker.groups().propose(partition, this);
+    return answer;
+  }
+
+  @Override
+  public int costBytes() {
+    return bytes + OVERHEAD_BYTES;
+  }
+
+  @Override
+  public @Nullable EntryDraft draft(Place place, PartitionMachine machine) {
+    if (machine.pendingStaging().maybeLock(subjects)) {
+      unlock = () -> machine.pendingStaging().unlock(subjects);
+      result = step.draft(this, place, machine);
+    }
+    return entry;
+  }
+
+  /** Appends a control entry. */
+  void control(Place place, PartitionControl.Builder control) {
+    entry =
+        new EntryDraft(
+            EntryKind.CONTROL,
+            place.nextOffset(),
+            place.lastMaxTimestampMs(),
+            control.build().toByteArray());
+  }
+
+  /** Appends a release, which stands for this batch. */
+  void release(Place place, PartitionMachine machine, Release release, ProducedBatch batch) {
+    if (batch.count() == 0) {
+      control(place, PartitionControl.newBuilder().setRelease(release));
+      return;
+    }
+    LogGrowth growth = machine.growth();
+    long term = place.term();
+    long timeMs = growth.timeOf(term, place.nowMs());
+    byte[] payload =
+        StoredBatches.write(
+            new StoredBatches.Stored(
+                place.nextOffset(),
+                timeMs,
+                term,
+                ByteSlice.EMPTY,
+                0,
+                batch.count(),
+                RecordForm.PLAIN,
+                ByteSlice.EMPTY,
+                rememberIds(place, machine.recordIds(), batch, timeMs),
+                growth.bytes(term),
+                TransactionFields.ofRelease(release, machine.pendingStaging().keptFrom())));
+    long loggedBytes = payload.length + release.getStagedBytes();
+    growth.appended(term, timeMs, loggedBytes);
+    rollBacks.add(() -> growth.rollBack(term, loggedBytes));
+    entry =
+        new EntryDraft(
+            EntryKind.DATA,
+            place.nextOffset() + batch.count(),
+            Math.max(place.lastMaxTimestampMs(), batch.highestTimestampMs(timeMs)),
+            payload);
+  }
+
+  private ByteSlice rememberIds(
+      Place place, PartitionRecordIds index, ProducedBatch batch, long timeMs) {
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(partition);
+    index.enterTerm(place.term());
+    DedupSetting setting =
+        known == null
+            ? DedupSetting.NEVER
+            : new DedupSetting(known.topic().revision(), known.topic().config().getDedupWindowMs());
+    RecordIdStamp stamp =
+        index.stamp(
+            batch.ids(),
+            new PartitionRecordIds.Limits(
+                setting,
+                timeMs,
+                shared.recordIdAgingMillis(setting.windowMs()),
+                shared.limits.recordIdsMax()));
+    if (stamp == null) {
+      return ByteSlice.EMPTY;
+    }
+    int position = index.appended(stamp, place.nextOffset(), timeMs);
+    rollBacks.add(() -> index.rollBack(place.term(), position));
+    return stamp.encode(batch.count());
+  }
+
+  @Override
+  public void onCommitted(long index, long term) {
+    onSettled();
+  }
+
+  @Override
+  public void onSettled() {
+    if (result == null) {
+      broker.groups().propose(partition, this);
+    } else {
+      unlock.run();
+      answer.complete(result.get());
+    }
+  }
+
+  @Override
+  public void onFailed(ProposalFailure failure) {
+    unlock.run();
+    if (failure != ProposalFailure.OUTCOME_UNKNOWN) {
+      rollBacks.forEach(Runnable::run);
+    }
+    answer.completeExceptionally(
+        new BrokerException(LeaderReads.errorOf(broker, partition, failure)));
+  }
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.read;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.almadia.broker.partition.core.record.CodecSet;
+import dev.almadia.broker.partition.core.record.ReadableBatch;
+import dev.almadia.broker.partition.core.record.RecordFilter;
+import dev.almadia.broker.partition.core.record.RecordForm;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.log.Conversions;
+import dev.almadia.broker.partition.log.Scan;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes batches for gRPC's readers. It sends them as they are stored wherever it can.
+ *
+ * @param codecs the codecs that the reader accepts; other batches are inflated
+ * @param filter selects records; null for all
+ */
+record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter filter)
+    implements Scan.Sink {
+  @Override
+  public boolean filters() {
+    return filter != null;
+  }
+
+  @Override
+  public void encode(ReadableBatch batch, Scan scan) {
+    if (filter != null) {
+      addMatching(batch, filter, scan);
+    } else if (scan.recordsLeft() <= 0 || !scan.fits(batch.bytes().size())) {
+      scan.stop();
+    } else if (batch.stored().form() == RecordForm.KAFKA) {
+      addConverted(batch.stored(), scan);
+    } else {
+      add(batch, scan);
+    }
+  }
+
+  private void add(ReadableBatch batch, Scan scan) {
+    StoredBatches.Stored stored = batch.stored();
+    boolean accepted = codecs.accepts(stored) && mayStayCompressed(stored, scan);
+    long sentBytes = accepted ? batch.bytes().size() : StoredBatches.plainBytesMax(stored);
+    if (!accepted) {
+      if (!scan.mayBlock() || !scan.fits(sentBytes)) {
+        scan.stop();
+        return;
+      }
+      stored = conversions.toPlain(stored);
+    }
+    long bytesMax = scan.range().bytesMax();
+    long recordBytesMax =
+        sentBytes <= bytesMax ? Long.MAX_VALUE : bytesMax - StoredBatches.OVERHEAD_BYTES_MAX;
+    StoredBatches.Stored part =
+        StoredBatches.slice(stored, scan.nextOffset(), scan.recordsLeft(), recordBytesMax);
+    scan.add(
+        accepted && part.count() == stored.count() ? batch.bytes() : encoded(part), part.count());
+    scan.advance(part.nextOffset(), 0);
+  }
+
+  /** The converted size is not known in advance, so the records are sliced to fit. */
+  private void addConverted(StoredBatches.Stored stored, Scan scan) {
+    if (!scan.mayBlock()) {
+      scan.stop();
+      return;
+    }
+    StoredBatches.Stored part =
+        StoredBatches.slice(
+            conversions.toPlain(stored),
+            scan.nextOffset(),
+            scan.recordsLeft(),
+            scan.bytesLeft() - StoredBatches.OVERHEAD_BYTES_MAX);
+    scan.addIfItFits(encoded(part), part.nextOffset());
+  }
+
+  /** Inflates and filters one batch. If all its records match, it is sent as stored. */
+  private void addMatching(ReadableBatch batch, RecordFilter filter, Scan scan) {
+    StoredBatches.Stored stored = batch.stored();
+    StoredBatches.Stored plain = conversions.toPlain(stored);
+    RecordFilter.Passed passed =
+        filter.pick(
+            plain.records(),
+            new RecordFilter.Wanted(
+                (int) Math.max(0, scan.nextOffset() - stored.firstOffset()),
+                (int) Math.min(stored.count(), scan.range().endOffset() - stored.firstOffset()),
+                scan.range().recordsMax() - scan.records(),
+                scan.bytesLeft() - StoredBatches.OVERHEAD_BYTES_MAX,
+                scan.batches().isEmpty()));
+    int count = passed.numbers().length;
+    if (count == stored.count()
+        && codecs.accepts(stored)
+        && batch.bytes().size() <= scan.bytesLeft()) {
+      scan.add(batch.bytes(), count);
+    } else if (count > 0) {
+      scan.add(StoredBatches.writePassed(plain, passed), count);
+    }
+    scan.advance(stored.firstOffset() + passed.next(), plain.records().length());
+  }
+
+  /** A batch stays compressed only if the reader asked for all its records. */
+  private static boolean mayStayCompressed(StoredBatches.Stored stored, Scan scan) {
+    return !stored.compressed()
+        || (stored.firstOffset() == scan.nextOffset() && stored.count() <= scan.recordsLeft());
+  }
+
+  private static ByteString encoded(StoredBatches.Stored batch) {
+    return UnsafeByteOperations.unsafeWrap(StoredBatches.write(batch));
+  }
+}
