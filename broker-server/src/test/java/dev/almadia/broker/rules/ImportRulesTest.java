@@ -158,6 +158,7 @@ class ImportRulesTest {
         || file.getParent().endsWith("frozen")
         || Set.of("GroupMachine.java", "GroupTable.java", "KafkaChange.java", "ConsumerGroup.java")
             .contains(name)
+        || Set.of("GroupOffsets.java", "NativeProtocol.java", "ClassicProtocol.java").contains(name)
         || Set.of("TransactionTable.java", "Outcomes.java", "StagedTable.java").contains(name)
         || Set.of("PartitionMachine.java", "ProducerTable.java", "RecordIdIndex.java")
             .contains(name);

@@ -56,7 +56,7 @@ final class AssignmentPlan {
   private AssignmentPlan(ConsumerGroup group, MetadataImage image) {
     this.group = group;
     this.image = image;
-    members = List.copyOf(group.members());
+    members = List.copyOf(group.nativeProtocol().members());
   }
 
   static AssignmentPlan of(ConsumerGroup group, MetadataImage image) {
@@ -167,7 +167,7 @@ final class AssignmentPlan {
 
   /** The member that keeps a partition if balance allows: its next owner, else its current one. */
   private int holderOf(long topicId, int number) {
-    PartitionRecord partition = group.partition(new PartitionKey(topicId, number));
+    PartitionRecord partition = group.nativeProtocol().owner(new PartitionKey(topicId, number));
     if (partition == null) {
       return Assignor.NOBODY;
     }
@@ -187,7 +187,7 @@ final class AssignmentPlan {
       for (int number = 0; number < read.targets().length; number++) {
         int target = read.targets()[number];
         PartitionRecord partition =
-            group.partition(new PartitionKey(read.topic().topicId(), number));
+            group.nativeProtocol().owner(new PartitionKey(read.topic().topicId(), number));
         String present = partition == null ? "" : partition.getNextMemberId();
         if (!present.equals(target == Assignor.NOBODY ? "" : idOf(target))) {
           return true;
@@ -195,7 +195,7 @@ final class AssignmentPlan {
         wantedCount += target == Assignor.NOBODY ? 0 : 1;
       }
     }
-    Collection<PartitionRecord> all = group.partitions();
+    Collection<PartitionRecord> all = group.nativeProtocol().owners();
     return wantedCount != all.stream().filter(its -> !its.getNextMemberId().isEmpty()).count();
   }
 
@@ -206,7 +206,7 @@ final class AssignmentPlan {
   private AssignPartitions command() {
     AssignPartitions.Builder assignment =
         AssignPartitions.newBuilder()
-            .setMembersRevision(group.membersRevision())
+            .setMembersRevision(group.nativeProtocol().membersRevision())
             .setMetadataRevision(image.revision())
             .addAllMemberIds(members.stream().map(its -> its.getJoin().getMemberId()).toList());
     for (ReadTopic read : topics.values()) {

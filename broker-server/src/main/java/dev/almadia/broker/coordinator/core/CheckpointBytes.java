@@ -38,19 +38,18 @@ final class CheckpointBytes {
     return GROUP_BYTES + ofText(name);
   }
 
-  /** A partition; 0 for one that is not stored. */
+  /** A partition without its owner; 0 for one that is not stored. */
   static long ofPartition(@Nullable PartitionRecord partition) {
-    if (partition == null) {
-      return 0;
-    }
-    long bytes =
-        PARTITION_BYTES + partition.getSource().getSerializedSize() + ofText(partition.getNote());
-    return partition.getMemberId().isEmpty()
-        ? bytes
-        : bytes
-            + OWNER_BYTES
-            + ofText(partition.getMemberId())
-            + ofText(partition.getNextMemberId());
+    return partition == null
+        ? 0
+        : PARTITION_BYTES + partition.getSource().getSerializedSize() + ofText(partition.getNote());
+  }
+
+  /** The owner fields of a partition; 0 for one without an owner. */
+  static long ofOwner(@Nullable PartitionRecord partition) {
+    return partition == null || partition.getMemberId().isEmpty()
+        ? 0
+        : OWNER_BYTES + ofText(partition.getMemberId()) + ofText(partition.getNextMemberId());
   }
 
   /** The longest member id counts as the leader's, so a new leader needs no room. */

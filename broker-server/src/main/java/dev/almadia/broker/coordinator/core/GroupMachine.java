@@ -102,10 +102,10 @@ public final class GroupMachine implements StateMachine, KafkaCoordinator.Stored
     return table.all().stream().map(ConsumerGroup::summary).toList();
   }
 
-  /** The same for the groups that have a committed offset or an owner in this topic. */
+  /** The summaries of the groups that have a committed offset or an owner in this topic. */
   public List<GroupRecord> summariesOf(long topicId) {
     return table.all().stream()
-        .filter(group -> group.hasPartitionOf(topicId))
+        .filter(group -> group.offsets().hasTopic(topicId))
         .map(ConsumerGroup::summary)
         .toList();
   }
@@ -116,7 +116,7 @@ public final class GroupMachine implements StateMachine, KafkaCoordinator.Stored
         WatchMemberResponse.newBuilder().setRevision(revisionOf(group));
     ConsumerGroup known = table.find(group);
     String cause = table.fencingCause(group, memberId, memberEpoch);
-    if (cause == null && known != null && known.isAway(memberId)) {
+    if (cause == null && known != null && known.nativeProtocol().isAway(memberId)) {
       // The member must rejoin first. A normal response would imply that it owns its partitions.
       cause = "expired";
     }
@@ -125,21 +125,21 @@ public final class GroupMachine implements StateMachine, KafkaCoordinator.Stored
           GroupErrors.memberFenced(group, memberId, cause == null ? "removed" : cause);
       return view.setFailure(Failures.of(error)).build();
     }
-    for (PartitionRecord partition : known.partitionsOf(memberId)) {
-      view.addPartitions(viewOf(partition));
+    for (PartitionRecord partition : known.nativeProtocol().partitionsOf(memberId)) {
+      view.addPartitions(viewOf(partition, known.offsets().recordOf(partition.getSource())));
     }
     return view.setPaused(known.pausedUntilMs() != 0).build();
   }
 
-  private static MemberPartition viewOf(PartitionRecord partition) {
+  private static MemberPartition viewOf(PartitionRecord partition, PartitionRecord offset) {
     MemberPartition.Builder view =
         MemberPartition.newBuilder()
             .setPartitionSessionId(partition.getPartitionSessionId())
             .setSource(partition.getSource())
-            .setRevoking(ConsumerGroup.isRevoking(partition))
+            .setRevoking(NativeProtocol.isRevoking(partition))
             .setReason(partition.getReason());
-    if (partition.hasCommittedOffset()) {
-      view.setCommittedOffset(partition.getCommittedOffset());
+    if (offset.hasCommittedOffset()) {
+      view.setCommittedOffset(offset.getCommittedOffset());
     }
     return view.build();
   }
@@ -153,13 +153,13 @@ public final class GroupMachine implements StateMachine, KafkaCoordinator.Stored
   @Override
   public KafkaGroupRecord generationOf(String group) {
     ConsumerGroup known = table.find(group);
-    return known == null ? KafkaGroupRecord.getDefaultInstance() : known.kafka();
+    return known == null ? KafkaGroupRecord.getDefaultInstance() : known.classic().generation();
   }
 
   @Override
   public List<String> withMembers() {
     return table.all().stream()
-        .filter(ConsumerGroup::hasKafkaMembers)
+        .filter(group -> group.protocol() instanceof ClassicProtocol)
         .map(ConsumerGroup::name)
         .toList();
   }

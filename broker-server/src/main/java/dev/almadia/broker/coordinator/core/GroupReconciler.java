@@ -132,7 +132,7 @@ public final class GroupReconciler {
         continue;
       }
       work += 1 + group.memberCount();
-      work += timers.isPlanned(group, topicsVersion) ? 0 : group.partitionCount() + topics.size();
+      work += timers.isPlanned(group, topicsVersion) ? 0 : group.offsets().size() + topics.size();
       int leftOut = timers.leftOut();
       commands.addAll(timers.review(group, image, topicsVersion, now));
       if (timers.leftOut() > leftOut) {

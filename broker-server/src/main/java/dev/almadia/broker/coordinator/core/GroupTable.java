@@ -46,7 +46,7 @@ final class GroupTable {
   /** The sum of {@link ConsumerGroup#bytes}. It follows each command when that is applied. */
   private long bytes;
 
-  /** The sum of {@link ConsumerGroup#kafkaMemberBytes}. */
+  /** The sum of {@link ClassicProtocol#memberBytes}. */
   private long kafkaMemberBytes;
 
   /** An empty table. */
@@ -59,7 +59,8 @@ final class GroupTable {
       groups.put(kept.getGroup(), new ConsumerGroup(kept, this::nextSessionId));
     }
     bytes = groups.values().stream().mapToLong(ConsumerGroup::bytes).sum();
-    kafkaMemberBytes = groups.values().stream().mapToLong(ConsumerGroup::kafkaMemberBytes).sum();
+    kafkaMemberBytes =
+        groups.values().stream().mapToLong(group -> group.classic().memberBytes()).sum();
   }
 
   /** The checkpoint: the same bytes wherever the same commands were applied. */
@@ -139,7 +140,7 @@ final class GroupTable {
 
   private long kafkaMemberBytesOf(String name) {
     ConsumerGroup group = groups.get(name);
-    return group == null ? 0 : group.kafkaMemberBytes();
+    return group == null ? 0 : group.classic().memberBytes();
   }
 
   private GroupResult dispatch(long index, GroupCommand command) {
@@ -148,7 +149,8 @@ final class GroupTable {
       return refused(Errors.invalid("group", "", "must be named"));
     }
     ConsumerGroup group = groups.get(name);
-    if (group != null && group.hasKafkaMembers() && disturbsKafkaMembers(command)) {
+    // A commit is checked later, because a fenced member must hear why it is fenced.
+    if (group != null && !command.hasCommit() && !group.protocol().admits(command)) {
       return refused(GroupErrors.groupKind(name));
     }
     return switch (command.getCommandCase()) {
@@ -175,22 +177,19 @@ final class GroupTable {
     };
   }
 
-  private static boolean disturbsKafkaMembers(GroupCommand command) {
-    return command.hasJoin()
-        || command.hasReset()
-        || command.getPause().getUntilMs() != 0
-        || (command.hasRemove() && command.getRemove().getMemberEpoch() == 0);
-  }
-
   /** Applies one of the commands that are ignored when they arrive too late. */
   private static GroupResult applyUnlessStale(
       ConsumerGroup group, long index, GroupCommand command) {
     if (command.hasAway()) {
-      group.away(command.getAway().getMemberId(), command.getAway().getMemberEpoch(), index);
+      group
+          .nativeProtocol()
+          .away(command.getAway().getMemberId(), command.getAway().getMemberEpoch(), index);
     } else if (command.hasRelease()) {
       ReleasePartitions release = command.getRelease();
-      group.release(
-          release.getMemberId(), new HashSet<>(release.getPartitionSessionIdsList()), index);
+      group
+          .nativeProtocol()
+          .release(
+              release.getMemberId(), new HashSet<>(release.getPartitionSessionIdsList()), index);
     } else if (command.hasForgetTopics()) {
       group.forgetTopics(new HashSet<>(command.getForgetTopics().getTopicIdsList()), index);
     } else {
@@ -202,7 +201,7 @@ final class GroupTable {
         return refused(
             GroupErrors.limit(group.name(), "partitions", FrozenLimits.PARTITIONS_OF_GROUP_MAX));
       }
-      group.assign(command.getAssign(), index);
+      group.nativeProtocol().assign(command.getAssign(), index);
     }
     return GroupResult.getDefaultInstance();
   }
@@ -221,10 +220,10 @@ final class GroupTable {
               FrozenLimits.GROUPS_OF_COORDINATOR_MAX));
     }
     if (group.memberCount() >= FrozenLimits.MEMBERS_OF_GROUP_MAX
-        && group.member(join.getMemberId()) == null) {
+        && group.nativeProtocol().member(join.getMemberId()) == null) {
       return refused(GroupErrors.limit(group.name(), "members", FrozenLimits.MEMBERS_OF_GROUP_MAX));
     }
-    group.join(join, index, command.getTimeMs());
+    group.nativeProtocol().join(join, index, command.getTimeMs());
     groups.put(group.name(), group);
     return GroupResult.newBuilder()
         .setMemberEpoch(index)
@@ -252,12 +251,12 @@ final class GroupTable {
           ? refused(GroupErrors.groupNotFound(command.getGroup()))
           : GroupResult.getDefaultInstance();
     }
-    MemberRecord member = group.member(remove.getMemberId());
+    MemberRecord member = group.nativeProtocol().member(remove.getMemberId());
     if (member == null && isAnyEpoch) {
       return refused(GroupErrors.memberNotFound(group.name(), remove.getMemberId()));
     }
     if (member != null && (isAnyEpoch || member.getMemberEpoch() == remove.getMemberEpoch())) {
-      group.remove(remove.getMemberId(), remove.getCause(), index);
+      group.nativeProtocol().remove(remove.getMemberId(), remove.getCause(), index);
     }
     return GroupResult.getDefaultInstance();
   }
@@ -287,7 +286,7 @@ final class GroupTable {
       }
     }
     ConsumerGroup group = findOrCreate(index, command, commit.getMetadataRevision());
-    if (group != null && group.hasKafkaMembers()) {
+    if (group != null && !group.protocol().admits(command)) {
       return Decision.refuse(GroupErrors.groupKind(group.name()));
     }
     return group == null
@@ -312,20 +311,22 @@ final class GroupTable {
     Decision<ConsumerGroup> found = committingGroup(index, command);
     Decision<Ok> verdict = found.then(group -> compare(group, commit));
     if (!verdict.isRefused()) {
-      commit.getOffsetsList().forEach(offset -> found.value().commit(offset, command.getTimeMs()));
+      commit
+          .getOffsetsList()
+          .forEach(offset -> found.value().offsets().commit(offset, command.getTimeMs()));
       keepUnlessEmpty(found.value());
     }
     return verdict;
   }
 
   private static Decision<Ok> compare(ConsumerGroup group, CommitGroupOffsets commit) {
-    int partitions = group.partitionCount();
+    int partitions = group.offsets().size();
     for (OffsetToCommit offset : commit.getOffsetsList()) {
       Decision<Ok> owned = checkCommit(group, commit.getMemberId(), offset);
       if (owned.isRefused()) {
         return owned;
       }
-      PartitionRecord known = group.partition(PartitionKey.of(offset.getSource()));
+      PartitionRecord known = group.offsets().get(PartitionKey.of(offset.getSource()));
       long committed =
           known != null && known.hasCommittedOffset() ? known.getCommittedOffset() : -1;
       if (committed != offset.getFromOffset()) {
@@ -350,7 +351,7 @@ final class GroupTable {
     for (OffsetToCommit offset : commit.getOffsetsList()) {
       Decision<Ok> allowed = checkCommit(group, commit.getMemberId(), offset);
       if (!allowed.isRefused()) {
-        group.commit(offset, command.getTimeMs());
+        group.offsets().commit(offset, command.getTimeMs());
       }
       result.addOffsets(resultOf(group, offset, allowed));
     }
@@ -361,7 +362,7 @@ final class GroupTable {
   /** The reason why this member epoch is fenced; null if it is current. */
   @Nullable String fencingCause(String name, String memberId, long memberEpoch) {
     ConsumerGroup group = groups.get(name);
-    return group == null ? "removed" : group.fencingCause(memberId, memberEpoch);
+    return group == null ? "removed" : group.nativeProtocol().fencingCause(memberId, memberEpoch);
   }
 
   private GroupResult reset(long index, GroupCommand command) {
@@ -409,13 +410,10 @@ final class GroupTable {
 
   private static Decision<Ok> checkCommit(
       ConsumerGroup group, String memberId, OffsetToCommit offset) {
-    PartitionRecord partition = group.partition(PartitionKey.of(offset.getSource()));
-    String ownerId = partition == null ? "" : partition.getMemberId();
-    long sessionId = partition == null ? 0 : partition.getPartitionSessionId();
-    return ownerId.equals(memberId) && sessionId == offset.getPartitionSessionId()
-        ? checkOffset(group, offset)
-        : Decision.refuse(
-            GroupErrors.commitStale(group.name(), offset.getSource(), memberId, ownerId));
+    return group
+        .nativeProtocol()
+        .checkOwner(group.name(), memberId, offset)
+        .then(ok -> checkOffset(group, offset));
   }
 
   private static Decision<Ok> checkOffset(ConsumerGroup group, OffsetToCommit offset) {
@@ -427,8 +425,8 @@ final class GroupTable {
       return Decision.refuse(
           GroupErrors.limit(group.name(), "characters of a note", FrozenLimits.NOTE_CHARS_MAX));
     }
-    boolean isNew = group.partition(PartitionKey.of(offset.getSource())) == null;
-    return isNew && group.partitionCount() >= FrozenLimits.PARTITIONS_OF_GROUP_MAX
+    boolean isNew = group.offsets().get(PartitionKey.of(offset.getSource())) == null;
+    return isNew && group.offsets().size() >= FrozenLimits.PARTITIONS_OF_GROUP_MAX
         ? Decision.refuse(
             GroupErrors.limit(group.name(), "partitions", FrozenLimits.PARTITIONS_OF_GROUP_MAX))
         : Decision.ok();
@@ -437,7 +435,7 @@ final class GroupTable {
   private static OffsetResult resultOf(
       ConsumerGroup group, OffsetToCommit offset, Decision<Ok> allowed) {
     OffsetResult.Builder result = OffsetResult.newBuilder();
-    PartitionRecord partition = group.partition(PartitionKey.of(offset.getSource()));
+    PartitionRecord partition = group.offsets().get(PartitionKey.of(offset.getSource()));
     if (partition != null && partition.hasCommittedOffset()) {
       result.setCommittedOffset(partition.getCommittedOffset());
     }

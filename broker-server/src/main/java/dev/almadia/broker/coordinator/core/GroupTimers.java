@@ -102,7 +102,7 @@ final class GroupTimers {
     checkPause(group, now, wanted);
     checkAbandoned(group, now.monotonicMs(), wanted);
     if (!isPlanned(group, topics)) {
-      if (image.revision() < group.assignedMetadataRevision()) {
+      if (image.revision() < group.nativeProtocol().assignedMetadataRevision()) {
         // The local metadata lags, so an unknown topic may still exist.
         dueBy(now.monotonicMs() + GroupReconciler.METADATA_CHECK_MS);
       } else if (!plan(group, image, wanted)) {
@@ -140,8 +140,8 @@ final class GroupTimers {
   }
 
   private void checkMembers(ConsumerGroup group, long nowMs, List<GroupCommand> wanted) {
-    presences.keySet().removeIf(memberId -> group.member(memberId) == null);
-    for (MemberRecord member : group.members()) {
+    presences.keySet().removeIf(memberId -> group.nativeProtocol().member(memberId) == null);
+    for (MemberRecord member : group.nativeProtocol().members()) {
       String memberId = member.getJoin().getMemberId();
       Presence presence = presences.get(memberId);
       if (presence == null || presence.memberEpoch() != member.getMemberEpoch()) {
@@ -184,8 +184,8 @@ final class GroupTimers {
   private void checkRevocations(ConsumerGroup group, long nowMs, List<GroupCommand> wanted) {
     Map<Long, Long> sinceMs = new HashMap<>();
     Map<String, ReleasePartitions.Builder> late = new TreeMap<>();
-    for (PartitionRecord partition : group.revoking()) {
-      MemberRecord member = group.member(partition.getMemberId());
+    for (PartitionRecord partition : group.nativeProtocol().revoking()) {
+      MemberRecord member = group.nativeProtocol().member(partition.getMemberId());
       long sessionId = partition.getPartitionSessionId();
       sinceMs.put(sessionId, revokingSinceMs.getOrDefault(sessionId, nowMs));
       long timeoutMs =
@@ -225,7 +225,7 @@ final class GroupTimers {
   /** Follows members and topics; whether there was something to do. */
   private boolean plan(ConsumerGroup group, MetadataImage image, List<GroupCommand> wanted) {
     TreeSet<Long> gone = new TreeSet<>();
-    for (PartitionRecord partition : group.partitions()) {
+    for (PartitionRecord partition : group.offsets().all()) {
       if (isGone(partition.getSource(), image)) {
         gone.add(partition.getSource().getTopicId());
       }

@@ -2,19 +2,16 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
-import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.KafkaGroupChange;
 import dev.almadia.internal.v1.KafkaGroupResponse;
-import dev.almadia.internal.v1.KafkaMemberRecord;
 import dev.almadia.internal.v1.KafkaOffset;
 import dev.almadia.internal.v1.PartitionRecord;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Applies one change by Kafka clients to the replicated groups. The leader checked it against
@@ -54,10 +51,10 @@ final class KafkaChange {
 
   /** Whether the group can take Kafka members. Clients retry until a pause ends. */
   static GroupCode checkJoin(ConsumerGroup group) {
-    if (!group.members().isEmpty()) {
-      return GroupCode.INCONSISTENT_GROUP_PROTOCOL;
-    }
-    return group.pausedUntilMs() == 0 ? GroupCode.NONE : GroupCode.COORDINATOR_LOAD_IN_PROGRESS;
+    GroupCode error = group.protocol().checkClassicJoin();
+    return error == GroupCode.NONE && group.pausedUntilMs() != 0
+        ? GroupCode.COORDINATOR_LOAD_IN_PROGRESS
+        : error;
   }
 
   private GroupCode store(ConsumerGroup group) {
@@ -65,9 +62,7 @@ final class KafkaChange {
     if (error != GroupCode.NONE) {
       return error;
     }
-    long addedBytes =
-        CheckpointBytes.ofGeneration(change.getStore())
-            - CheckpointBytes.ofGeneration(group.kafka());
+    long addedBytes = CheckpointBytes.ofGeneration(change.getStore()) - group.classic().bytes();
     if (!fits(group, addedBytes, FrozenLimits.KAFKA_JOIN_BYTES_MAX)) {
       return GroupCode.COORDINATOR_NOT_AVAILABLE;
     }
@@ -77,7 +72,7 @@ final class KafkaChange {
   }
 
   private KafkaGroupResponse commit(ConsumerGroup group) {
-    GroupCode error = checkCommitter(group);
+    GroupCode error = group.protocol().checkKafkaCommit(change);
     if (error != GroupCode.NONE) {
       return error.response();
     }
@@ -97,29 +92,17 @@ final class KafkaChange {
     return response.build();
   }
 
-  private GroupCode checkCommitter(ConsumerGroup group) {
-    if (change.getGeneration() < 0 && group.memberCount() == 0) {
-      return GroupCode.NONE;
-    }
-    if (group.kafka().getMembersList().stream()
-        .noneMatch(member -> member.getIdentity().getMemberId().equals(change.getMemberId()))) {
-      return GroupCode.UNKNOWN_MEMBER_ID;
-    }
-    boolean isCurrent = change.getGeneration() == group.kafka().getGeneration();
-    return isCurrent ? GroupCode.NONE : GroupCode.ILLEGAL_GENERATION;
-  }
-
   private boolean hasRoom(ConsumerGroup group, Map<PartitionKey, PartitionRecord> records) {
     int addedPartitions = 0;
     long addedBytes = 0;
     for (Map.Entry<PartitionKey, PartitionRecord> record : records.entrySet()) {
-      PartitionRecord before = group.partition(record.getKey());
+      PartitionRecord before = group.offsets().get(record.getKey());
       PartitionRecord after = record.getValue().hasCommittedOffset() ? record.getValue() : null;
       addedPartitions += (after == null ? 0 : 1) - (before == null ? 0 : 1);
       addedBytes += CheckpointBytes.ofPartition(after) - CheckpointBytes.ofPartition(before);
     }
     return (addedPartitions <= 0
-            || group.partitionCount() + addedPartitions <= FrozenLimits.PARTITIONS_OF_GROUP_MAX)
+            || group.offsets().size() + addedPartitions <= FrozenLimits.PARTITIONS_OF_GROUP_MAX)
         && fits(group, addedBytes, FrozenLimits.KAFKA_COMMIT_BYTES_MAX);
   }
 
@@ -130,19 +113,13 @@ final class KafkaChange {
   }
 
   private KafkaGroupResponse deleteOffsets(ConsumerGroup group) {
-    if (group.hasKafkaMembers() && !group.kafka().getProtocolType().equals(KafkaGroup.CONSUMER)) {
+    Predicate<GroupSource> read = group.protocol().readPartitions();
+    if (read == null) {
       return GroupCode.NON_EMPTY_GROUP.response();
-    }
-    Set<String> subscribed = new HashSet<>();
-    for (KafkaMemberRecord member : group.kafka().getMembersList()) {
-      member.getProtocolsList().forEach(protocol -> subscribed.addAll(protocol.getTopicsList()));
     }
     KafkaGroupResponse.Builder response = KafkaGroupResponse.newBuilder();
     for (KafkaOffset offset : change.getDeleteOffsets().getOffsetsList()) {
-      PartitionRecord known = group.partition(keyOf(offset));
-      boolean isRead =
-          subscribed.contains(offset.getTopic())
-              || (known != null && !known.getMemberId().isEmpty());
+      boolean isRead = read.test(partitionOf(offset).getSource());
       if (!isRead) {
         group.replaceOffset(partitionOf(offset).build(), index);
       }

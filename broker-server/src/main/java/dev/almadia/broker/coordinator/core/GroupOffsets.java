@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.core;
+
+import dev.almadia.internal.v1.GroupSource;
+import dev.almadia.internal.v1.OffsetToCommit;
+import dev.almadia.internal.v1.PartitionRecord;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The committed offsets of one consumer group. Shard thread only.
+ *
+ * <p>A partition that a member owns has a record here even before its first commit, because it
+ * counts towards the group's limits. The records have no owner fields; {@link NativeProtocol} keeps
+ * those.
+ */
+final class GroupOffsets {
+  private final NavigableMap<PartitionKey, PartitionRecord> records = new TreeMap<>();
+  private long bytes;
+
+  int size() {
+    return records.size();
+  }
+
+  /** An upper bound of its size in a checkpoint. */
+  long bytes() {
+    return bytes;
+  }
+
+  /** All records, by topic id and partition. */
+  Collection<PartitionRecord> all() {
+    return Collections.unmodifiableCollection(records.values());
+  }
+
+  @Nullable PartitionRecord get(PartitionKey key) {
+    return records.get(key);
+  }
+
+  boolean hasTopic(long topicId) {
+    PartitionKey first = records.ceilingKey(new PartitionKey(topicId, 0));
+    return first != null && first.topicId() == topicId;
+  }
+
+  /** Commits an offset, unless a higher one is committed. */
+  void commit(OffsetToCommit offset, long timeMs) {
+    PartitionRecord known = recordOf(offset.getSource());
+    if (!known.hasCommittedOffset() || known.getCommittedOffset() <= offset.getOffset()) {
+      set(offset, timeMs);
+    }
+  }
+
+  /** Sets an offset, even to a lower one. */
+  void set(OffsetToCommit offset, long timeMs) {
+    PartitionRecord known = recordOf(offset.getSource());
+    put(
+        known.toBuilder()
+            .setCommittedOffset(offset.getOffset())
+            .setNote(offset.getKeepsNote() ? known.getNote() : offset.getNote())
+            .setCommitTimeMs(timeMs)
+            .clearLeaderEpoch()
+            .build());
+  }
+
+  /** The partition's record, or a new one that is not stored yet. */
+  PartitionRecord recordOf(GroupSource source) {
+    PartitionRecord known = records.get(PartitionKey.of(source));
+    return known != null ? known : PartitionRecord.newBuilder().setSource(source).build();
+  }
+
+  void put(PartitionRecord record) {
+    PartitionRecord before = records.put(PartitionKey.of(record.getSource()), record);
+    bytes += CheckpointBytes.ofPartition(record) - CheckpointBytes.ofPartition(before);
+  }
+
+  void remove(PartitionKey key) {
+    bytes -= CheckpointBytes.ofPartition(records.remove(key));
+  }
+}
