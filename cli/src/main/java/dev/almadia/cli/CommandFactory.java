@@ -2,10 +2,11 @@
 package dev.almadia.cli;
 
 import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ConsoleCommand;
 import java.lang.reflect.Constructor;
 import picocli.CommandLine;
 
-/** Creates commands, and passes the console to those whose constructor takes one. */
+/** Creates commands and their option groups, and gives them the console. */
 public record CommandFactory(Console console) implements CommandLine.IFactory {
   @Override
   public <K> K create(Class<K> type) throws Exception {
@@ -16,6 +17,10 @@ public record CommandFactory(Console console) implements CommandLine.IFactory {
         return type.cast(constructor.newInstance(console));
       }
     }
-    return CommandLine.defaultFactory().create(type);
+    K made = CommandLine.defaultFactory().create(type);
+    if (made instanceof ConsoleCommand command) {
+      command.useConsole(console);
+    }
+    return made;
   }
 }

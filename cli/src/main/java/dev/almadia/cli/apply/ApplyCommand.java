@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.apply;
 
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.operations.WaitOptions;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,9 +31,7 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-public final class ApplyCommand implements Callable<Integer> {
-  private final Console console;
-  @Mixin private GlobalOptions global;
+public final class ApplyCommand extends ClientCommand {
 
   @Option(
       names = {"-f", "--file"},
@@ -65,10 +60,6 @@ public final class ApplyCommand implements Callable<Integer> {
 
   @Mixin private WaitOptions waiting;
 
-  ApplyCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
   public Integer call() {
     // Refuses contradicting options before anything is changed.
@@ -78,7 +69,7 @@ public final class ApplyCommand implements Callable<Integer> {
       List<TopicChange> changes =
           new ApplyPlanner(console, global, client.admin()).plan(declared, prune);
       PlanView view = new PlanView(changes, declared.size());
-      new Output(console, global).tree(view.json(), view::text);
+      output().tree(view.json(), view::text);
       if (changes.isEmpty()) {
         console.say("nothing to do: " + Units.count(declared.size(), "topic") + " unchanged");
         return ExitCode.OK;

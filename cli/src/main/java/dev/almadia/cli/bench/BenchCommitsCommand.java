@@ -4,10 +4,8 @@ package dev.almadia.cli.bench;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
@@ -23,7 +21,6 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +28,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -53,15 +49,12 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class BenchCommitsCommand implements Callable<Integer> {
+final class BenchCommitsCommand extends ClientCommand {
   /** Calls block, so this is how many are under way at most. */
   private static final int THREADS = 64;
 
   private static final int GROUPS_MAX = 10_000;
   private static final long RECORDS_MAX = 100_000;
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   @Option(
       names = "--topic",
@@ -96,10 +89,6 @@ final class BenchCommitsCommand implements Callable<Integer> {
   private final Latencies latencies = new Latencies();
   private final AtomicLong committed = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
-
-  BenchCommitsCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws InterruptedException {
@@ -251,7 +240,7 @@ final class BenchCommitsCommand implements Callable<Integer> {
         String.format(Locale.ROOT, "%.1f", p99Ms),
         failed.get(),
         lost);
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     if (lost > 0) {
       return ExitCode.UNHEALTHY;
     }

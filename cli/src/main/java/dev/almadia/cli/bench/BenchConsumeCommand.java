@@ -3,11 +3,9 @@ package dev.almadia.cli.bench;
 
 import com.google.gson.JsonObject;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.consume.RangeResolver;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -26,7 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -54,14 +51,12 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class BenchConsumeCommand implements Callable<Integer> {
+final class BenchConsumeCommand extends ClientCommand {
   private static final int CONSUMERS_MAX = 256;
   private static final Duration POLL = Duration.ofMillis(100);
   private static final String START = "start";
   private static final String END = "end";
 
-  private final Console console;
-  @Mixin private GlobalOptions global;
   @Mixin private LoadTimeOptions time;
 
   @Option(names = "--topic", required = true, paramLabel = "TOPIC", description = "Topic to read")
@@ -88,10 +83,6 @@ final class BenchConsumeCommand implements Callable<Integer> {
       converter = Units.TimeConverter.class,
       description = "Read from followers on the connected brokers if they are at most this stale")
   private @Nullable Duration maxStaleness;
-
-  BenchConsumeCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws InterruptedException {
@@ -205,7 +196,7 @@ final class BenchConsumeCommand implements Callable<Integer> {
     tree.addProperty("firstRecordMs", figures.firstMs());
     figures.addThroughput(tree, table, from.equals(END));
     watch.addTo(tree, table);
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     return exitCode;
   }
 }

@@ -4,11 +4,9 @@ package dev.almadia.cli.bench;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import java.io.IOException;
@@ -20,9 +18,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -45,14 +41,11 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class BenchDiskCommand implements Callable<Integer> {
+final class BenchDiskCommand extends ClientCommand {
   /** As the files of a broker's journal. */
   private static final long FILE_BYTES = 32 << 20;
 
   private static final long BYTES_MAX = 16 << 20;
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   @Option(
       names = "--dir",
@@ -79,10 +72,6 @@ final class BenchDiskCommand implements Callable<Integer> {
   private final Table table =
       new Table("FILE", "APPENDS/S", "MB/S", "P50 MS", "P99 MS", "P99.9 MS", "MAX MS");
 
-  BenchDiskCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
   public Integer call() {
     if (bytes < 1 || bytes > BYTES_MAX) {
@@ -107,7 +96,7 @@ final class BenchDiskCommand implements Callable<Integer> {
     tree.addProperty("directory", directory.toString());
     tree.addProperty("bytes", bytes);
     tree.add("files", list);
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     return ExitCode.OK;
   }
 

@@ -4,10 +4,8 @@ package dev.almadia.cli.bench;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.common.Pacer;
 import dev.almadia.cli.consume.RangeResolver;
 import dev.almadia.cli.text.Table;
@@ -28,7 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -54,7 +51,7 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class BenchEndToEndCommand implements Callable<Integer> {
+final class BenchEndToEndCommand extends ClientCommand {
   private static final int RATE_MAX = 1_000_000;
   private static final int MARK_BYTES = 2 * Long.BYTES;
   private static final int RECORD_BYTES_MAX = 1 << 20;
@@ -63,8 +60,6 @@ final class BenchEndToEndCommand implements Callable<Integer> {
   /** For what is still under way when the last record was acknowledged. */
   private static final Duration READ_TIMEOUT_DEFAULT = Duration.ofSeconds(10);
 
-  private final Console console;
-  @Mixin private GlobalOptions global;
   @Mixin private LoadTopicOptions topic;
   @Mixin private LoadTimeOptions time;
 
@@ -85,10 +80,6 @@ final class BenchEndToEndCommand implements Callable<Integer> {
 
   // Set by the thread that writes; then acknowledged no longer changes. 0 before.
   private volatile long writtenNanos;
-
-  BenchEndToEndCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws InterruptedException {
@@ -211,7 +202,7 @@ final class BenchEndToEndCommand implements Callable<Integer> {
     tree.add("acknowledgementMs", acknowledgements.json());
     acknowledgements.addTo(table, "acknowledgement");
     watch.addTo(tree, table);
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     return missing > 0 && exitCode == ExitCode.OK ? ExitCode.PARTLY_DONE : exitCode;
   }
 }

@@ -4,11 +4,9 @@ package dev.almadia.cli.bench;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.common.Pacer;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -18,9 +16,7 @@ import dev.almadia.v1.Topic;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -46,16 +42,13 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class BenchFloodCommand implements Callable<Integer> {
+final class BenchFloodCommand extends ClientCommand {
   private static final int CONNECTIONS_MAX = 2_000;
   private static final int RATE_MAX = 100_000;
   private static final int STREAMS_MAX = 1_000;
   private static final int RECORD_BYTES = 1_024;
   private static final long SECOND_NANOS = 1_000_000_000;
   private static final Duration SETTLE = Duration.ofSeconds(1);
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   @Option(
       names = "--topic",
@@ -113,10 +106,6 @@ final class BenchFloodCommand implements Callable<Integer> {
   private final LightProducers.Seen quiet = new LightProducers.Seen(null);
   private final LightProducers.Seen flooded = new LightProducers.Seen(null);
   private final JsonArray windows = new JsonArray();
-
-  BenchFloodCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws InterruptedException {
@@ -226,7 +215,7 @@ final class BenchFloodCommand implements Callable<Integer> {
     tree.addProperty("rate", rate);
     tree.addProperty("floodMegabytesPerSecond", floodMegabytesPerSecond);
     tree.add("windows", windows);
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     for (LightProducers.Seen seen : List.of(quiet, flooded, uncounted)) {
       AlmadiaException failure = seen.firstFailure();
       if (failure != null) {

@@ -5,10 +5,8 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.common.Pacer;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -22,12 +20,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -52,12 +48,9 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class BenchGapCommand implements Callable<Integer> {
+final class BenchGapCommand extends ClientCommand {
   private static final int IN_FLIGHT_MAX = 10_000;
   private static final int RATE_MAX = 100_000;
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   @Option(
       names = "--topic",
@@ -92,10 +85,6 @@ final class BenchGapCommand implements Callable<Integer> {
 
   private final AtomicLong failed = new AtomicLong();
   private final AtomicLong skipped = new AtomicLong();
-
-  BenchGapCommand(Console console) {
-    this.console = console;
-  }
 
   /** Acknowledgements of one partition. Any thread. */
   static final class Track {
@@ -237,7 +226,7 @@ final class BenchGapCommand implements Callable<Integer> {
     tree.addProperty("skipped", skipped.get());
     tree.addProperty("longestGapMs", longest);
     tree.add("partitions", list);
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     console.say(
         String.format(
             Locale.ROOT,

@@ -3,11 +3,9 @@ package dev.almadia.cli.bench;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
@@ -18,9 +16,7 @@ import dev.almadia.v1.Broker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -42,12 +38,9 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class BenchNetworkCommand implements Callable<Integer> {
+final class BenchNetworkCommand extends ClientCommand {
   /** Of the duration, before what is measured: connecting, and the first calls of this process. */
   private static final double WARM_PART = 0.25;
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   @Option(
       names = "--duration",
@@ -55,10 +48,6 @@ final class BenchNetworkCommand implements Callable<Integer> {
       converter = Units.TimeConverter.class,
       description = "Length of the run for each broker (default 2s)")
   private Duration duration = Duration.ofSeconds(2);
-
-  BenchNetworkCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() {
@@ -85,7 +74,7 @@ final class BenchNetworkCommand implements Callable<Integer> {
     }
     JsonObject tree = new JsonObject();
     tree.add("brokers", list);
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     if (failed == 0) {
       return ExitCode.OK;
     }

@@ -4,9 +4,7 @@ package dev.almadia.cli.bench;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Pacer;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -24,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -57,11 +54,9 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class BenchProduceCommand implements Callable<Integer> {
+final class BenchProduceCommand extends ClientCommand {
   private static final int PRODUCERS_MAX = 2_000;
 
-  private final Console console;
-  @Mixin private GlobalOptions global;
   @Mixin private LoadTopicOptions topic;
   @Mixin private LoadTimeOptions time;
   @Mixin private LoadTransactionOptions transactions;
@@ -128,10 +123,6 @@ final class BenchProduceCommand implements Callable<Integer> {
 
   private final AtomicLong sendsBegun = new AtomicLong();
   private final AtomicLong committed = new AtomicLong();
-
-  BenchProduceCommand(Console console) {
-    this.console = console;
-  }
 
   /**
    * What each stream does, and when all of them end.
@@ -353,7 +344,7 @@ final class BenchProduceCommand implements Callable<Integer> {
     }
     figures.addLatencies(tree, table);
     watch.addTo(tree, table);
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     return exitCode;
   }
 }

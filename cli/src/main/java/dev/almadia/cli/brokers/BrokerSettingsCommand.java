@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.brokers;
 
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Table;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.BrokerSetting;
 import dev.almadia.v1.GetSettingsResponse;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Prints the settings of a running broker. */
@@ -25,19 +21,13 @@ import picocli.CommandLine.Parameters;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class BrokerSettingsCommand implements Callable<Integer> {
-  private final Console console;
-  @Mixin private GlobalOptions global;
+final class BrokerSettingsCommand extends ClientCommand {
 
   @Parameters(
       arity = "0..1",
       paramLabel = "BROKER",
       description = "Broker id; without one, the broker that answers")
   private int brokerId;
-
-  BrokerSettingsCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() {
@@ -51,8 +41,7 @@ final class BrokerSettingsCommand implements Callable<Integer> {
             one.getSource(),
             BrokersCommand.orDash(one.getDefaultValue()));
       }
-      new Output(console, global)
-          .list(settings, settings.getSettingsList(), table.withOptional("DEFAULT"));
+      output().list(settings, settings.getSettingsList(), table.withOptional("DEFAULT"));
       return ExitCode.OK;
     }
   }

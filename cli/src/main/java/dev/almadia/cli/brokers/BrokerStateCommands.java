@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.brokers;
 
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.DryRunOption;
@@ -15,7 +16,6 @@ import dev.almadia.v1.Broker;
 import dev.almadia.v1.BrokerState;
 import dev.almadia.v1.DecommissionBrokerRequest;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.function.IntFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,18 +41,12 @@ final class BrokerStateCommands {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Drain implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Drain extends ClientCommand {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;
 
     @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
-
-    Drain(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -93,9 +87,7 @@ final class BrokerStateCommands {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Decommission implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Decommission extends ClientCommand {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;
 
@@ -104,10 +96,6 @@ final class BrokerStateCommands {
 
     @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
-
-    Decommission(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -149,17 +137,11 @@ final class BrokerStateCommands {
       footerHeading = "Examples:%n",
       footer = {"  almadia brokers undrain 2", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Undrain implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Undrain extends ClientCommand {
     @Mixin private DryRunOption planned;
 
     @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
-
-    Undrain(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -181,17 +163,11 @@ final class BrokerStateCommands {
       footerHeading = "Examples:%n",
       footer = {"  almadia brokers recommission 5", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Recommission implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Recommission extends ClientCommand {
     @Mixin private DryRunOption planned;
 
     @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
-
-    Recommission(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {

@@ -2,10 +2,8 @@
 package dev.almadia.cli.brokers;
 
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.operations.OperationView;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -17,9 +15,7 @@ import dev.almadia.v1.ListBrokersResponse;
 import dev.almadia.v1.Traffic;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -59,19 +55,13 @@ public final class BrokersCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia brokers list", "  almadia brokers list -o jsonl", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListBrokers implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
-
-    ListBrokers(Console console) {
-      this.console = console;
-    }
+  static final class ListBrokers extends ClientCommand {
 
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         List<Broker> brokers = client.admin().listBrokers();
-        new Output(console, global)
+        output()
             .list(
                 ListBrokersResponse.newBuilder().addAllBrokers(brokers).build(),
                 brokers,
@@ -91,22 +81,16 @@ public final class BrokersCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia brokers describe 2", "  almadia brokers describe 2 -o yaml", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Describe extends ClientCommand {
 
     @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
-
-    Describe(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         Broker broker = find(client.admin(), brokerId);
-        new Output(console, global).one(broker, withLoad(fields(broker), broker));
+        output().one(broker, withLoad(fields(broker), broker));
         return ExitCode.OK;
       }
     }

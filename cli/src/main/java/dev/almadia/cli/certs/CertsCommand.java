@@ -4,6 +4,7 @@ package dev.almadia.cli.certs;
 import dev.almadia.broker.security.tls.CertificateFiles;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.text.Units;
@@ -12,7 +13,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -96,8 +96,7 @@ public final class CertsCommand {
         "  almadia certs init --brokers 'all=*.example.org'  # shared by all brokers",
         ""
       })
-  static final class Init implements Callable<Integer> {
-    private final Console console;
+  static final class Init extends ConsoleCommand {
 
     @Option(
         names = "--brokers",
@@ -114,10 +113,6 @@ public final class CertsCommand {
     private Duration valid = CertificateAuthority.VALID_DEFAULT;
 
     @Mixin private Common common;
-
-    Init(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -145,8 +140,7 @@ public final class CertsCommand {
         "  almadia certs issue --client billing --valid 90d",
         ""
       })
-  static final class Issue implements Callable<Integer> {
-    private final Console console;
+  static final class Issue extends ConsoleCommand {
 
     @Option(
         names = "--broker",
@@ -165,10 +159,6 @@ public final class CertsCommand {
     private Duration valid = CertificateAuthority.VALID_DEFAULT;
 
     @Mixin private Common common;
-
-    Issue(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -194,8 +184,7 @@ public final class CertsCommand {
           "Show names, days left and fingerprints. Exits with 1 if a directory is unusable.",
       footerHeading = "Examples:%n",
       footer = {"  almadia certs show", "  almadia certs show /etc/almadia/certs -o json", ""})
-  static final class Show implements Callable<Integer> {
-    private final Console console;
+  static final class Show extends ConsoleCommand {
 
     @Parameters(
         arity = "0..1",
@@ -211,10 +200,6 @@ public final class CertsCommand {
     private @Nullable String host;
 
     @Mixin private Common common;
-
-    Show(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -239,8 +224,7 @@ public final class CertsCommand {
       description = "Replace keys and certificates with new ones of the same names.",
       footerHeading = "Examples:%n",
       footer = {"  almadia certs renew", "  almadia certs renew broker-2 billing", ""})
-  static final class Renew implements Callable<Integer> {
-    private final Console console;
+  static final class Renew extends ConsoleCommand {
 
     @Parameters(paramLabel = "NAME", description = "Directories in --dir (default: all)")
     private List<Path> names = new ArrayList<>();
@@ -253,10 +237,6 @@ public final class CertsCommand {
     private @Nullable Duration valid;
 
     @Mixin private Common common;
-
-    Renew(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -298,17 +278,12 @@ public final class CertsCommand {
         "  almadia certs replace-ca finish  # stop trusting the old CA",
         ""
       })
-  static final class ReplaceCa implements Callable<Integer> {
-    private final Console console;
+  static final class ReplaceCa extends ConsoleCommand {
 
     @Parameters(paramLabel = "STEP", description = "begin, switch or finish")
     private String step;
 
     @Mixin private Common common;
-
-    ReplaceCa(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.cluster;
 
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
@@ -15,7 +16,6 @@ import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.Balancing;
 import dev.almadia.v1.BrokerLoad;
 import dev.almadia.v1.RebalanceRequest;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -96,13 +96,7 @@ final class ClusterBalanceCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia cluster balance status", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Status implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
-
-    Status(Console console) {
-      this.console = console;
-    }
+  static final class Status extends ClientCommand {
 
     @Override
     public Integer call() {
@@ -120,14 +114,8 @@ final class ClusterBalanceCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia cluster balance pause", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Pause implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Pause extends ClientCommand {
     @Mixin private DryRunOption planned;
-
-    Pause(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -142,14 +130,8 @@ final class ClusterBalanceCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia cluster balance resume", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Resume implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Resume extends ClientCommand {
     @Mixin private DryRunOption planned;
-
-    Resume(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -168,15 +150,9 @@ final class ClusterBalanceCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Run implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Run extends ClientCommand {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;
-
-    Run(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.cluster;
 
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.monitor.FindingsView;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
@@ -19,11 +18,9 @@ import dev.almadia.v1.GetClusterResponse;
 import dev.almadia.v1.Topic;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The {@code cluster} commands. */
@@ -61,13 +58,7 @@ public final class ClusterCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia cluster info", "  almadia cluster info -o yaml", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Info implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
-
-    Info(Console console) {
-      this.console = console;
-    }
+  static final class Info extends ClientCommand {
 
     @Override
     public Integer call() {
@@ -85,7 +76,7 @@ public final class ClusterCommand {
                         : "broker " + cluster.getMetadataLeaderBrokerId())
                 .row("metadata term", cluster.getMetadataTerm())
                 .row("topics", topics(client.admin(), cluster));
-        new Output(console, global).one(cluster, table);
+        output().one(cluster, table);
         return ExitCode.OK;
       }
     }
@@ -119,13 +110,10 @@ public final class ClusterCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Health implements Callable<Integer> {
+  static final class Health extends ClientCommand {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration WAIT_DEFAULT = Duration.ofSeconds(60);
     private static final long PAUSE_MS = 200;
-
-    private final Console console;
-    @Mixin private GlobalOptions global;
 
     @Option(
         names = "--wait",
@@ -133,10 +121,6 @@ public final class ClusterCommand {
     private boolean wait;
 
     private String waitsFor = "";
-
-    Health(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() throws InterruptedException {
@@ -177,7 +161,7 @@ public final class ClusterCommand {
         throw failure == null ? new IllegalStateException("no answer") : failure;
       }
       if (health.getHealthy()) {
-        new Output(console, global).one(health, new Table("HEALTH").row("healthy"));
+        output().one(health, new Table("HEALTH").row("healthy"));
         for (Finding note : health.getNotesList()) {
           console.say(Errors.oneLine(note.getMessage()) + "; " + Errors.oneLine(note.getHint()));
         }
@@ -185,7 +169,7 @@ public final class ClusterCommand {
       }
       FindingsView view =
           new FindingsView(health.getFindingsList(), FindingsView.partitions(admin));
-      new Output(console, global).tree(Json.of(health), view::render);
+      output().tree(Json.of(health), view::render);
       console.say(
           "almadia: the cluster is not healthy: "
               + view.line()

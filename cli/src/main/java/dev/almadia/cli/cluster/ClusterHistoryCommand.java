@@ -2,10 +2,8 @@
 package dev.almadia.cli.cluster;
 
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
@@ -18,11 +16,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Prints the brokers' history, one line per minute. */
@@ -35,9 +31,7 @@ import picocli.CommandLine.Option;
     footerHeading = "Examples:%n",
     footer = {"  almadia cluster history", "  almadia cluster history --group billing", ""})
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class ClusterHistoryCommand implements Callable<Integer> {
-  private final Console console;
-  @Mixin private GlobalOptions global;
+final class ClusterHistoryCommand extends ClientCommand {
 
   @Option(names = "--topic", paramLabel = "TOPIC", description = "A topic's traffic")
   private @Nullable String topic;
@@ -51,10 +45,6 @@ final class ClusterHistoryCommand implements Callable<Integer> {
       description = "A broker's traffic, write latency and free space")
   private @Nullable Integer brokerId;
 
-  ClusterHistoryCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
   public Integer call() {
     GetHistoryRequest request = request();
@@ -66,7 +56,7 @@ final class ClusterHistoryCommand implements Callable<Integer> {
         }
         console.hint("nothing has been measured yet");
       }
-      new Output(console, global).list(history, history.getSeriesList(), table(history));
+      output().list(history, history.getSeriesList(), table(history));
       for (int missing : history.getMissingBrokerIdsList()) {
         console.say("the share of broker " + missing + " is missing");
       }

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.cluster;
 
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Table;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.BrokerVersion;
 import dev.almadia.v1.Upgrade;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -76,19 +73,13 @@ final class ClusterUpgradeCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia cluster upgrade status", "  almadia cluster upgrade status -o json", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Status implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
-
-    Status(Console console) {
-      this.console = console;
-    }
+  static final class Status extends ClientCommand {
 
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         Upgrade upgrade = client.admin().upgrade();
-        new Output(console, global).one(upgrade, table(upgrade));
+        output().one(upgrade, table(upgrade));
         console.say(next(upgrade));
         return ExitCode.OK;
       }
@@ -109,17 +100,11 @@ final class ClusterUpgradeCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Finish implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Finish extends ClientCommand {
     @Mixin private DryRunOption planned;
 
     @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
-
-    Finish(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {

@@ -2,11 +2,10 @@
 package dev.almadia.cli.cluster;
 
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
-import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.text.Yaml;
@@ -17,9 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Prints cluster events as they happen. */
@@ -39,12 +36,9 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class ClusterWatchCommand implements Callable<Integer> {
+final class ClusterWatchCommand extends ClientCommand {
   private static final Duration POLL = Duration.ofMillis(500);
   private static final int RECENT_MAX = 1_000;
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   @Option(
       names = "--present",
@@ -69,10 +63,6 @@ final class ClusterWatchCommand implements Callable<Integer> {
       paramLabel = "N",
       description = "Stop after this many lines")
   private long count = Long.MAX_VALUE;
-
-  ClusterWatchCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() {

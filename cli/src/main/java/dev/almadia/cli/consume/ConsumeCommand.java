@@ -3,7 +3,7 @@ package dev.almadia.cli.consume;
 
 import com.google.gson.JsonElement;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
@@ -24,7 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -53,9 +52,7 @@ import picocli.CommandLine.Parameters;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-public final class ConsumeCommand implements Callable<Integer> {
-  private final Console console;
-  @Mixin private GlobalOptions global;
+public final class ConsumeCommand extends ClientCommand {
 
   @Mixin private GroupReader reading;
 
@@ -122,10 +119,6 @@ public final class ConsumeCommand implements Callable<Integer> {
 
   /** With --meta: how far each partition was last said to be. */
   private final Map<Integer, Long> shownOffsets = new HashMap<>();
-
-  ConsumeCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() {

@@ -2,7 +2,7 @@
 package dev.almadia.cli.demo;
 
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.codec.text.BadInputException;
@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -42,10 +41,8 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
-public final class DemoCommand implements Callable<Integer> {
+public final class DemoCommand extends ConsoleCommand {
   private static final int EVENTS_MAX = 1_000_000;
-
-  private final Console console;
 
   @Option(
       names = {"-h", "--help"},
@@ -73,10 +70,6 @@ public final class DemoCommand implements Callable<Integer> {
 
   /** Whether all was shown, and the person is to end it. */
   private volatile boolean isWaiting;
-
-  DemoCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws IOException, InterruptedException {

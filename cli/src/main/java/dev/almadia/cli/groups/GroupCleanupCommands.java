@@ -2,12 +2,10 @@
 package dev.almadia.cli.groups;
 
 import com.google.protobuf.util.Timestamps;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
@@ -19,7 +17,6 @@ import dev.almadia.v1.GroupSummary;
 import dev.almadia.v1.ListGroupsResponse;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -42,10 +39,8 @@ final class GroupCleanupCommands {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Prune implements Callable<Integer> {
-    private final Console console;
+  static final class Prune extends ClientCommand {
 
-    @Mixin private GlobalOptions global;
     @Mixin private DryRunOption planned;
 
     @Option(
@@ -62,10 +57,6 @@ final class GroupCleanupCommands {
     @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
-    Prune(Console console) {
-      this.console = console;
-    }
-
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
@@ -78,7 +69,7 @@ final class GroupCleanupCommands {
                         one.getState() == GroupState.GROUP_STATE_EMPTY
                             && isIdle(groups, one.getGroup(), beforeMs))
                 .toList();
-        new Output(console, global)
+        output()
             .list(
                 ListGroupsResponse.newBuilder().addAllGroups(idle).build(),
                 idle,
@@ -148,10 +139,8 @@ final class GroupCleanupCommands {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class DeleteOffsets implements Callable<Integer> {
-    private final Console console;
+  static final class DeleteOffsets extends ClientCommand {
 
-    @Mixin private GlobalOptions global;
     @Mixin private DryRunOption planned;
 
     @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the group")
@@ -162,10 +151,6 @@ final class GroupCleanupCommands {
 
     @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
-
-    DeleteOffsets(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {

@@ -2,11 +2,9 @@
 package dev.almadia.cli.groups;
 
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.consume.OffsetRange;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
@@ -20,11 +18,9 @@ import dev.almadia.v1.ResetOffsetsResponse;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -48,9 +44,7 @@ final class GroupOffsetCommands {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Lag implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Lag extends ClientCommand {
 
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
@@ -71,10 +65,6 @@ final class GroupOffsetCommands {
             "Exit with 10 if the lag exceeds this many records, or a partition did not answer")
     private @Nullable Long failAbove;
 
-    Lag(Console console) {
-      this.console = console;
-    }
-
     @Override
     public Integer call() {
       if (worst < 0) {
@@ -82,7 +72,7 @@ final class GroupOffsetCommands {
       }
       try (AlmadiaClient client = global.connect()) {
         Group found = client.admin().groups().get(group, true);
-        new Output(console, global).tree(Json.of(found), columns -> render(found, columns));
+        output().tree(Json.of(found), columns -> render(found, columns));
         GroupTables.remarks(found).forEach(console::say);
         GroupTables.Sum sum = GroupTables.sum(found);
         if (failAbove != null && (sum.records > failAbove || sum.failed > 0)) {
@@ -127,12 +117,9 @@ final class GroupOffsetCommands {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Seek implements Callable<Integer> {
+  static final class Seek extends ClientCommand {
     /** With more partitions there is a line for each topic, unless all are asked for. */
     private static final int ROWS_MAX = 30;
-
-    private final Console console;
-    @Mixin private GlobalOptions global;
 
     @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the group")
     private String group;
@@ -173,10 +160,6 @@ final class GroupOffsetCommands {
 
     @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
-
-    Seek(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -237,7 +220,7 @@ final class GroupOffsetCommands {
     }
 
     private void show(List<OffsetChange> changes) {
-      new Output(console, global)
+      output()
           .list(
               ResetOffsetsResponse.newBuilder().addAllChanges(changes).build(),
               changes,

@@ -2,11 +2,9 @@
 package dev.almadia.cli.groups;
 
 import com.google.protobuf.util.Timestamps;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -17,9 +15,7 @@ import dev.almadia.v1.GroupSummary;
 import dev.almadia.v1.ListGroupsResponse;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -72,9 +68,7 @@ public final class GroupsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListGroups implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class ListGroups extends ClientCommand {
 
     @Option(names = "--filter", paramLabel = "TEXT", description = "Only names that contain this")
     private String filter = "";
@@ -82,18 +76,13 @@ public final class GroupsCommand {
     @Option(names = "--lag", description = "Show each group's lag, as measured every 15 s")
     private boolean lag;
 
-    ListGroups(Console console) {
-      this.console = console;
-    }
-
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         List<GroupSummary> groups =
             lag ? client.admin().monitoring().groups(filter) : client.admin().groups().list(filter);
         Table table = lag ? GroupTables.lagSummaries(groups) : GroupTables.summaries(groups);
-        new Output(console, global)
-            .list(ListGroupsResponse.newBuilder().addAllGroups(groups).build(), groups, table);
+        output().list(ListGroupsResponse.newBuilder().addAllGroups(groups).build(), groups, table);
         if (groups.isEmpty() && filter.isEmpty()) {
           console.hint("there are no groups yet; create one with: almadia consume -g GROUP TOPIC");
         }
@@ -113,22 +102,16 @@ public final class GroupsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Describe extends ClientCommand {
 
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
-
-    Describe(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         Group found = client.admin().groups().get(group, true);
-        new Output(console, global).tree(Json.of(found), columns -> render(found, columns));
+        output().tree(Json.of(found), columns -> render(found, columns));
         GroupTables.remarks(found).forEach(console::say);
         return ExitCode.OK;
       }
@@ -168,22 +151,16 @@ public final class GroupsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia groups members billing", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Members implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Members extends ClientCommand {
 
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
-
-    Members(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         Group found = client.admin().groups().get(group, false);
-        new Output(console, global)
+        output()
             .list(
                 Group.newBuilder()
                     .setGroup(found.getGroup())
@@ -207,9 +184,7 @@ public final class GroupsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Pause implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Pause extends ClientCommand {
 
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
@@ -220,10 +195,6 @@ public final class GroupsCommand {
         converter = Units.TimeConverter.class,
         description = "Resume automatically after this time, such as 10m")
     private Duration duration = Duration.ZERO;
-
-    Pause(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -246,16 +217,10 @@ public final class GroupsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia groups resume billing", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Resume implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Resume extends ClientCommand {
 
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
-
-    Resume(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -282,19 +247,13 @@ public final class GroupsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Kick implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Kick extends ClientCommand {
 
     @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the group")
     private String group;
 
     @Parameters(index = "1", paramLabel = "MEMBER", description = "Id of the member")
     private String member;
-
-    Kick(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -313,19 +272,13 @@ public final class GroupsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia groups delete billing", "  almadia groups delete billing --yes", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Delete implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Delete extends ClientCommand {
 
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
 
     @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
-
-    Delete(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.help;
 
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.ExitCode;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -27,15 +26,13 @@ import picocli.CommandLine.Spec;
       ""
     })
 @SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
-public final class CompletionCommand implements Callable<Integer> {
+public final class CompletionCommand extends ConsoleCommand {
   /** A shell. */
   enum Shell {
     bash,
     zsh,
     fish
   }
-
-  private final Console console;
 
   @Spec private CommandSpec self;
 
@@ -47,10 +44,6 @@ public final class CompletionCommand implements Callable<Integer> {
       usageHelp = true,
       description = "Show this help")
   private boolean help;
-
-  CompletionCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() {

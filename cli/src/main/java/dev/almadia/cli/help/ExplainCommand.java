@@ -4,10 +4,9 @@ package dev.almadia.cli.help;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Table;
 import dev.almadia.client.Reasons;
 import dev.almadia.codec.text.Explanations;
@@ -16,10 +15,8 @@ import dev.almadia.v1.ReasonInfo;
 import io.grpc.Status;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Explains error reasons and health findings. */
@@ -29,19 +26,13 @@ import picocli.CommandLine.Parameters;
     footerHeading = "Examples:%n",
     footer = {"  almadia explain NO_LEADER", "  almadia explain  # list all codes", ""})
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-public final class ExplainCommand implements Callable<Integer> {
-  private final Console console;
-  @Mixin private GlobalOptions global;
+public final class ExplainCommand extends ClientCommand {
 
   @Parameters(
       arity = "0..1",
       paramLabel = "CODE",
       description = "A code such as NO_LEADER; without one, all are listed")
   private @Nullable String code;
-
-  ExplainCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() {
@@ -70,7 +61,7 @@ public final class ExplainCommand implements Callable<Integer> {
                       .append('\n'));
       console.out().print(text);
     } else {
-      new Output(console, global).tree(tree, new Table());
+      output().tree(tree, new Table());
     }
     return ExitCode.OK;
   }
@@ -114,6 +105,6 @@ public final class ExplainCommand implements Callable<Integer> {
       table.row(e.getKey(), e.getValue().what());
       array.add(tree(e.getKey(), e.getValue()));
     }
-    new Output(console, global).tree(array, table);
+    output().tree(array, table);
   }
 }

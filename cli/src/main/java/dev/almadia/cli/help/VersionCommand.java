@@ -3,21 +3,17 @@ package dev.almadia.cli.help;
 
 import com.google.gson.JsonObject;
 import dev.almadia.broker.config.Version;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.GetServerInfoResponse;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
-import picocli.CommandLine.Mixin;
 
 /** Prints the version of this command, and of a broker if one answers. */
 @Command(
@@ -26,13 +22,7 @@ import picocli.CommandLine.Mixin;
     footerHeading = "Examples:%n",
     footer = {"  almadia version", "  almadia version -o json", ""})
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-public final class VersionCommand implements Callable<Integer> {
-  private final Console console;
-  @Mixin private GlobalOptions global;
-
-  VersionCommand(Console console) {
-    this.console = console;
-  }
+public final class VersionCommand extends ClientCommand {
 
   @Override
   public Integer call() {
@@ -48,7 +38,7 @@ public final class VersionCommand implements Callable<Integer> {
         console.say(Errors.line("asking the broker for its version", e));
       }
     }
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     return ExitCode.OK;
   }
 

@@ -2,7 +2,7 @@
 package dev.almadia.cli.monitor;
 
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.common.Output;
@@ -15,11 +15,9 @@ import dev.almadia.v1.Severity;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Diagnoses a cluster and reports the findings. */
@@ -41,11 +39,8 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-public final class DoctorCommand implements Callable<Integer> {
+public final class DoctorCommand extends ClientCommand {
   private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(3);
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   /** Forms that are no {@code --output}. */
   enum ReportFormat {
@@ -73,10 +68,6 @@ public final class DoctorCommand implements Callable<Integer> {
 
   /** Of the cluster, if something is wrong with it. */
   private List<Partition> partitions = List.of();
-
-  DoctorCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws InterruptedException {

@@ -2,7 +2,7 @@
 package dev.almadia.cli.monitor;
 
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
@@ -15,11 +15,9 @@ import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Shows a live view of the load on brokers and partitions. */
@@ -38,12 +36,9 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-public final class TopCommand implements Callable<Integer> {
+public final class TopCommand extends ClientCommand {
   private static final Duration INTERVAL_MIN = Duration.ofMillis(100);
   private static final Duration INTERVAL_MAX = Duration.ofHours(1);
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   @Option(
       names = "--interval",
@@ -66,10 +61,6 @@ public final class TopCommand implements Callable<Integer> {
 
   @Option(names = "--once", description = "Print once and exit")
   private boolean once;
-
-  TopCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws InterruptedException, IOException {

@@ -2,11 +2,10 @@
 package dev.almadia.cli.operations;
 
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -15,7 +14,6 @@ import dev.almadia.v1.ListOperationsResponse;
 import dev.almadia.v1.Operation;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -62,22 +60,16 @@ public final class OperationsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia operations list", "  almadia operations list --running -o jsonl", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListOperations implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class ListOperations extends ClientCommand {
 
     @Option(names = "--running", description = "Only running operations")
     private boolean running;
-
-    ListOperations(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         List<Operation> operations = client.admin().listOperations(running);
-        new Output(console, global)
+        output()
             .list(
                 ListOperationsResponse.newBuilder().addAllOperations(operations).build(),
                 operations,
@@ -94,23 +86,16 @@ public final class OperationsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia operations describe operations/1234", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Describe extends ClientCommand {
 
     @Parameters(paramLabel = "OPERATION", description = "Operation name, such as operations/1234")
     private String operation;
-
-    Describe(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         Operation found = client.admin().getOperation(name(operation));
-        new Output(console, global)
-            .tree(Json.of(found), columns -> OperationView.describe(found, columns));
+        output().tree(Json.of(found), columns -> OperationView.describe(found, columns));
         return ExitCode.OK;
       }
     }
@@ -130,9 +115,7 @@ public final class OperationsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Wait implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Wait extends ClientCommand {
 
     @Parameters(paramLabel = "OPERATION", description = "Operation name, such as operations/1234")
     private String operation;
@@ -144,17 +127,13 @@ public final class OperationsCommand {
         description = "Maximum wait, such as 10m (default: until it ends)")
     private Duration atMost = Duration.ofDays(365);
 
-    Wait(Console console) {
-      this.console = console;
-    }
-
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         Operation found = client.admin().getOperation(name(operation));
         Operation ended = new OperationWait(console, global).await(client.admin(), found, atMost);
         if (global.format() != GlobalOptions.Format.table) {
-          new Output(console, global).one(ended, new Table());
+          output().one(ended, new Table());
         }
         return OperationView.exitCode(ended);
       }
@@ -175,17 +154,11 @@ public final class OperationsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Cancel implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Cancel extends ClientCommand {
     @Mixin private DryRunOption planned;
 
     @Parameters(paramLabel = "OPERATION", description = "Operation name, such as operations/1234")
     private String operation;
-
-    Cancel(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -208,7 +181,7 @@ public final class OperationsCommand {
         if (!planned.dryRun) {
           found = client.admin().cancelOperation(found.getName());
         }
-        new Output(console, global).one(found, OperationView.list(List.of(found)));
+        output().one(found, OperationView.list(List.of(found)));
       }
       console.say(planned.dryRun ? "dry run: nothing was changed" : "cancelled");
       return ExitCode.OK;

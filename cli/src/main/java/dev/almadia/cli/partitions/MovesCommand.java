@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.partitions;
 
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.operations.OperationView;
 import dev.almadia.cli.text.Table;
 import dev.almadia.client.AlmadiaClient;
@@ -20,10 +18,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Lists the replica moves in progress. */
@@ -33,16 +29,10 @@ import picocli.CommandLine.Parameters;
     footerHeading = "Examples:%n",
     footer = {"  almadia partitions moves", "  almadia partitions moves orders -o jsonl", ""})
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class MovesCommand implements Callable<Integer> {
-  private final Console console;
-  @Mixin private GlobalOptions global;
+final class MovesCommand extends ClientCommand {
 
   @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Default: all topics")
   private @Nullable String topic;
-
-  MovesCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() {
@@ -52,7 +42,7 @@ final class MovesCommand implements Callable<Integer> {
           client.admin().listPartitions(topic == null ? "" : topic).stream()
               .filter(MovesCommand::isMoving)
               .toList();
-      new Output(console, global)
+      output()
           .list(
               ListPartitionsResponse.newBuilder().addAllPartitions(moving).build(),
               moving,

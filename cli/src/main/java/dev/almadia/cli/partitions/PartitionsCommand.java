@@ -4,11 +4,10 @@ package dev.almadia.cli.partitions;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -25,10 +24,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -72,22 +69,16 @@ public final class PartitionsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia partitions list orders", "  almadia partitions list -o jsonl", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListPartitions implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class ListPartitions extends ClientCommand {
 
     @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Default: all topics")
     private @Nullable String topic;
-
-    ListPartitions(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect(global.timeoutOr(Duration.ofSeconds(15)))) {
         List<Partition> partitions = client.admin().listPartitions(topic == null ? "" : topic);
-        new Output(console, global)
+        output()
             .list(
                 ListPartitionsResponse.newBuilder().addAllPartitions(partitions).build(),
                 partitions,
@@ -104,19 +95,13 @@ public final class PartitionsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia partitions describe orders 3", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Describe extends ClientCommand {
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
     @Parameters(index = "1", paramLabel = "PARTITION", description = "Partition number, from 0")
     private int partition;
-
-    Describe(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -146,7 +131,7 @@ public final class PartitionsCommand {
               replica.getLagEntries(),
               Errors.oneLine(replica.getProblem()));
         }
-        new Output(console, global)
+        output()
             .tree(Json.of(found), columns -> table.render(columns) + transactions(client, columns));
         return ExitCode.OK;
       }
@@ -186,11 +171,8 @@ public final class PartitionsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Verify implements Callable<Integer> {
+  static final class Verify extends ClientCommand {
     private static final Duration TIMEOUT_DEFAULT = Duration.ofMinutes(5);
-
-    private final Console console;
-    @Mixin private GlobalOptions global;
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
@@ -201,10 +183,6 @@ public final class PartitionsCommand {
         paramLabel = "N",
         description = "Only these partitions (default: all)")
     private List<Integer> partitions = new ArrayList<>();
-
-    Verify(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -256,7 +234,7 @@ public final class PartitionsCommand {
         }
         boolean unused = console.flush();
       } else {
-        new Output(console, global).tree(tree, table);
+        output().tree(tree, table);
       }
     }
   }

@@ -4,12 +4,10 @@ package dev.almadia.cli.partitions;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.common.PartitionName;
 import dev.almadia.cli.operations.OperationRunner;
 import dev.almadia.cli.operations.OperationView;
@@ -27,7 +25,6 @@ import dev.almadia.v1.ReplicaState;
 import dev.almadia.v1.TransferLeadershipResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -56,9 +53,7 @@ final class ReassignmentCommands {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Move implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Move extends ClientCommand {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;
 
@@ -77,10 +72,6 @@ final class ReassignmentCommands {
         paramLabel = "FILE",
         description = "JSON file with the moves; - reads standard input")
     private @Nullable String file;
-
-    Move(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -157,9 +148,7 @@ final class ReassignmentCommands {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class TransferLeader implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class TransferLeader extends ClientCommand {
     @Mixin private DryRunOption planned;
 
     @Parameters(arity = "1..*", paramLabel = "TOPIC/PARTITION", description = "Such as orders/3")
@@ -170,10 +159,6 @@ final class ReassignmentCommands {
         paramLabel = "BROKER",
         description = "New leader (default: the best follower)")
     private int to;
-
-    TransferLeader(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -245,12 +230,12 @@ final class ReassignmentCommands {
         if (tree.isEmpty()) {
           throw e;
         }
-        new Output(console, global).tree(tree, table);
+        output().tree(tree, table);
         console.say(Errors.line("partitions transfer-leader", e));
         console.say(tree.size() + " of " + found.size() + " were transferred before it");
         return ExitCode.PARTLY_DONE;
       }
-      new Output(console, global).tree(tree, table);
+      output().tree(tree, table);
       return ExitCode.OK;
     }
   }

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.partitions;
 
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.common.PartitionName;
 import dev.almadia.cli.operations.OperationView;
 import dev.almadia.cli.operations.OperationWait;
@@ -20,7 +19,6 @@ import dev.almadia.v1.RecoverPlan;
 import dev.almadia.v1.UnsafeRecoverRequest;
 import dev.almadia.v1.UnsafeRecoverResponse;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,9 +43,7 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class UnsafeRecoverCommand implements Callable<Integer> {
-  private final Console console;
-  @Mixin private GlobalOptions global;
+final class UnsafeRecoverCommand extends ClientCommand {
   @Mixin private DryRunOption planned;
   @Mixin private WaitOptions waiting;
 
@@ -64,10 +60,6 @@ final class UnsafeRecoverCommand implements Callable<Integer> {
       description = "The text from the dry run; on a terminal the command asks for it if omitted")
   private @Nullable String confirm;
 
-  UnsafeRecoverCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
   public Integer call() {
     List<Integer> brokers = PartitionName.brokers("--lost", lost);
@@ -80,7 +72,7 @@ final class UnsafeRecoverCommand implements Callable<Integer> {
           admin.unsafeRecover(request.toBuilder().setValidateOnly(true).build());
       boolean isTable = global.format() == GlobalOptions.Format.table;
       if (isTable || planned.dryRun) {
-        new Output(console, global).one(plan, table(plan));
+        output().one(plan, table(plan));
       }
       if (plan.getPartitionsCount() == 0) {
         console.say("nothing to do: no partition has lost its majority with brokers " + lost);
@@ -122,8 +114,7 @@ final class UnsafeRecoverCommand implements Callable<Integer> {
       console.say(operation.getName() + " has begun; " + OperationWait.follow(operation));
     }
     if (global.format() != GlobalOptions.Format.table) {
-      new Output(console, global)
-          .one(done.toBuilder().setOperation(operation).build(), new Table());
+      output().one(done.toBuilder().setOperation(operation).build(), new Table());
     }
     return exitCode;
   }

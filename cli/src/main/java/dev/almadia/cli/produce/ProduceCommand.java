@@ -3,11 +3,9 @@ package dev.almadia.cli.produce;
 
 import com.google.gson.JsonObject;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.common.Pacer;
 import dev.almadia.cli.common.Progress;
 import dev.almadia.cli.text.Table;
@@ -34,7 +32,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -62,12 +59,9 @@ import picocli.CommandLine.Parameters;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-public final class ProduceCommand implements Callable<Integer> {
+public final class ProduceCommand extends ClientCommand {
   private static final Duration DELIVERY_DEFAULT = Duration.ofSeconds(60);
   private static final int FLUSH_EVERY_RECORDS = 256;
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   @Mixin private ProduceInput input;
 
@@ -151,10 +145,6 @@ public final class ProduceCommand implements Callable<Integer> {
       names = "--not-idempotent",
       description = "Never resend: report unanswered batches as unknown")
   private boolean notIdempotent;
-
-  ProduceCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws IOException {
@@ -515,7 +505,7 @@ public final class ProduceCommand implements Callable<Integer> {
           tally.unknown(),
           bytes,
           String.format(Locale.ROOT, "%.2f", seconds));
-      new Output(console, global).tree(tree, table);
+      output().tree(tree, table);
     }
     if (unfinishedLine == 0) {
       return tally.exitCode();

@@ -2,11 +2,9 @@
 package dev.almadia.cli.produce;
 
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
@@ -16,9 +14,7 @@ import dev.almadia.v1.ListProducersResponse;
 import dev.almadia.v1.ProducerInfo;
 import dev.almadia.v1.ProducerPosition;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -58,16 +54,10 @@ public final class ProducersCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia producers list orders", "  almadia producers list orders -o jsonl", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListProducers implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class ListProducers extends ClientCommand {
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
-
-    ListProducers(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -81,7 +71,7 @@ public final class ProducersCommand {
               one.getPartitionCount(),
               Units.instant(one.getLastAppendTimeMs()));
         }
-        new Output(console, global)
+        output()
             .list(
                 ListProducersResponse.newBuilder().addAllProducers(producers).build(),
                 producers,
@@ -115,19 +105,13 @@ public final class ProducersCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Describe extends ClientCommand {
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
     @Parameters(index = "1", paramLabel = "PRODUCER", description = "Name of the producer")
     private String producer;
-
-    Describe(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -144,7 +128,7 @@ public final class ProducersCommand {
                   + topic
                   + "'");
         }
-        new Output(console, global).one(found, positions(found.getPositionsList()));
+        output().one(found, positions(found.getPositionsList()));
         return ExitCode.OK;
       }
     }
@@ -164,9 +148,7 @@ public final class ProducersCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Fence implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Fence extends ClientCommand {
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
@@ -176,10 +158,6 @@ public final class ProducersCommand {
 
     @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
-
-    Fence(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -192,7 +170,7 @@ public final class ProducersCommand {
       }
       try (AlmadiaClient client = global.connect()) {
         FenceProducerResponse fenced = client.admin().fenceProducer(topic, producer);
-        new Output(console, global).one(fenced, positions(fenced.getPositionsList()));
+        output().one(fenced, positions(fenced.getPositionsList()));
         console.say("fenced; epoch " + fenced.getProducerEpoch() + " belongs to no instance");
         return ExitCode.OK;
       }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.profile;
 
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.Profiles;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,8 +16,7 @@ import picocli.CommandLine.Option;
     footerHeading = "Examples:%n",
     footer = {"  almadia logout --profile me", ""})
 @SuppressWarnings("unused") // Read by picocli.
-public final class LogoutCommand implements Callable<Integer> {
-  private final Console console;
+public final class LogoutCommand extends ConsoleCommand {
 
   @Option(
       names = {"-h", "--help"},
@@ -31,10 +29,6 @@ public final class LogoutCommand implements Callable<Integer> {
       paramLabel = "NAME",
       description = "A profile with --oidc (env ALMADIA_PROFILE)")
   private @Nullable String profile;
-
-  LogoutCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws IOException {

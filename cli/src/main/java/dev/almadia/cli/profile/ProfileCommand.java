@@ -4,7 +4,7 @@ package dev.almadia.cli.profile;
 import com.google.gson.JsonObject;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ConnectionSettings;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.CredentialOptions;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -61,8 +60,7 @@ public final class ProfileCommand {
         "  almadia profile create me --server broker1:9400 --tls --oidc https://id.example.com",
         ""
       })
-  static final class Create implements Callable<Integer> {
-    private final Console console;
+  static final class Create extends ConsoleCommand {
 
     @Option(
         names = {"-h", "--help"},
@@ -116,10 +114,6 @@ public final class ProfileCommand {
     @Option(names = "--replace", description = "Replace the profile if it exists")
     private boolean replace;
 
-    Create(Console console) {
-      this.console = console;
-    }
-
     @Override
     public Integer call() throws IOException {
       Profiles profiles = new Profiles(console);
@@ -161,8 +155,7 @@ public final class ProfileCommand {
       description = "List the profiles.",
       footerHeading = "Examples:%n",
       footer = {"  almadia profile list", ""})
-  static final class ListProfiles implements Callable<Integer> {
-    private final Console console;
+  static final class ListProfiles extends ConsoleCommand {
 
     @Option(
         names = {"-h", "--help"},
@@ -175,10 +168,6 @@ public final class ProfileCommand {
         paramLabel = "FORMAT",
         description = "table, json, jsonl or yaml")
     private GlobalOptions.Format format = GlobalOptions.Format.table;
-
-    ListProfiles(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -209,8 +198,7 @@ public final class ProfileCommand {
       description = "Delete a profile and its login. The files that it names stay.",
       footerHeading = "Examples:%n",
       footer = {"  almadia profile delete prod", ""})
-  static final class Delete implements Callable<Integer> {
-    private final Console console;
+  static final class Delete extends ConsoleCommand {
 
     @Option(
         names = {"-h", "--help"},
@@ -220,10 +208,6 @@ public final class ProfileCommand {
 
     @Parameters(paramLabel = "NAME", description = "The profile's name")
     private String name;
-
-    Delete(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -7,12 +7,11 @@ import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.server.Broker;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.ExitCode;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,8 +32,7 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
-public final class ServerCommand implements Callable<Integer> {
-  private final Console console;
+public final class ServerCommand extends ConsoleCommand {
 
   @Option(
       names = {"-h", "--help"},
@@ -128,10 +126,6 @@ public final class ServerCommand implements Callable<Integer> {
 
   // Another one if the broker begins anew; read by the thread that stops it.
   private volatile @Nullable Broker running;
-
-  ServerCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws InterruptedException {

@@ -2,10 +2,8 @@
 package dev.almadia.cli.topics;
 
 import com.google.gson.JsonObject;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Yaml;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
@@ -14,10 +12,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -33,19 +29,13 @@ import picocli.CommandLine.Parameters;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class ExportCommand implements Callable<Integer> {
-  private final Console console;
-  @Mixin private GlobalOptions global;
+final class ExportCommand extends ClientCommand {
 
   @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "Names of topics (default: all)")
   private List<String> names = new ArrayList<>();
 
   @Option(names = "--label", paramLabel = "KEY=VALUE", description = "Only topics with this label")
   private Map<String, String> labels = new LinkedHashMap<>();
-
-  ExportCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() {
@@ -58,7 +48,7 @@ final class ExportCommand implements Callable<Integer> {
       JsonObject document =
           TopicDocument.of(
               topics.filter(topic -> TopicDocument.hasAll(topic.getLabelsMap(), labels)).toList());
-      new Output(console, global).tree(document, () -> Yaml.of(document));
+      output().tree(document, () -> Yaml.of(document));
       return ExitCode.OK;
     }
   }

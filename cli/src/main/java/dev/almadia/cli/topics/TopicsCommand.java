@@ -4,11 +4,10 @@ package dev.almadia.cli.topics;
 import com.google.protobuf.FieldMask;
 import com.google.protobuf.util.Timestamps;
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.operations.WaitOptions;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -24,7 +23,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,9 +70,7 @@ public final class TopicsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListTopics implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class ListTopics extends ClientCommand {
 
     @Option(names = "--filter", paramLabel = "TEXT", description = "Only names that contain this")
     private String filter = "";
@@ -84,20 +80,15 @@ public final class TopicsCommand {
         description = "Show each topic's records, size and records per second")
     private boolean stats;
 
-    ListTopics(Console console) {
-      this.console = console;
-    }
-
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         if (stats) {
-          TopicStatsView.print(
-              client.admin().monitoring().topics(filter), new Output(console, global));
+          TopicStatsView.print(client.admin().monitoring().topics(filter), output());
           return ExitCode.OK;
         }
         List<Topic> topics = client.admin().listTopics(filter);
-        new Output(console, global)
+        output()
             .list(
                 ListTopicsResponse.newBuilder().addAllTopics(topics).build(),
                 topics,
@@ -123,9 +114,7 @@ public final class TopicsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Create implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Create extends ClientCommand {
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
@@ -156,10 +145,6 @@ public final class TopicsCommand {
         description = "Only check, create nothing")
     private boolean validateOnly;
 
-    Create(Console console) {
-      this.console = console;
-    }
-
     @Override
     public Integer call() {
       CreateTopicRequest request =
@@ -175,7 +160,7 @@ public final class TopicsCommand {
               .build();
       try (AlmadiaClient client = global.connect()) {
         Topic created = client.admin().createTopic(request);
-        new Output(console, global).one(created, table(List.of(created)));
+        output().one(created, table(List.of(created)));
       }
       console.say(
           validateOnly
@@ -192,16 +177,10 @@ public final class TopicsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia topics describe orders", "  almadia topics describe orders -o yaml", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Describe extends ClientCommand {
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
-
-    Describe(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -222,7 +201,7 @@ public final class TopicsCommand {
             .row("created", Timestamps.toString(found.getCreateTime()))
             .row("topic id", found.getTopicId())
             .row("etag", found.getEtag());
-        new Output(console, global).one(found, table);
+        output().one(found, table);
         return ExitCode.OK;
       }
     }
@@ -250,9 +229,7 @@ public final class TopicsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Alter implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Alter extends ClientCommand {
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
@@ -298,10 +275,6 @@ public final class TopicsCommand {
         names = {"--dry-run", "--validate-only"},
         description = "Only check and print the plan, change nothing")
     private boolean validateOnly;
-
-    Alter(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -356,7 +329,7 @@ public final class TopicsCommand {
           }
         }
         Topic updated = client.admin().updateTopic(request.build());
-        new Output(console, global).one(updated, table(List.of(updated)));
+        output().one(updated, table(List.of(updated)));
       }
       console.say(validateOnly ? "valid; nothing was changed" : "changed");
       return ExitCode.OK;
@@ -367,7 +340,7 @@ public final class TopicsCommand {
         Topic grown =
             new PartitionGrowth(console, client.admin(), topic, total)
                 .run(validateOnly, yes, waitsForGroups ? waiting.atMost() : null);
-        new Output(console, global).one(grown, table(List.of(grown)));
+        output().one(grown, table(List.of(grown)));
       }
       return ExitCode.OK;
     }
@@ -380,9 +353,7 @@ public final class TopicsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia topics delete orders --yes", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Delete implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Delete extends ClientCommand {
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
@@ -394,10 +365,6 @@ public final class TopicsCommand {
         names = {"--dry-run", "--validate-only"},
         description = "Only check, delete nothing")
     private boolean validateOnly;
-
-    Delete(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {

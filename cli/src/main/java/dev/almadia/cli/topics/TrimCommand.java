@@ -4,11 +4,9 @@ package dev.almadia.cli.topics;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
-import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.common.PartitionName;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
@@ -23,11 +21,9 @@ import dev.almadia.v1.TrimPartitionResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -48,9 +44,7 @@ import picocli.CommandLine.Parameters;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class TrimCommand implements Callable<Integer> {
-  private final Console console;
-  @Mixin private GlobalOptions global;
+final class TrimCommand extends ClientCommand {
 
   @Parameters(
       paramLabel = "TOPIC[/PARTITION]",
@@ -78,10 +72,6 @@ final class TrimCommand implements Callable<Integer> {
 
     @Option(names = "--all", description = "Remove all current records")
     private boolean all;
-  }
-
-  TrimCommand(Console console) {
-    this.console = console;
   }
 
   @Override
@@ -174,7 +164,7 @@ final class TrimCommand implements Callable<Integer> {
           .forEach(e -> item.add(e.getKey(), e.getValue()));
       tree.add(item);
     }
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     return records;
   }
 }

@@ -2,6 +2,7 @@
 package dev.almadia.cli.transactions;
 
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.DryRunOption;
@@ -15,7 +16,6 @@ import dev.almadia.v1.ListTransactionsResponse;
 import dev.almadia.v1.TransactionInfo;
 import dev.almadia.v1.TransactionState;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -58,23 +58,17 @@ public final class TransactionsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia transactions list", "  almadia transactions list orders -o jsonl", ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListTransactions implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class ListTransactions extends ClientCommand {
 
     @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Default: all topics")
     private String topic = "";
-
-    ListTransactions(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
         ListTransactionsResponse found = client.transactions().list(topic);
         List<TransactionInfo> transactions = found.getTransactionsList();
-        new Output(console, global).list(found, transactions, TransactionView.list(transactions));
+        output().list(found, transactions, TransactionView.list(transactions));
         warnIfIncomplete(console, found.getUnreachableBrokerIdsList());
         return ExitCode.OK;
       }
@@ -92,16 +86,10 @@ public final class TransactionsCommand {
       footerHeading = "Examples:%n",
       footer = {"  almadia transactions describe " + EXAMPLE_ID, ""})
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Describe extends ClientCommand {
 
     @Parameters(paramLabel = "ID", description = "Id of the transaction")
     private String id;
-
-    Describe(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {
@@ -127,9 +115,7 @@ public final class TransactionsCommand {
         ""
       })
   @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Abort implements Callable<Integer> {
-    private final Console console;
-    @Mixin private GlobalOptions global;
+  static final class Abort extends ClientCommand {
     @Mixin private DryRunOption dry;
 
     @Parameters(paramLabel = "ID", description = "Id of the transaction")
@@ -137,10 +123,6 @@ public final class TransactionsCommand {
 
     @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
-
-    Abort(Console console) {
-      this.console = console;
-    }
 
     @Override
     public Integer call() {

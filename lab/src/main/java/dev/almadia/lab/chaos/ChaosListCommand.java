@@ -13,7 +13,7 @@ import dev.almadia.chaos.site.SiteSpec;
 import dev.almadia.chaos.site.Sites;
 import dev.almadia.chaos.workload.WorkloadKind;
 import dev.almadia.chaos.workload.Workloads;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.common.Output;
@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -34,10 +33,8 @@ import picocli.CommandLine.Option;
     footerHeading = "Examples:%n",
     footer = {"  almadia chaos list", "  almadia chaos list -o json", ""})
 @SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
-final class ChaosListCommand implements Callable<Integer> {
+final class ChaosListCommand extends ConsoleCommand {
   private static final int BROKERS = 3;
-
-  private final Console console;
 
   @Option(
       names = {"-o", "--output"},
@@ -50,10 +47,6 @@ final class ChaosListCommand implements Callable<Integer> {
       usageHelp = true,
       description = "Show this help")
   private boolean help;
-
-  ChaosListCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws IOException {

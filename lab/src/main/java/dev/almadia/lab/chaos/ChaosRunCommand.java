@@ -18,7 +18,7 @@ import dev.almadia.chaos.site.Sites;
 import dev.almadia.chaos.workload.WorkloadKind;
 import dev.almadia.chaos.workload.Workloads;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
@@ -32,7 +32,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -59,8 +58,7 @@ import picocli.CommandLine.Parameters;
     },
     optionListHeading = "%nOptions:%n")
 @SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
-final class ChaosRunCommand implements Callable<Integer> {
-  private final Console console;
+final class ChaosRunCommand extends ConsoleCommand {
 
   @Parameters(
       arity = "0..1",
@@ -126,10 +124,6 @@ final class ChaosRunCommand implements Callable<Integer> {
       usageHelp = true,
       description = "Show this help")
   private boolean help;
-
-  ChaosRunCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws IOException, InterruptedException {

@@ -6,11 +6,9 @@ import com.google.gson.JsonObject;
 import dev.almadia.chaos.workload.SteadyReaders;
 import dev.almadia.chaos.workload.SteadyWriters;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.common.Pacer;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -38,9 +36,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -68,7 +64,7 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class BenchSteadyCommand implements Callable<Integer> {
+final class BenchSteadyCommand extends ClientCommand {
   private static final int RATE_MAX = 100_000;
   private static final int CLIENTS_MAX = 100;
   private static final Duration SETTLE = Duration.ofSeconds(90);
@@ -78,9 +74,6 @@ final class BenchSteadyCommand implements Callable<Integer> {
       ProducerOptions.defaults()
           .withoutIdempotence()
           .withTimeouts(Duration.ofSeconds(30), Duration.ofSeconds(60));
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   @Option(names = "--topic", required = true, paramLabel = "TOPIC", description = "Topic to use")
   private String topic;
@@ -124,10 +117,6 @@ final class BenchSteadyCommand implements Callable<Integer> {
 
   // Set by the thread that reads standard input.
   private volatile boolean inputEnded;
-
-  BenchSteadyCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() throws InterruptedException {
@@ -280,7 +269,7 @@ final class BenchSteadyCommand implements Callable<Integer> {
     JsonArray wrong = new JsonArray();
     problems.forEach(wrong::add);
     tree.add("problems", wrong);
-    new Output(console, global).tree(tree, table);
+    output().tree(tree, table);
     problems.forEach(problem -> console.say("almadia: bench steady " + topic + ": " + problem));
     long failed = result.writers().failedCount() + result.writers().failedProbeCount();
     console.say(

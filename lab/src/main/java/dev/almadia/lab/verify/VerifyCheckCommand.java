@@ -2,7 +2,7 @@
 package dev.almadia.lab.verify;
 
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
@@ -11,7 +11,6 @@ import dev.almadia.history.History;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -27,8 +26,7 @@ import picocli.CommandLine.Parameters;
     footerHeading = "Examples:%n",
     footer = {"  almadia verify check check.jsonl", ""})
 @SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
-final class VerifyCheckCommand implements Callable<Integer> {
-  private final Console console;
+final class VerifyCheckCommand extends ConsoleCommand {
 
   @Parameters(
       paramLabel = "HISTORY",
@@ -46,10 +44,6 @@ final class VerifyCheckCommand implements Callable<Integer> {
       usageHelp = true,
       description = "Show this help")
   private boolean help;
-
-  VerifyCheckCommand(Console console) {
-    this.console = console;
-  }
 
   @Override
   public Integer call() {

@@ -4,12 +4,10 @@ package dev.almadia.lab.verify;
 import dev.almadia.chaos.workload.Account;
 import dev.almadia.chaos.workload.SteadyWorkload;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.common.Output;
 import dev.almadia.cli.common.Progress;
 import dev.almadia.cli.text.Units;
 import java.io.IOException;
@@ -17,10 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Writes known records to any cluster and checks the responses. It touches only its own topic. */
@@ -41,7 +37,7 @@ import picocli.CommandLine.Option;
       ""
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class VerifyRunCommand implements Callable<Integer> {
+final class VerifyRunCommand extends ClientCommand {
   private static final int RATE_MAX = 1_000;
   private static final int PARTITIONS_MAX = 1_000;
 
@@ -50,9 +46,6 @@ final class VerifyRunCommand implements Callable<Integer> {
 
   private static final Duration FINISH = Duration.ofSeconds(90);
   private static final long LOOK_MILLIS = 200;
-
-  private final Console console;
-  @Mixin private GlobalOptions global;
 
   @Option(
       names = "--topic",
@@ -86,10 +79,6 @@ final class VerifyRunCommand implements Callable<Integer> {
   @Option(names = "--keep", description = "Do not delete the topic")
   private boolean keep;
 
-  VerifyRunCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
   public Integer call() throws InterruptedException {
     long records = duration.toMillis() * rate / 1_000;
@@ -118,8 +107,7 @@ final class VerifyRunCommand implements Callable<Integer> {
       workload.close();
     }
     boolean isWritten = wanted == null || write(account, wanted);
-    int exitCode =
-        new HistoryVerdict(new Output(console, global)).of(account.history(), account.broken());
+    int exitCode = new HistoryVerdict(output()).of(account.history(), account.broken());
     return exitCode == ExitCode.OK && !isWritten ? ExitCode.FAILED : exitCode;
   }
 

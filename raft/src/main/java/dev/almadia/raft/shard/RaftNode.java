@@ -95,17 +95,17 @@ public final class RaftNode implements RaftGroups, PeerInbox {
   }
 
   /** Bytes that were read from the store for followers since the start. */
-  public long catchUpBytes() {
+  long catchUpBytes() {
     return catchUp.sentBytes();
   }
 
   /** Reads for followers that had to wait for {@link #setCatchUpRate}. */
-  public long delayedCatchUps() {
+  long delayedCatchUps() {
     return catchUp.delayedLoads();
   }
 
   /** Number of messages dropped because their sender or receiver did not match the link. */
-  public long foreignMessages() {
+  long foreignMessages() {
     return checks.dropped();
   }
 

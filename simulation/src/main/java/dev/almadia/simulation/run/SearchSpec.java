@@ -31,22 +31,22 @@ public record SearchSpec(
   private static final long SPARES_MIN = 10;
 
   /** All on this machine's cores until the first failure. */
-  public static SearchSpec of(SeedRange seeds, RunSpec run) {
+  static SearchSpec of(SeedRange seeds, RunSpec run) {
     return new SearchSpec(seeds, run, Runtime.getRuntime().availableProcessors(), 0, 1, 0);
   }
 
   /** The same on so many threads. */
-  public SearchSpec withJobs(int threads) {
+  SearchSpec withJobs(int threads) {
     return new SearchSpec(seeds, run, threads, timeBoxNanos, failuresMax, sparesMax);
   }
 
   /** The same with a time box; 0 for none. */
-  public SearchSpec withTimeBoxNanos(long nanos) {
+  SearchSpec withTimeBoxNanos(long nanos) {
     return new SearchSpec(seeds, run, jobs, nanos, failuresMax, sparesMax);
   }
 
   /** The same that goes on until there are so many failures. */
-  public SearchSpec withFailuresMax(int failures) {
+  SearchSpec withFailuresMax(int failures) {
     return new SearchSpec(seeds, run, jobs, timeBoxNanos, failures, sparesMax);
   }
 

@@ -86,11 +86,6 @@ public record MetadataGroupImage(
     return PartitionImage.brokersOf(voters);
   }
 
-  /** Broker ids of the learners, ascending. */
-  public List<Integer> learnerBrokers() {
-    return PartitionImage.brokersOf(learners);
-  }
-
   /** Whether this broker should vote. */
   public boolean votes(int brokerId) {
     return voterBrokers().contains(brokerId);
