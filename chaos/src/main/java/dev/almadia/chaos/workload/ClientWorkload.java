@@ -4,8 +4,9 @@ package dev.almadia.chaos.workload;
 import dev.almadia.history.History;
 import dev.almadia.history.check.Anomaly;
 import dev.almadia.simulation.kernel.SimRandom;
-import dev.almadia.simulation.workload.TransactionOptions;
+import dev.almadia.simulation.run.WorkloadRun;
 import dev.almadia.simulation.workload.WorkloadOptions;
+import dev.almadia.simulation.workload.transaction.TransactionOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -93,11 +94,12 @@ final class ClientWorkload implements Workload {
     RealTime time = new RealTime();
     SimRandom random = new SimRandom(context.seed());
     RealEnvironment environment = new RealEnvironment(context, time, random);
-    var clients = new dev.almadia.simulation.workload.Workload(environment, random, options);
+    var clients = new WorkloadRun(environment, random, options);
     try {
       boolean areTopicsThere = clients.startWithTopics(TOPICS_MILLIS_MAX);
       if (areTopicsThere && transactions != null) {
-        clients.startTransactions(transactions);
+        // A failure is a violation, which the final account reports.
+        boolean unused = clients.start(transactions);
       }
       soFar = clients::history;
       started.complete(areTopicsThere);

@@ -4,10 +4,11 @@ package dev.almadia.chaos.workload;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
-import dev.almadia.simulation.workload.TransactionOptions;
 import dev.almadia.simulation.workload.WorkloadOptions;
 import dev.almadia.simulation.workload.WorkloadOptions.Clients;
+import dev.almadia.simulation.workload.transaction.TransactionOptions;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -25,30 +26,36 @@ public final class Workloads {
           simulated(
               "appends",
               "unique records, produced through every API and read from several offsets",
-              rate -> options(3, false, new Clients(3, 2, 3, 3, 1), rate)),
+              new Clients(3, 2, 3, 3, 1),
+              options -> options.topics = 3),
           simulated(
               "latest",
               "lookups of the latest offset, which must cover all earlier acknowledgements",
-              rate -> options(2, false, new Clients(2, 1, 1, 0, 4), rate)),
+              new Clients(2, 1, 1, 0, 4),
+              options -> {}),
           simulated(
               "idempotent",
               "idempotent producers that resend and are fenced",
-              rate ->
-                  with(new Resenders(4, 0), options(2, false, new Clients(1, 0, 1, 1, 1), rate))),
+              new Clients(1, 0, 1, 1, 1),
+              options -> options.resenders = new Resenders(4, 0)),
           simulated(
               "record-ids",
               "resent records that are deduplicated by record id",
-              rate ->
-                  with(new Resenders(0, 4), options(2, false, new Clients(1, 0, 1, 1, 1), rate))),
+              new Clients(1, 0, 1, 1, 1),
+              options -> options.resenders = new Resenders(0, 4)),
           simulated(
               "groups",
               "consumer groups whose members join, leave, crash and become zombies",
-              rate ->
-                  with(new Consumers(2, 3), options(2, false, new Clients(2, 1, 1, 0, 1), rate))),
+              new Clients(2, 1, 1, 0, 1),
+              options -> options.consumers = new Consumers(2, 3)),
           simulated(
               "topics",
               "topics are updated, deleted and recreated while in use",
-              rate -> options(6, true, new Clients(2, 1, 2, 1, 1), rate)),
+              new Clients(2, 1, 2, 1, 1),
+              options -> {
+                options.topics = 6;
+                options.recreates = true;
+              }),
           new Kind(
               "large",
               "records up to 1 MiB in batches up to 3 MiB, whose payload files are written and freed",
@@ -74,7 +81,6 @@ public final class Workloads {
     return ALL;
   }
 
-  /** An entry. */
   private record Kind(
       String name,
       String text,
@@ -88,12 +94,16 @@ public final class Workloads {
   }
 
   private static Kind simulated(
-      String name, String text, Function<Integer, WorkloadOptions> options) {
+      String name, String text, Clients clients, Consumer<WorkloadOptions> changes) {
     return new Kind(
         name,
         text,
         List.of(),
-        context -> new ClientWorkload(name, context, options.apply(context.ratePerSecond()), null));
+        context -> {
+          WorkloadOptions options = options(2, clients, context.ratePerSecond());
+          changes.accept(options);
+          return new ClientWorkload(name, context, options, null);
+        });
   }
 
   /** Half of the rate goes to plain clients, which write the pipeline's input. */
@@ -102,51 +112,15 @@ public final class Workloads {
     return new ClientWorkload(
         "transactions",
         context,
-        options(1, false, new Clients(1, 1, 1, 1, 1), Math.max(1, rate / 2)),
+        options(1, new Clients(1, 1, 1, 1, 1), Math.max(1, rate / 2)),
         TransactionOptions.allRoles(TRANSACTION_PAUSE_MILLIS / rate));
   }
 
-  private static WorkloadOptions options(int topics, boolean recreates, Clients clients, int rate) {
-    int perMinute = Math.max(1, (int) (rate * MINUTE_MILLIS / 1_000));
-    return new WorkloadOptions(
-        topics,
-        6,
-        3,
-        0,
-        recreates,
-        clients,
-        perMinute,
-        MINUTE_MILLIS,
-        0,
-        0,
-        Resenders.NONE,
-        Consumers.NONE,
-        0);
-  }
-
-  private static WorkloadOptions with(Resenders resenders, WorkloadOptions options) {
-    return with(resenders, options.consumers(), options);
-  }
-
-  private static WorkloadOptions with(Consumers consumers, WorkloadOptions options) {
-    return with(options.resenders(), consumers, options);
-  }
-
-  private static WorkloadOptions with(
-      Resenders resenders, Consumers consumers, WorkloadOptions options) {
-    return new WorkloadOptions(
-        options.topics(),
-        options.partitionsMax(),
-        options.replicasWanted(),
-        options.bufferedShare(),
-        options.recreates(),
-        options.clients(),
-        options.operations(),
-        options.millis(),
-        options.orderPauseMillis(),
-        options.cutPauseMillis(),
-        resenders,
-        consumers,
-        options.retentionMillis());
+  private static WorkloadOptions options(int topics, Clients clients, int rate) {
+    var options =
+        new WorkloadOptions(
+            clients, Math.max(1, (int) (rate * MINUTE_MILLIS / 1_000)), MINUTE_MILLIS);
+    options.topics = topics;
+    return options;
   }
 }

@@ -15,12 +15,12 @@ import dev.almadia.simulation.fault.FaultShape;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.scenario.Scenario;
 import dev.almadia.simulation.scenario.Scenarios;
-import dev.almadia.simulation.workload.TransactionOptions;
 import dev.almadia.simulation.workload.Workload;
 import dev.almadia.simulation.workload.WorkloadOptions;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,8 +58,8 @@ public final class Simulator implements SeedRunner {
     private final SimCluster cluster;
     private final FaultPlan plan;
     private final FaultRunner faults;
-    private final Workload workload;
-    private final @Nullable TransactionOptions transactions;
+    private final WorkloadRun workload;
+    private final List<Workload.Kind> workloads;
     private final boolean minorityStaysBroken;
     private final boolean members;
     private final boolean isShort;
@@ -68,8 +68,8 @@ public final class Simulator implements SeedRunner {
     Run(RunSpec spec, @Nullable Consumer<String> traceReader) {
       this.spec = spec;
       SimRandom random = new SimRandom(spec.seed()).split(spec.scenario());
-      Scenario scenario = Scenarios.named(spec.scenario()).variant(random.split("variant"));
-      transactions = scenario.transactions(random.split("transactions"));
+      Scenario scenario = Scenarios.named(spec.scenario()).variant(random);
+      workloads = scenario.workloads();
       isShort = scenario.isShort();
       ClusterOptions made = scenario.cluster(random);
       members = scenario.hints().members();
@@ -77,37 +77,30 @@ public final class Simulator implements SeedRunner {
       SimRandom chance = random.split("faults");
       // Where brokers may be lost for good, each group has to be able to do without them.
       boolean mayLose = minorityStaysBroken || random.split("victims").chance(0.5);
-      WorkloadOptions drawn =
-          isShort
-              ? TransactionOptions.plainLoad(random.split("load"), scenario.faultMillis())
-              : WorkloadOptions.draw(
-                  random.split("load"), 0, scenario.faultMillis() + SETTLE_MILLIS + QUIET_MILLIS);
-      WorkloadOptions kept = mayLose ? drawn.withReplicas(REPLICAS) : drawn;
-      WorkloadOptions ordered = members ? kept.withOrders(random.split("orders")) : kept;
-      WorkloadOptions cut = scenario.cuts() ? ordered.withCuts(random.split("cuts")) : ordered;
-      WorkloadOptions safe =
-          cut.withResenders(random, scenario.resendersMax())
-              .withConsumers(random.split("groups"), scenario.consumersMax())
-              .withRetention(scenario.retentionMillis());
-      int replicasMin = safe.replicasMin(made.brokers());
-      int clients = safe.clientCount() + (transactions == null ? 0 : transactions.clientCount());
+      WorkloadOptions load = scenario.load(random, SETTLE_MILLIS + QUIET_MILLIS);
+      if (mayLose) {
+        load.replicasWanted = REPLICAS;
+      }
+      int replicasMin = load.replicasMin(made.brokers());
+      int clients =
+          load.clientCount() + workloads.stream().mapToInt(Workload.Kind::clientCount).sum();
       FaultShape shape =
           members
               ? new FaultShape(made.machines(), clients, List.of())
               : FaultShape.draw(random.split("shape"), made.brokers(), clients, replicasMin);
       plan = scenario.plan(chance, shape, spec.faultKinds());
-      WorkloadOptions load = safe.withBuffered(scenario.bufferedShare(plan));
+      load.bufferedShare = scenario.bufferedShare(plan);
       cluster = new SimCluster(random, made, traceReader);
       if (scenario.retentionMillis() > 0) {
         setWrong(shape.victims(), random.split("clocks"));
       }
-      workload = new Workload(cluster, load);
+      workload = new WorkloadRun(cluster, load);
       faults = new FaultRunner(cluster, chance, shape, plan, spec.droppedFaults());
       options =
           made
               + " "
               + load
-              + (transactions == null ? "" : " " + transactions)
+              + workloads.stream().map(Workload.Kind::describe).collect(Collectors.joining())
               + (minorityStaysBroken ? " minority-stays-broken" : " all-healed");
     }
 
@@ -146,13 +139,7 @@ public final class Simulator implements SeedRunner {
       if (!converges(formed, "a cluster forms", FORM_MILLIS_MAX)) {
         return;
       }
-      if (cluster.world().options().secure() && !workload.startSecurity()) {
-        return;
-      }
-      if (transactions != null) {
-        workload.startTransactions(transactions);
-      }
-      if (Scenarios.named(spec.scenario()).hasGrowth() && !workload.startGrowth()) {
+      if (!workloads.stream().allMatch(workload::start)) {
         return;
       }
       workload.start();

@@ -3,15 +3,11 @@ package dev.almadia.simulation.scenario;
 
 import dev.almadia.simulation.fault.Intensity;
 import dev.almadia.simulation.kernel.SimRandom;
-import dev.almadia.simulation.workload.Consumers;
-import dev.almadia.simulation.workload.Resenders;
 import java.util.List;
 
 /** Draws the variants of the scenario in which a topic grows. */
 final class GrowthScenario {
-  static final String NAME = "growth";
 
-  private static final long FAULT_MILLIS = 12_000;
   private static final Intensity DENSE = new Intensity(4, 10, 30, false);
 
   /** A broker must miss a growth for long enough to route resends by the old count. */
@@ -20,7 +16,8 @@ final class GrowthScenario {
   private GrowthScenario() {}
 
   /** A seed takes the scenario's own faults, or those of another one. */
-  static Scenario draw(Scenario scenario, SimRandom random) {
+  static Scenario draw(Scenario scenario, SimRandom seed) {
+    SimRandom random = seed.split("variant");
     boolean isOwn = random.chance(0.4);
     Scenario base =
         isOwn
@@ -28,17 +25,10 @@ final class GrowthScenario {
             : Scenarios.named(random.pick(List.of("mix", "elections", "members", "power")));
     ClusterHints hints =
         base.hints().members() ? ClusterHints.members(3, 4) : ClusterHints.sizes(3, 3, 5);
-    return new Scenario(
-        NAME,
-        scenario.text(),
-        base.kinds(),
-        isOwn ? LONG : DENSE,
-        hints,
-        FAULT_MILLIS,
-        base.ending(),
-        false,
-        Resenders.NONE,
-        Consumers.NONE,
-        0);
+    return scenario
+        .shortVariant(base.kinds())
+        .with(isOwn ? LONG : DENSE)
+        .with(hints)
+        .with(base.ending());
   }
 }

@@ -10,166 +10,138 @@ import dev.almadia.simulation.fault.kinds.FaultKinds;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
-import dev.almadia.simulation.workload.TransactionOptions;
+import dev.almadia.simulation.workload.Workload;
+import dev.almadia.simulation.workload.WorkloadOptions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BiFunction;
 
 /**
- * The faults, cluster and clients of a simulation. Immutable. Add new ones to {@link Scenarios}.
- *
- * @param name for the command line: small letters and hyphens
- * @param text what it is, one line
- * @param kinds of fault that may be in it
- * @param intensity how many faults
- * @param hints requirements on the cluster
- * @param faultMillis how long there are faults, in virtual time
- * @param ending what is healed after them
- * @param cuts whether logs are trimmed
- * @param resendersMax maximum numbers of clients that rely on deduplication
- * @param consumersMax consumer groups and members of each, at most
- * @param retentionMillis retention of topics; 0 for the default
+ * The faults, cluster and workloads of a simulation. {@link Scenarios} builds each one once;
+ * nothing changes it afterwards.
  */
-public record Scenario(
-    String name,
-    String text,
-    List<FaultKind> kinds,
-    Intensity intensity,
-    ClusterHints hints,
-    long faultMillis,
-    Ending ending,
-    boolean cuts,
-    Resenders resendersMax,
-    Consumers consumersMax,
-    long retentionMillis) {
+public final class Scenario {
   private static final long NANOS_PER_MILLI = 1_000_000;
   private static final double SOME_BUFFERED = 0.2;
   private static final long FAULT_MILLIS = 60_000;
+  private static final long SHORT_FAULT_MILLIS = 12_000;
 
-  /** Copies. */
-  public Scenario {
-    kinds = List.copyOf(kinds);
+  private final String name;
+  private final String text;
+  private final List<FaultKind> kinds;
+  private final List<Workload.Kind> workloads = new ArrayList<>();
+  private Intensity intensity = Intensity.USUAL;
+  private ClusterHints hints = ClusterHints.NONE;
+  private Ending ending = Ending.EITHER;
+  private long faultMillis = FAULT_MILLIS;
+  private boolean isSecure;
+  private boolean trims;
+  private Resenders resendersMax = Resenders.NONE;
+  private Consumers consumersMax = Consumers.NONE;
+  private long retentionMillis;
+  private BiFunction<Scenario, SimRandom, Scenario> variants = (scenario, random) -> scenario;
+
+  private Scenario(String name, String text, List<FaultKind> kinds) {
+    this.name = name;
+    this.text = text;
+    this.kinds = List.copyOf(kinds);
   }
 
   /** A minute of these faults on a cluster as drawn, then one of the two endings. */
   static Scenario of(String name, String text, List<FaultKind> kinds) {
-    return new Scenario(
-        name,
-        text,
-        kinds,
-        Intensity.USUAL,
-        ClusterHints.NONE,
-        FAULT_MILLIS,
-        Ending.EITHER,
-        false,
-        Resenders.NONE,
-        Consumers.NONE,
-        0);
+    return new Scenario(name, text, kinds);
+  }
+
+  /** A short run with these faults, under this scenario's name. */
+  Scenario shortVariant(List<FaultKind> others) {
+    Scenario variant = new Scenario(name, text, others);
+    variant.faultMillis = SHORT_FAULT_MILLIS;
+    variant.isSecure = isSecure;
+    variant.workloads.addAll(workloads);
+    return variant;
   }
 
   Scenario with(Intensity other) {
-    return new Scenario(
-        name,
-        text,
-        kinds,
-        other,
-        hints,
-        faultMillis,
-        ending,
-        cuts,
-        resendersMax,
-        consumersMax,
-        retentionMillis);
+    intensity = other;
+    return this;
   }
 
   Scenario with(ClusterHints other) {
-    return new Scenario(
-        name,
-        text,
-        kinds,
-        intensity,
-        other,
-        faultMillis,
-        ending,
-        cuts,
-        resendersMax,
-        consumersMax,
-        retentionMillis);
+    hints = other;
+    return this;
   }
 
   Scenario with(Ending other) {
-    return new Scenario(
-        name,
-        text,
-        kinds,
-        intensity,
-        hints,
-        faultMillis,
-        other,
-        cuts,
-        resendersMax,
-        consumersMax,
-        retentionMillis);
+    ending = other;
+    return this;
   }
 
-  Scenario withCuts() {
-    return new Scenario(
-        name,
-        text,
-        kinds,
-        intensity,
-        hints,
-        faultMillis,
-        ending,
-        true,
-        resendersMax,
-        consumersMax,
-        retentionMillis);
+  Scenario with(Resenders max) {
+    resendersMax = max;
+    return this;
   }
 
-  Scenario withResenders(Resenders max) {
-    return new Scenario(
-        name,
-        text,
-        kinds,
-        intensity,
-        hints,
-        faultMillis,
-        ending,
-        cuts,
-        max,
-        consumersMax,
-        retentionMillis);
+  Scenario with(Consumers max) {
+    consumersMax = max;
+    return this;
   }
 
-  Scenario withConsumers(Consumers max) {
-    return new Scenario(
-        name,
-        text,
-        kinds,
-        intensity,
-        hints,
-        faultMillis,
-        ending,
-        cuts,
-        resendersMax,
-        max,
-        retentionMillis);
+  Scenario withWorkload(Workload.Kind workload) {
+    workloads.add(workload);
+    return this;
+  }
+
+  Scenario withSecurity() {
+    isSecure = true;
+    return this;
+  }
+
+  Scenario withTrims() {
+    trims = true;
+    return this;
   }
 
   Scenario withRetention(long millis) {
-    return new Scenario(
-        name,
-        text,
-        kinds,
-        intensity,
-        hints,
-        faultMillis,
-        ending,
-        cuts,
-        resendersMax,
-        consumersMax,
-        millis);
+    retentionMillis = millis;
+    return this;
+  }
+
+  /** Each seed runs the variant that this function draws. */
+  Scenario withVariants(BiFunction<Scenario, SimRandom, Scenario> draw) {
+    variants = draw;
+    return this;
+  }
+
+  /** Its name on the command line. */
+  public String name() {
+    return name;
+  }
+
+  /** What it is, in one line. */
+  public String text() {
+    return text;
+  }
+
+  public List<FaultKind> kinds() {
+    return kinds;
+  }
+
+  public List<Workload.Kind> workloads() {
+    return List.copyOf(workloads);
+  }
+
+  public ClusterHints hints() {
+    return hints;
+  }
+
+  public Ending ending() {
+    return ending;
+  }
+
+  /** The retention of topics; 0 for the default. */
+  public long retentionMillis() {
+    return retentionMillis;
   }
 
   /** Whether transactional clients run with every seed. */
@@ -177,45 +149,39 @@ public record Scenario(
     return name.equals(TransactionScenario.NAME);
   }
 
-  /** The transactional clients of a seed; null if it has none. */
-  public @Nullable TransactionOptions transactions(SimRandom random) {
-    return hasTransactions() || (isSecure() && random.chance(SecureScenario.WITH_TRANSACTIONS))
-        ? TransactionOptions.draw(random)
-        : null;
-  }
-
-  /** Whether runs are short: they have a light plain load, and no quiet period. */
+  /** Whether a run has a light plain load, and no quiet period. */
   public boolean isShort() {
-    return hasTransactions() || isSecure() || hasGrowth();
+    return faultMillis == SHORT_FAULT_MILLIS;
   }
 
-  /** Whether a topic grows. */
-  public boolean hasGrowth() {
-    return name.equals(GrowthScenario.NAME);
-  }
-
-  /** Whether the cluster enforces security. */
-  private boolean isSecure() {
-    return name.equals(SecureScenario.NAME);
-  }
-
-  /**
-   * The variant that a seed runs. Only the scenarios with transactions, security or growth have
-   * several.
-   */
+  /** The variant that a seed runs. */
   public Scenario variant(SimRandom random) {
-    if (hasGrowth()) {
-      return GrowthScenario.draw(this, random);
-    }
-    if (isSecure()) {
-      return SecureScenario.draw(this, random);
-    }
-    return hasTransactions() ? TransactionScenario.draw(this, random) : this;
+    return variants.apply(this, random);
   }
 
-  /** Its cluster for a seed. */
+  /** Draws the cluster for a seed. */
   public ClusterOptions cluster(SimRandom random) {
-    return isSecure() ? hints.draw(random).secured() : hints.draw(random);
+    return isSecure ? hints.draw(random).secured() : hints.draw(random);
+  }
+
+  /** Draws the plain load for a seed. Its clients go on for so long after the faults. */
+  public WorkloadOptions load(SimRandom random, long afterMillis) {
+    WorkloadOptions load =
+        isShort()
+            ? WorkloadOptions.drawLight(random.split("load"), faultMillis)
+            : WorkloadOptions.draw(random.split("load"), faultMillis + afterMillis);
+    if (hints.members()) {
+      load.orderPauseMillis = random.split("orders").pick(List.of(500L, 1_500L, 4_000L));
+    }
+    if (trims) {
+      load.trimPauseMillis = random.split("cuts").pick(List.of(100L, 500L, 3_000L));
+    }
+    load.resenders = resendersMax.draw(random);
+    load.consumers = consumersMax.draw(random.split("groups"));
+    // Consumer groups find topics by name, so a name must not be used again.
+    load.recreates &= load.consumers.groups() == 0;
+    load.retentionMillis = retentionMillis;
+    return load;
   }
 
   /**

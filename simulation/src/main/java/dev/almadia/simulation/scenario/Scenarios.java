@@ -6,6 +6,8 @@ import dev.almadia.simulation.fault.Intensity;
 import dev.almadia.simulation.fault.kinds.FaultKinds;
 import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
+import dev.almadia.simulation.workload.access.AccessWorkload;
+import dev.almadia.simulation.workload.produce.GrowthWorkload;
 import java.util.List;
 
 /** The table of all scenarios. */
@@ -156,41 +158,47 @@ public final class Scenarios {
               .with(ClusterHints.members(3, 3, 5))
               .with(Ending.HEAL_ALL),
           Scenario.of("cut-logs", "the mix with trimmed logs; lagging replicas are reset", MIX)
-              .withCuts(),
+              .withTrims(),
           Scenario.of(
                   "producers",
                   "the mix with trimmed logs and idempotent producers that resend",
                   MIX)
-              .withCuts()
-              .withResenders(new Resenders(4, 0)),
+              .withTrims()
+              .with(new Resenders(4, 0)),
           Scenario.of("record-ids", "the mix with trimmed logs and deduplication by record id", MIX)
-              .withCuts()
-              .withResenders(new Resenders(0, 4)),
+              .withTrims()
+              .with(new Resenders(0, 4)),
           Scenario.of(
                   "groups",
                   "the mix with trimmed logs and consumer groups with changing members",
                   MIX)
-              .withCuts()
-              .withConsumers(new Consumers(3, 4)),
+              .withTrims()
+              .with(new Consumers(3, 4)),
           Scenario.of(
                   "coordinators",
                   "consumer groups lose touch with their coordinators, which may be deposed",
                   kinds("lost-watches", "lost-commits", "stale-leader"))
               .with(new Intensity(2, 6, 20, false))
               .with(ClusterHints.sizes(3))
-              .withConsumers(new Consumers(3, 3)),
+              .with(new Consumers(3, 3)),
           Scenario.of(
-              TransactionScenario.NAME,
-              "transactions, a bank and an exactly-once pipeline under all kinds of fault",
-              FaultKinds.forTransactions()),
+                  TransactionScenario.NAME,
+                  "transactions, a bank and an exactly-once pipeline under all kinds of fault",
+                  FaultKinds.forTransactions())
+              .withVariants(TransactionScenario::draw),
           Scenario.of(
-              SecureScenario.NAME,
-              "security is enforced; API keys and roles are granted and revoked under faults",
-              kinds("metadata-cut")),
+                  "secure",
+                  "security is enforced; API keys and roles are granted and revoked under faults",
+                  kinds("metadata-cut"))
+              .withSecurity()
+              .withWorkload(AccessWorkload::start)
+              .withVariants(SecureScenario::draw),
           Scenario.of(
-              GrowthScenario.NAME,
-              "a topic gains partitions while producers resend by sequence and by record id",
-              kinds("metadata-cut")),
+                  "growth",
+                  "a topic gains partitions while producers resend by sequence and by record id",
+                  kinds("metadata-cut"))
+              .withWorkload(GrowthWorkload::start)
+              .withVariants(GrowthScenario::draw),
           Scenario.of("tiny", "the mix with tiny limits everywhere", MIX)
               .with(new ClusterHints(List.of(), true, 0, false, false)));
 

@@ -7,6 +7,7 @@ import dev.almadia.simulation.fault.kinds.FaultKinds;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
+import dev.almadia.simulation.workload.transaction.TransactionOptions;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,8 +19,6 @@ final class TransactionScenario {
   static final String NAME = "transactions";
 
   /** Runs are short and their faults dense, because timeouts are a few seconds at most. */
-  private static final long FAULT_MILLIS = 12_000;
-
   private static final Intensity DENSE = new Intensity(4, 10, 40, false);
 
   /** An added kind is listed once for so many other kinds, so that it is drawn more often. */
@@ -27,7 +26,8 @@ final class TransactionScenario {
 
   private TransactionScenario() {}
 
-  static Scenario draw(Scenario scenario, SimRandom random) {
+  static Scenario draw(Scenario scenario, SimRandom seed) {
+    SimRandom random = seed.split("variant");
     Scenario base =
         Scenarios.named(
             switch (random.below(20)) {
@@ -43,18 +43,15 @@ final class TransactionScenario {
     // Runs that change members, and those with fewer than three brokers, always heal fully.
     Ending ending =
         hints.members() || random.chance(0.3) ? Ending.HEAL_ALL : Ending.BROKEN_MINORITY;
-    return new Scenario(
-        NAME,
-        scenario.text(),
-        kinds(base),
-        DENSE,
-        new ClusterHints(sizes, false, hints.driftPpmMin(), false, hints.members()),
-        FAULT_MILLIS,
-        ending,
-        false,
-        random.chance(0.15) ? new Resenders(1, 1) : Resenders.NONE,
-        random.chance(0.1) ? new Consumers(1, 2) : Consumers.NONE,
-        base.retentionMillis());
+    return scenario
+        .shortVariant(kinds(base))
+        .with(DENSE)
+        .with(new ClusterHints(sizes, false, hints.driftPpmMin(), false, hints.members()))
+        .with(ending)
+        .with(random.chance(0.15) ? new Resenders(1, 1) : Resenders.NONE)
+        .with(random.chance(0.1) ? new Consumers(1, 2) : Consumers.NONE)
+        .withRetention(base.retentionMillis())
+        .withWorkload(TransactionOptions.draw(seed.split("transactions")));
   }
 
   private static List<FaultKind> kinds(Scenario base) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param outcome the outcome of a write with this error
  * @param message one line for people
  */
-record CallError(
+public record CallError(
     Status.Code code,
     String reason,
     SortedMap<String, String> metadata,
@@ -54,7 +54,7 @@ record CallError(
    *
    * @param sent whether the request got as far as a connection; if not, no broker has seen it
    */
-  static CallError ofCall(Throwable error, boolean sent) {
+  public static CallError ofCall(Throwable error, boolean sent) {
     Status status = Status.fromThrowable(error);
     ErrorInfo info = infoOf(error);
     String reason = info == null ? "" : info.getReason();
@@ -72,7 +72,7 @@ record CallError(
   }
 
   /** A failed part of a call that succeeded otherwise. */
-  static CallError ofPart(Failure failure) {
+  public static CallError ofPart(Failure failure) {
     Status.Code code = Status.fromCodeValue(failure.getCode()).getCode();
     return new CallError(
         code,
@@ -118,7 +118,7 @@ record CallError(
   }
 
   /** Whether a pause and another try may help. */
-  boolean mayPass() {
+  public boolean mayPass() {
     ReasonInfo info = REASONS.get(reason);
     if (info != null) {
       return info.getRetry() == RetryClass.RETRY_CLASS_BACKOFF
@@ -130,22 +130,22 @@ record CallError(
   }
 
   /** Whether no broker said it: the connection broke, or the time was over. */
-  boolean isOfLibrary() {
+  public boolean isOfLibrary() {
     return reason.isEmpty();
   }
 
   /** Whether the caller's credentials or rights were refused. */
-  boolean isDenial() {
+  public boolean isDenial() {
     return code == Status.Code.UNAUTHENTICATED || code == Status.Code.PERMISSION_DENIED;
   }
 
   /** Whether it is this reason. */
-  boolean is(String name) {
+  public boolean is(String name) {
     return reason.equals(name);
   }
 
   /** A number of the metadata, -1 if it is not there. */
-  long number(String name) {
+  public long number(String name) {
     String text = metadata.get(name);
     return text == null || !text.matches("[0-9]{1,18}") ? -1 : Long.parseLong(text);
   }

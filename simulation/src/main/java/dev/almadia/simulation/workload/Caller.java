@@ -4,6 +4,7 @@ package dev.almadia.simulation.workload;
 import dev.almadia.simulation.kernel.EventLoop;
 import dev.almadia.simulation.kernel.SimProcess;
 import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.simulation.workload.transaction.PiecesWriter;
 import dev.almadia.v1.AccessServiceGrpc;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Makes one client's calls. It keeps a channel per broker, sets deadlines on the client's clock and
  * checks responses.
  */
-final class Caller {
+public final class Caller {
   private static final double STAYS = 0.9;
 
   /** Clocks are wrong by less than the rest of the time. */
@@ -49,7 +50,7 @@ final class Caller {
   private final PiecesWriter pieces;
   private int broker;
 
-  Caller(ClientWorld world, SimProcess process) {
+  public Caller(ClientWorld world, SimProcess process) {
     this.world = world;
     this.process = process;
     this.ticker = world.environment().ticker(process);
@@ -65,46 +66,46 @@ final class Caller {
    * @param deadlineMillis from now, positive
    * @param direct the broker must not forward it
    */
-  record Ask(String method, int broker, long deadlineMillis, boolean direct) {}
+  public record Ask(String method, int broker, long deadlineMillis, boolean direct) {}
 
   /** Number of the client, from 1. */
-  int client() {
+  public int client() {
     return -process.id();
   }
 
-  SimProcess process() {
+  public SimProcess process() {
     return process;
   }
 
-  SimRandom random() {
+  public SimRandom random() {
     return process.random();
   }
 
-  ClientWorld world() {
+  public ClientWorld world() {
     return world;
   }
 
   /** A broker to ask: mostly the one that served before. */
-  int broker() {
+  public int broker() {
     if (!random().chance(STAYS)) {
       broker = anyBroker();
     }
     return broker;
   }
 
-  int anyBroker() {
+  public int anyBroker() {
     return random().pick(world.environment().brokers());
   }
 
   /** A broker did not serve: the next calls go elsewhere. */
-  void failed(int failing) {
+  public void failed(int failing) {
     if (broker == failing) {
       broker = anyBroker();
     }
   }
 
   /** A channel to a broker, woken up if it sleeps after a failure. */
-  Channel channel(int brokerId) {
+  public Channel channel(int brokerId) {
     ManagedChannel known = channels.get(brokerId);
     if (known == null) {
       known = world.environment().channel(process, brokerId);
@@ -120,12 +121,12 @@ final class Caller {
             known, pieces, MetadataUtils.newAttachHeadersInterceptor(credentials));
   }
 
-  Deadline deadlineAfter(long millis) {
+  public Deadline deadlineAfter(long millis) {
     return Deadline.after(millis, TimeUnit.MILLISECONDS, ticker);
   }
 
   /** In words, for reports. */
-  String where(String method, int brokerId) {
+  public String where(String method, int brokerId) {
     return "client " + client() + ", " + method + " at broker " + brokerId;
   }
 
@@ -137,7 +138,7 @@ final class Caller {
    * @param got takes the answer
    * @param failed takes the failure, which has been checked
    */
-  <S extends AbstractStub<S>, R> void call(
+  public <S extends AbstractStub<S>, R> void call(
       Ask ask,
       Function<Channel, S> stub,
       BiConsumer<S, StreamObserver<R>> invoke,
@@ -156,7 +157,7 @@ final class Caller {
   }
 
   /** A unary call of a method, for callers that treat several methods alike. */
-  <Q, R> void call(
+  public <Q, R> void call(
       MethodDescriptor<Q, R> method,
       Q request,
       Ask ask,
@@ -237,11 +238,11 @@ final class Caller {
   }
 
   /** Notes whether a request got as far as a connection; if not, no broker has seen it. */
-  static final class Sent implements ClientInterceptor {
+  public static final class Sent implements ClientInterceptor {
     // Where brokers are real, a thread of the connection writes it.
     private volatile boolean happened;
 
-    boolean happened() {
+    public boolean happened() {
       return happened;
     }
 

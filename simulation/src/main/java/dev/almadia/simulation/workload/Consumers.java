@@ -14,7 +14,7 @@ public record Consumers(int groups, int members) {
   public static final Consumers NONE = new Consumers(0, 0);
 
   /** At least one group with one member, and at most so many. */
-  Consumers draw(SimRandom random) {
+  public Consumers draw(SimRandom random) {
     return groups == 0
         ? NONE
         : new Consumers(random.between(1, groups), random.between(1, members));

@@ -2,22 +2,22 @@
 package dev.almadia.simulation.workload;
 
 /** Runs a step when several parallel calls have ended. */
-final class Countdown {
+public final class Countdown {
   private final Runnable done;
   private int left = 1;
 
-  Countdown(Runnable done) {
+  public Countdown(Runnable done) {
     this.done = done;
   }
 
   /** Adds a call, and returns what it must run at its end. */
-  Runnable add() {
+  public Runnable add() {
     left++;
     return this::ended;
   }
 
   /** No more calls are added. */
-  void start() {
+  public void start() {
     ended();
   }
 

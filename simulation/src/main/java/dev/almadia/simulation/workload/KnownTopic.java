@@ -2,6 +2,7 @@
 package dev.almadia.simulation.workload;
 
 import dev.almadia.history.PartitionId;
+import dev.almadia.simulation.workload.admin.TopicSlot;
 import dev.almadia.v1.Durability;
 import dev.almadia.v1.Topic;
 
@@ -11,7 +12,7 @@ import dev.almadia.v1.Topic;
  * <p>Calls carry the name, not the incarnation. To keep them unambiguous, a name is reused only
  * when no write to the previous incarnation can be in flight: see {@link TopicSlot#mayCreate}.
  */
-final class KnownTopic {
+public final class KnownTopic {
   private final String name;
   private final long topicId;
   private final int partitions;
@@ -23,7 +24,7 @@ final class KnownTopic {
   private int looseWrites;
 
   /** A topic as its creation was answered. */
-  KnownTopic(Topic made) {
+  public KnownTopic(Topic made) {
     this.name = made.getTopic();
     this.topicId = made.getTopicId();
     this.partitions = made.getPartitions();
@@ -31,75 +32,75 @@ final class KnownTopic {
     this.knowsIds = made.getConfig().getDedupWindowMs() > 0;
   }
 
-  String name() {
+  public String name() {
     return name;
   }
 
-  long topicId() {
+  public long topicId() {
     return topicId;
   }
 
-  int partitions() {
+  public int partitions() {
     return partitions;
   }
 
   /** Whether a power loss may take nothing that was acknowledged or read. */
-  boolean isSynced() {
+  public boolean isSynced() {
     return synced;
   }
 
   /** Whether it was made with a window for record ids. */
-  boolean knowsIds() {
+  public boolean knowsIds() {
     return knowsIds;
   }
 
-  PartitionId partition(int number) {
+  public PartitionId partition(int number) {
     return new PartitionId(name, topicId, number);
   }
 
   /** Somebody is about to delete it: it is not chosen any more. */
-  void close() {
+  public void close() {
     closing = true;
   }
 
   /** It stays after all: the deletion was refused. */
-  void reopen() {
+  public void reopen() {
     closing = false;
   }
 
-  boolean isOpen() {
+  public boolean isOpen() {
     return !closing;
   }
 
   /** Somebody is about to create another topic by this name. */
-  void replace() {
+  public void replace() {
     replaced = true;
   }
 
   /** Whether a call by its name, begun before now, can only have met this incarnation. */
-  boolean isOnlyOne() {
+  public boolean isOnlyOne() {
     return !replaced;
   }
 
-  void writeBegins() {
+  public void writeBegins() {
     writesUnderWay++;
   }
 
-  void writeEnds() {
+  public void writeEnds() {
     writesUnderWay--;
   }
 
   /** A request was given up and may still be on its way to a broker. */
-  void writeIsLoose() {
+  public void writeIsLoose() {
     looseWrites++;
   }
 
-  boolean hasWritesUnderWay() {
+  public boolean hasWritesUnderWay() {
     return writesUnderWay > 0;
   }
 
   /** Whether a write that meant this incarnation can reach another one by the same name. */
-  boolean hasLooseWrites() {
+  public boolean hasLooseWrites() {
     return looseWrites > 0;
   }
 

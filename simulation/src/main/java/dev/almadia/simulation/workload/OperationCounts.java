@@ -6,16 +6,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Counts operations by kind and outcome, such as {@code produce applied}. */
-final class OperationCounts {
+public final class OperationCounts {
   private final SortedMap<String, Long> counts = new TreeMap<>();
 
   /** One more. */
-  void add(String kind, String outcome) {
+  public void add(String kind, String outcome) {
     counts.merge(kind + " " + outcome, 1L, Long::sum);
   }
 
   /** One more change. */
-  void add(String kind, Outcome outcome) {
+  public void add(String kind, Outcome outcome) {
     add(
         kind,
         switch (outcome) {
@@ -26,16 +26,16 @@ final class OperationCounts {
   }
 
   /** One more read. */
-  void addRead(String kind, boolean succeeded) {
+  public void addRead(String kind, boolean succeeded) {
     add(kind, succeeded ? "ok" : "failed");
   }
 
-  SortedMap<String, Long> asMap() {
+  public SortedMap<String, Long> asMap() {
     return new TreeMap<>(counts);
   }
 
   /** Shows a count even if it stays 0. */
-  void expect(String kind, String outcome) {
+  public void expect(String kind, String outcome) {
     counts.putIfAbsent(kind + " " + outcome, 0L);
   }
 }

@@ -2,7 +2,7 @@
 package dev.almadia.simulation.workload;
 
 /** Repeats a client's action at random intervals until the workload stops. */
-final class Pace {
+public final class Pace {
   private final Caller caller;
   private final long pauseMillis;
   private final Runnable step;
@@ -12,13 +12,13 @@ final class Pace {
    *
    * @param pauseMillis from one step to the next, on average; at least 1
    */
-  Pace(Caller caller, long pauseMillis, Runnable step) {
+  public Pace(Caller caller, long pauseMillis, Runnable step) {
     this.caller = caller;
     this.pauseMillis = pauseMillis;
     this.step = step;
   }
 
-  void start() {
+  public void start() {
     caller.process().afterMillis(caller.random().between(1L, 2 * pauseMillis), this::turn);
   }
 

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Reads records as they come from a broker or a disk. */
-final class Records {
+public final class Records {
   private Records() {}
 
   /**
@@ -17,7 +17,7 @@ final class Records {
    *
    * @param fromOffset records before it were not asked for
    */
-  static List<Seen> seen(List<StoredBatch> batches, long fromOffset) {
+  public static List<Seen> seen(List<StoredBatch> batches, long fromOffset) {
     List<Seen> seen = new ArrayList<>();
     for (StoredBatch batch : batches) {
       long offset = batch.getFirstOffset();
@@ -32,13 +32,13 @@ final class Records {
   }
 
   /** One record. */
-  static Seen seen(Record record, long offset, long appendTimeMillis) {
+  public static Seen seen(Record record, long offset, long appendTimeMillis) {
     long timeMillis = record.getTimestampMs() == 0 ? appendTimeMillis : record.getTimestampMs();
     return new Seen(offset, Value.decode(record.getValue().toByteArray()), timeMillis);
   }
 
   /** What is wrong with a batch by its own account, empty if nothing is. */
-  static String flawOf(List<StoredBatch> batches) {
+  public static String flawOf(List<StoredBatch> batches) {
     for (StoredBatch batch : batches) {
       int records = batch.getRecords().getRecordsCount();
       if (!batch.hasRecords() || records == 0 || records != batch.getRecordCount()) {

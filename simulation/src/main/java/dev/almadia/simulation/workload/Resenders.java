@@ -15,7 +15,7 @@ public record Resenders(int numbered, int identified) {
   public static final Resenders NONE = new Resenders(0, 0);
 
   /** At least one and at most so many of each kind that there is here. */
-  Resenders draw(SimRandom random) {
+  public Resenders draw(SimRandom random) {
     return new Resenders(
         numbered == 0 ? 0 : random.split("numbered").between(1, numbered),
         identified == 0 ? 0 : random.split("identified").between(1, identified));

@@ -8,7 +8,7 @@ import io.grpc.Status;
 import java.util.List;
 
 /** Detects responses that a broker must never send, under any fault. */
-final class ResponseChecks {
+public final class ResponseChecks {
   private static final List<String> PLACES = List.of("broker_ids", "to_broker_id", "moves");
 
   /**
@@ -38,17 +38,17 @@ final class ResponseChecks {
   }
 
   /** From now on the clients have all the rights that they need, so a denial is a violation. */
-  void forbidDenials() {
+  public void forbidDenials() {
     forbidsDenials = true;
   }
 
   /** Reports a violated guarantee. */
-  void broken(String guarantee, String rule, String text) {
+  public void broken(String guarantee, String rule, String text) {
     judge.add(guarantee, rule, text);
   }
 
   /** The answer says something that no correct broker says. */
-  void wrong(String rule, String text) {
+  public void wrong(String rule, String text) {
     judge.add("G12", rule, text);
   }
 
@@ -58,7 +58,7 @@ final class ResponseChecks {
    * @param mayBeCancelled whether this client ended the call itself, or its time was nearly over: a
    *     broker whose clock is ahead cancels a call before its client does
    */
-  void check(String where, CallError problem, boolean mayBeCancelled) {
+  public void check(String where, CallError problem, boolean mayBeCancelled) {
     if (problem.isOfLibrary()) {
       checkBare(where, problem, mayBeCancelled);
       return;
@@ -90,7 +90,7 @@ final class ResponseChecks {
   }
 
   /** Returns the error of a failed part, after checking it and its consistency with the result. */
-  CallError failureOf(PartitionResult result, String where) {
+  public CallError failureOf(PartitionResult result, String where) {
     CallError failure = CallError.ofPart(result.getFailure());
     check(where, failure, false);
     boolean refused = result.getOutcome() == WriteOutcome.WRITE_OUTCOME_NOT_APPLIED;

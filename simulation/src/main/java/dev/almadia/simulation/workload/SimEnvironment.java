@@ -19,12 +19,12 @@ import java.util.function.BooleanSupplier;
  * The client environment of a simulated cluster. It reads what clients cannot know directly from
  * the brokers, which takes no virtual time and has no side effects.
  */
-final class SimEnvironment implements ClientEnvironment {
+public final class SimEnvironment implements ClientEnvironment {
   private static final long LATE_MILLIS_MAX = 1_000;
 
   private final SimCluster cluster;
 
-  SimEnvironment(SimCluster cluster) {
+  public SimEnvironment(SimCluster cluster) {
     this.cluster = cluster;
   }
 

@@ -9,26 +9,26 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Topics that the clients know of. */
-final class TopicRegistry {
+public final class TopicRegistry {
   private final List<KnownTopic> topics = new ArrayList<>();
   private final SortedMap<String, Long> firstIdByName = new TreeMap<>();
 
-  void add(KnownTopic topic) {
+  public void add(KnownTopic topic) {
     topics.add(topic);
     firstIdByName.putIfAbsent(topic.name(), topic.topicId());
   }
 
   /** Whether an earlier topic had its name. A broker with old metadata may still mean that one. */
-  boolean isRecreated(KnownTopic topic) {
+  public boolean isRecreated(KnownTopic topic) {
     return firstIdByName.getOrDefault(topic.name(), topic.topicId()) != topic.topicId();
   }
 
-  void remove(KnownTopic topic) {
+  public void remove(KnownTopic topic) {
     topics.remove(topic);
   }
 
   /** All that nobody wants to delete. */
-  List<KnownTopic> open() {
+  public List<KnownTopic> open() {
     return topics.stream().filter(KnownTopic::isOpen).toList();
   }
 
@@ -42,7 +42,7 @@ final class TopicRegistry {
   }
 
   /** One of them, null if there is none. */
-  @Nullable KnownTopic pick(SimRandom random) {
+  public @Nullable KnownTopic pick(SimRandom random) {
     List<KnownTopic> open = open();
     return open.isEmpty() ? null : random.pick(open);
   }

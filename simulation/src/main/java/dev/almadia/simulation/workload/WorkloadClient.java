@@ -2,7 +2,7 @@
 package dev.almadia.simulation.workload;
 
 /** A client of the workload. It ends by itself when {@link ClientWorld#stop} was called. */
-interface WorkloadClient {
+public interface WorkloadClient {
   /** Begins. */
   void start();
 

@@ -10,6 +10,7 @@ import dev.almadia.simulation.cluster.Convergence;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.simulation.run.WorkloadRun;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -38,10 +39,9 @@ class WorkloadTest {
     SimCluster cluster = new SimCluster(random, ClusterOptions.draw(random.split("options")), null);
     cluster.brokers().forEach(SimBroker::start);
     rests(cluster);
-    WorkloadOptions options =
-        WorkloadOptions.draw(random.split("workload options"), 0, MILLIS)
-            .withResenders(random, resenders);
-    Workload workload = new Workload(cluster, options);
+    WorkloadOptions options = WorkloadOptions.draw(random.split("workload options"), MILLIS);
+    options.resenders = resenders.draw(random);
+    WorkloadRun workload = new WorkloadRun(cluster, options);
     workload.start();
     for (long second = 0; second < MILLIS / 1_000; second++) {
       cluster.runFor(1_000);

@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package dev.almadia.simulation.workload;
-
-/** Makes the batches of a client. */
-@FunctionalInterface
-interface BatchSource {
-  /** A batch that begins now. */
-  ClientBatch next(KnownTopic topic, InFlightBatch.Plan plan);
-}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.workload.produce;
+
+import dev.almadia.simulation.workload.CallError;
+import dev.almadia.simulation.workload.Caller;
+import dev.almadia.simulation.workload.KnownTopic;
+import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.ProduceResponse;
+import dev.almadia.v1.ProducerServiceGrpc;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the three idempotent clients share: a producer id, its sequences in each topic, and the
+ * unary Produce call.
+ */
+final class IdempotentProducer {
+  private static final List<Long> DEADLINES_MILLIS = List.of(50L, 300L, 2_000L, 10_000L);
+
+  final String id;
+  final long session;
+  private final Caller caller;
+  private final String kind;
+  private final InFlightBatch.Choice choice;
+  private final RecordMaker maker;
+
+  /** By topic id. */
+  final SortedMap<Long, SequenceTracker> numberings = new TreeMap<>();
+
+  /** Creates a producer whose operations are counted under this kind. */
+  IdempotentProducer(Caller caller, String kind, InFlightBatch.Choice choice) {
+    this.caller = caller;
+    this.kind = kind;
+    this.choice = choice;
+    this.maker = new RecordMaker(caller.process(), caller.client());
+    this.session = caller.world().newSession();
+    this.id = "producer-" + caller.client();
+  }
+
+  SequenceTracker numbering(KnownTopic topic) {
+    return numberings.computeIfAbsent(
+        topic.topicId(), unused -> new SequenceTracker(caller, topic, id, choice));
+  }
+
+  InFlightBatch newBatch(SequenceTracker numbering) {
+    return numbering.begin(maker, kind, numbering.anyPartition(), session);
+  }
+
+  /**
+   * Sends a batch once.
+   *
+   * @param done gets the problem, or null if the batch was acknowledged, and a description of the
+   *     call
+   */
+  void produce(
+      InFlightBatch batch,
+      long epoch,
+      IntSupplier broker,
+      BiConsumer<@Nullable CallError, String> done) {
+    ProduceRequest.Builder request =
+        ProduceRequest.newBuilder()
+            .setTopic(batch.topic().name())
+            .setBatch(batch.batch())
+            .setProducerId(id)
+            .setProducerEpoch(epoch)
+            .setFirstSequence(batch.firstSequence());
+    Integer named = batch.namedPartition();
+    if (named != null) {
+      request.setPartition(named);
+    }
+    long deadlineMillis = caller.random().pick(DEADLINES_MILLIS);
+    Caller.Ask ask = new Caller.Ask("Produce", broker.getAsInt(), deadlineMillis, false);
+    String where = caller.where(ask.method(), ask.broker());
+    caller.<ProducerServiceGrpc.ProducerServiceStub, ProduceResponse>call(
+        ask,
+        ProducerServiceGrpc::newStub,
+        (stub, out) -> stub.produce(request.build(), out),
+        response -> done.accept(batch.answered(response.getResultsList(), where), where),
+        problem -> {
+          batch.failed(problem);
+          done.accept(problem, where);
+        });
+  }
+}
