@@ -32,7 +32,6 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 @Fork(1)
 public class CodecBenchmark {
-  /** The codec. */
   @Param({"CODEC_LZ4", "CODEC_ZSTD", "CODEC_GZIP"})
   public Codec codec = Codec.CODEC_LZ4;
 
@@ -59,19 +58,19 @@ public class CodecBenchmark {
     }
   }
 
-  /** What a client does. */
+  /** A client compresses each batch like this. */
   @Benchmark
   public ByteSlice compress() {
     return CompressedSet.compress(codec, plain, count);
   }
 
-  /** What a broker does with what comes in: inflates it once, piece by piece, and scans it. */
+  /** A broker inflates each incoming batch once, piece by piece, and scans it. */
   @Benchmark
   public Decision<ProducedBatch> check() {
     return BatchChecks.check(batch, compressed, "load", config);
   }
 
-  /** What is done for a reader that does not take the codec. */
+  /** A broker inflates a batch for a reader that does not accept its codec. */
   @Benchmark
   public ByteSlice inflate() throws CodecException {
     return CompressedSet.readChecked(compressed).inflate();

@@ -99,7 +99,7 @@ public class CoreBenchmark {
     return index;
   }
 
-  /** What an idle replica costs: one tick of a follower. */
+  /** One tick of a follower is the cost of an idle replica. */
   @Benchmark
   public void idleTick(Steps counter) {
     // Heard so often that it never campaigns.

@@ -35,9 +35,8 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 @Fork(1)
 public class FrameBenchmark {
-  /** What is in a frame. */
   public enum Content {
-    /** 1,000 groups. */
+    /** The frame has the heartbeats of 1,000 Raft groups. */
     HEARTBEATS,
     /** 16 groups, 1 KiB each. */
     SMALL_APPENDS,
@@ -45,7 +44,6 @@ public class FrameBenchmark {
     LARGE_APPEND
   }
 
-  /** What is in the frame. */
   @Param({"HEARTBEATS", "SMALL_APPENDS", "LARGE_APPEND"})
   public Content content = Content.HEARTBEATS;
 

@@ -46,7 +46,7 @@ public final class LogStoreBenchmark {
     {1 << 10, 1}, {1 << 10, 64}, {16 << 10, 8}, {128 << 10, 1}, {128 << 10, 8}, {1 << 20, 1}
   };
 
-  /** Of the plain file, which is written from its beginning again when it is full. */
+  /** The plain file has this size, and is overwritten from its start when it is full. */
   private static final int PLAIN_BYTES = 64 << 20;
 
   private static final long GROUP = 1;
@@ -63,7 +63,6 @@ public final class LogStoreBenchmark {
     this.options = options;
   }
 
-  /** What there is to measure. */
   private enum Part {
     APPENDS,
     SUSTAINED,
@@ -391,7 +390,10 @@ public final class LogStoreBenchmark {
         .join();
   }
 
-  /** What this process has given to devices; 0 where the system does not tell. */
+  /**
+   * Returns the bytes that this process has written to devices; 0 if the system does not report
+   * them.
+   */
   private static long deviceBytes() throws IOException {
     Path counters = Path.of("/proc/self/io");
     if (!Files.isReadable(counters)) {

@@ -77,14 +77,14 @@ public class RecordBenchmark {
     return Entry.seal(1, PLACE, new EntryDraft(EntryKind.DATA, 1_000_100, 0, payload));
   }
 
-  /** What a fetch does with a batch that it gives as it is. */
+  /** A fetch sends a whole batch as it is stored. */
   @Benchmark
   public ByteString fetchWhole() {
     StoredBatches.Stored stored = StoredBatches.read(payload);
     return UnsafeByteOperations.unsafeWrap(payload, 0, StoredBatches.publicBytes(payload, stored));
   }
 
-  /** What a fetch does that begins in the middle of a batch. */
+  /** A fetch that starts inside a batch must slice it. */
   @Benchmark
   public byte[] fetchHalf() {
     StoredBatches.Stored stored = StoredBatches.read(payload);

@@ -59,7 +59,6 @@ final class Samples {
         1L << 30);
   }
 
-  /** Random bytes. */
   static byte[] payload(int bytes) {
     byte[] payload = new byte[bytes];
     new Random(SEED).nextBytes(payload);

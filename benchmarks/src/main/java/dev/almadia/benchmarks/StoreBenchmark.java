@@ -76,7 +76,6 @@ public class StoreBenchmark {
     }
   }
 
-  /** Removes it. */
   @TearDown(Level.Trial)
   public void close() throws IOException {
     opened().close();

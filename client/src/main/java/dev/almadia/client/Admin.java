@@ -487,7 +487,10 @@ public final class Admin {
     return watchCluster(includePresent, 0);
   }
 
-  /** Like {@link #watchCluster(boolean)}, but begins with this many past events, at most 1,000. */
+  /**
+   * Watches the cluster, and begins with this many past events, at most 1,000. See {@link
+   * #watchCluster(boolean)}.
+   */
   public ClusterWatch watchCluster(boolean includePresent, int recentEvents) {
     return new ClusterWatch(
         brokers,

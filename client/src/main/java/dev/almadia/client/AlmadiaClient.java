@@ -73,7 +73,10 @@ public final class AlmadiaClient implements AutoCloseable {
     return connect(ClientOptions.to(addresses).timeout(timeout).build());
   }
 
-  /** Like {@link #connect(List, Duration)}, with comma-separated addresses and a 10 s timeout. */
+  /**
+   * Connects to comma-separated addresses, with a timeout of 10 s. See {@link #connect(List,
+   * Duration)}.
+   */
   public static AlmadiaClient connect(String addresses) {
     return connect(ClientOptions.to(addresses).build());
   }
@@ -160,8 +163,8 @@ public final class AlmadiaClient implements AutoCloseable {
   }
 
   /**
-   * As {@link #exactlyOnce(ConsumerOptions)}, with the timeout and producer options of its
-   * transactions.
+   * Creates an exactly-once consumer whose transactions have this timeout and these producer
+   * options. See {@link #exactlyOnce(ConsumerOptions)}.
    */
   public ExactlyOnceConsumer exactlyOnce(ConsumerOptions wanted, TransactionOptions output) {
     return new ExactlyOnceConsumer(
@@ -170,7 +173,7 @@ public final class AlmadiaClient implements AutoCloseable {
         output.withGroup(wanted.membership().getGroup()));
   }
 
-  /** As {@link #subscribe(String, List, ReadOptions)} with the defaults. */
+  /** Subscribes with the default options. See {@link #subscribe(String, List, ReadOptions)}. */
   public Subscription subscribe(String topic, List<Stretch> stretches) {
     return subscribe(topic, stretches, ReadOptions.defaults());
   }

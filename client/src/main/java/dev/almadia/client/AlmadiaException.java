@@ -145,7 +145,7 @@ public final class AlmadiaException extends RuntimeException {
     return false;
   }
 
-  /** The same failure with another outcome. */
+  /** Returns a copy with another outcome. */
   AlmadiaException withOutcome(Outcome other) {
     Parsed parsed = new Parsed(code, text(), reason, metadata, retryDelay, trailers);
     return new AlmadiaException(parsed, other, operation, where, this);

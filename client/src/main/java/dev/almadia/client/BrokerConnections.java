@@ -102,7 +102,7 @@ final class BrokerConnections implements AutoCloseable {
       return silence;
     }
 
-    /** What it said of itself; null if it must be asked. */
+    /** Returns the broker's description of itself; null if it must be asked. */
     @Nullable GetServerInfoResponse info() {
       return info;
     }

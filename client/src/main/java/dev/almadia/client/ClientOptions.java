@@ -89,29 +89,29 @@ public final class ClientOptions {
     return new Builder(values);
   }
 
-  /** These options with other bootstrap brokers, 1 to 100. */
+  /** Returns a copy with other bootstrap brokers, 1 to 100. */
   public ClientOptions withServers(List<HostAndPort> servers) {
     Builder changed = toBuilder();
     changed.servers = checked(servers);
     return changed.build();
   }
 
-  /** These options with {@link Builder#certs}. */
+  /** Returns a copy with {@link Builder#certs}. */
   public ClientOptions withCerts(Path directory) {
     return toBuilder().certs(directory).build();
   }
 
-  /** These options with {@link Builder#ca}. */
+  /** Returns a copy with {@link Builder#ca}. */
   public ClientOptions withCa(Path file) {
     return toBuilder().ca(file).build();
   }
 
-  /** These options with {@link Builder#token}. */
+  /** Returns a copy with {@link Builder#token}. */
   public ClientOptions withToken(TokenSource source) {
     return toBuilder().token(source).build();
   }
 
-  /** These options with a token that never changes. */
+  /** Returns a copy with a token that never changes. */
   public ClientOptions withToken(String token) {
     return withToken(TokenSource.of(token));
   }

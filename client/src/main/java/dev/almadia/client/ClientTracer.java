@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * outside all locks, and must not block. Their exceptions are logged and ignored.
  */
 public interface ClientTracer {
-  /** Traces nothing. */
+  /** This tracer records nothing. */
   ClientTracer NONE = new ClientTracer() {};
 
   /**

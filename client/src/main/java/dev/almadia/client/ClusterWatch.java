@@ -52,7 +52,7 @@ public final class ClusterWatch implements AutoCloseable {
       @Nullable Metadata trailers) {}
 
   /**
-   * A watch.
+   * Creates a watch.
    *
    * @param firstWord how long brokers may be silent before the first of them has answered
    */

@@ -145,7 +145,9 @@ public final class GroupAdmin {
         .getResultsList();
   }
 
-  /** Like {@link #reset}, but returns only the changes, without {@code done_before}. */
+  /**
+   * Resets offsets, and returns only the changes. {@link #reset} also returns {@code done_before}.
+   */
   public List<OffsetChange> resetOffsets(ResetOffsetsRequest request) {
     return reset(request).getChangesList();
   }

@@ -37,7 +37,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
   /** A stream is abandoned after this many progress intervals of silence. */
   private static final int SILENT_INTERVALS = 3;
 
-  /** So many failed streams in a row are more than a failover. */
+  /** This many failed streams in a row are more than a failover. */
   private static final int FAILURES_LOGGED = 10;
 
   /** Grace period after the resume window. Partitions not reassigned by then are lost. */

@@ -46,7 +46,7 @@ final class LeaderLocator {
   private static final int PAGE_MAX = 10_000;
 
   /**
-   * What is known of the way to a broker.
+   * Records how a broker was last reached.
    *
    * @param target null while it is looked for, and after that was in vain
    * @param sinceNanos since when

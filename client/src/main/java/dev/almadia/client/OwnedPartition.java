@@ -328,7 +328,7 @@ final class OwnedPartition {
     return freeBytes;
   }
 
-  /** What stopped it has passed. */
+  /** Resumes after the cause of a stop has passed. */
   void retry() {
     stopped = false;
     if (stuck) {

@@ -162,8 +162,8 @@ final class PendingBatch {
   }
 
   /**
-   * Makes its wire form: serializes, compresses. The one call outside of the lock, by the thread
-   * that completed the batch; no record may be added after.
+   * Serializes and compresses the batch. The thread that completed it calls this outside the lock,
+   * and no record may be added afterwards.
    */
   void make() {
     try {
@@ -204,7 +204,6 @@ final class PendingBatch {
         : ProducerErrors.otherPartitions(routedAmong, partitions);
   }
 
-  /** What became of it, now that it is acknowledged. */
   BatchReport report(String topic, ProduceStreamAck ack) {
     int applied = 0;
     int notApplied = 0;
@@ -223,7 +222,6 @@ final class PendingBatch {
     return report(topic, notApplied, Math.max(0, count() - applied - notApplied), null);
   }
 
-  /** What became of it, now that it failed. */
   BatchReport report(String topic, AlmadiaException error) {
     return error.outcome() == Outcome.NOT_APPLIED
         ? report(topic, count(), 0, error)

@@ -342,7 +342,7 @@ final class ProducerLane {
     return oneByOneCount == 0 && failuresInRow < 2 && inFlight.hasRoom(batch, window);
   }
 
-  /** What a stream reports. Each method takes the lock; reports of an old stream do nothing. */
+  /** Handles the events of a stream. Each method takes the lock, and ignores an old stream. */
   private final class Events implements ProduceConnection.Listener {
     @Override
     public void mayProceed(ProduceConnection from) {

@@ -24,7 +24,7 @@ final class ProducerPool {
   /** A producer is closed when no transaction has used it for this long. */
   private static final Duration IDLE_MAX = Duration.ofSeconds(30);
 
-  /** What makes producers interchangeable. */
+  /** Producers with equal keys are interchangeable. */
   record Key(String topic, ProducerOptions options) {}
 
   private record Idle(Key key, Producer producer, long sinceNanos) {}

@@ -318,7 +318,10 @@ final class ProducerRoutes {
     }
   }
 
-  /** What waits to be sent, in the order of each partition; to be asked after an interruption. */
+  /**
+   * Visits the batches that wait to be sent, in the order of each partition. Call it after an
+   * interruption.
+   */
   void forEachReady(Consumer<PendingBatch> step) {
     home.forEachReady(step);
   }

@@ -373,7 +373,7 @@ final class ProducerSession {
   }
 
   /**
-   * Records failed.
+   * Notes that records have failed.
    *
    * @param areNumbered whether they had numbers
    */

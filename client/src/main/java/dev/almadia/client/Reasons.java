@@ -61,7 +61,7 @@ public final class Reasons {
     return retryClass(name);
   }
 
-  /** The same metadata, with the retry class that allows a retry after a backoff. */
+  /** Returns the metadata with the retry class that allows a retry after a backoff. */
   static Map<String, String> withBackoff(Map<String, String> metadata) {
     Map<String, String> changed = new HashMap<>(metadata);
     changed.put(RETRY_CLASS, "BACKOFF");

@@ -97,7 +97,7 @@ final class StagingWriter implements TransactionWriter {
     producers.clear();
   }
 
-  /** Like {@link #seal}, but drops the batches that are not sent yet. */
+  /** Seals the writer, and drops the batches that are not sent yet. */
   void discard() {
     trace.ended(Outcome.NOT_APPLIED, receipts.failure());
     receipts.fail(TransactionErrors.aborted());

@@ -44,7 +44,7 @@ final class StreamConnections extends Channel {
   private boolean closed;
 
   /**
-   * None yet.
+   * Starts without connections.
    *
    * @param opener makes a connection
    * @param callsMax calls that the broker takes on a connection; 0 if it did not say

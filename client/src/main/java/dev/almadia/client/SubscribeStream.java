@@ -32,7 +32,7 @@ final class SubscribeStream {
   private static final int DOUBLINGS_MAX = 2;
 
   /**
-   * What a stream reports.
+   * A stream reports these events.
    *
    * @param message what came; null if the stream ended, or is to begin
    * @param failure why it ended; null if it did not
@@ -92,7 +92,7 @@ final class SubscribeStream {
     return isDirect;
   }
 
-  /** What it still reads. */
+  /** Returns the partitions that the stream still reads. */
   List<SubscribedPartition> partitions() {
     return partitions;
   }
@@ -198,7 +198,7 @@ final class SubscribeStream {
     }
   }
 
-  /** gRPC threads. */
+  /** gRPC's threads call it. */
   private final class Inbound extends ClientCall.Listener<OpaqueSubscribeResponse> {
     @Override
     public void onMessage(OpaqueSubscribeResponse message) {

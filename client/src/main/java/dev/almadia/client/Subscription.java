@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * the leader, and the partition moves there once {@link LeaderLocator} has found it. If the direct
  * stream fails, the partition returns to the current broker at once; only errors from that broker
  * count as failures. Shared streams are regrouped by leader at most once a second, because that
- * restarts them. A subscription of more than {@value #CALLS_SURE} partitions looks up the leaders
- * first, for at most half a second, and starts there.
+ * restarts them. A subscription of more than {@value #STREAMS_ALWAYS_ACCEPTED} partitions looks up
+ * the leaders first, for at most half a second, and starts there.
  */
 public final class Subscription implements AutoCloseable {
   /** Beyond so many streams, partitions share them. */
@@ -53,7 +53,7 @@ public final class Subscription implements AutoCloseable {
   /**
    * Streams that every broker accepts on one connection. Beyond this, its limits are queried first.
    */
-  private static final int CALLS_SURE = 10;
+  private static final int STREAMS_ALWAYS_ACCEPTED = 10;
 
   /** The server feature that allows several partitions on a stream, each from its own offset. */
   static final String SHARED_STREAMS = "subscribe-offsets";
@@ -146,7 +146,7 @@ public final class Subscription implements AutoCloseable {
         Math.min(
             PROGRESS_INTERVAL_MS_MAX,
             PROGRESS_INTERVAL_MS * Math.max(1, unfinished / PROGRESS_PARTITIONS));
-    if (partitions.size() > CALLS_SURE && context.options().isDirect()) {
+    if (partitions.size() > STREAMS_ALWAYS_ACCEPTED && context.options().isDirect()) {
       findLeaders(partitions);
     } else {
       open(partitions);
@@ -251,7 +251,7 @@ public final class Subscription implements AutoCloseable {
   private void open(
       BrokerConnections.Target target, boolean isDirect, List<SubscribedPartition> partitions) {
     GetServerInfoResponse info = target.info();
-    if (info == null && partitions.size() > CALLS_SURE) {
+    if (info == null && partitions.size() > STREAMS_ALWAYS_ACCEPTED) {
       start(target, isDirect, partitions).ask();
       return;
     }

@@ -91,7 +91,7 @@ final class TransactionCalls {
     return new Handle(options.withEpoch(begun.getProducerEpoch()), begun, begun.getTransaction());
   }
 
-  /** Like {@link #begin}, with the options and the deciding log of another transaction. */
+  /** Begins a transaction with the options and the deciding log of another one. */
   Handle beginLike(Handle other) {
     Handle spare = takeSpare(one -> one.origin().equals(other.origin()));
     BeginTransactionResponse begun =

@@ -13,7 +13,7 @@ final class TransactionErrors {
 
   private TransactionErrors() {}
 
-  /** Also restores the thread's interrupt flag. */
+  /** Restores the thread's interrupt flag, and returns the error. */
   static AlmadiaException interrupted(Outcome outcome) {
     Thread.currentThread().interrupt();
     return AlmadiaException.local(Status.Code.CANCELLED, "interrupted", outcome, OPERATION, "");

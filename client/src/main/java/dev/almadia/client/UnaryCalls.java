@@ -42,7 +42,7 @@ final class UnaryCalls {
   }
 
   /**
-   * Reads.
+   * Makes a call that changes nothing.
    *
    * @param deadline for all tries together
    * @param attempt for one try; a broker that says nothing for so long is given up for the next
@@ -53,7 +53,7 @@ final class UnaryCalls {
   }
 
   /**
-   * Writes.
+   * Makes a call that changes something.
    *
    * @throws AlmadiaException with the outcome
    */
@@ -71,7 +71,7 @@ final class UnaryCalls {
     return retry(method, request, deadline, attempt, Effect.WRITE_WITH_ID);
   }
 
-  /** What a call does, which decides when it may be repeated. */
+  /** The effect of a call decides when it may be repeated. */
   private enum Effect {
     READ,
     WRITE,

@@ -18,7 +18,7 @@ public record AssignmentId(String group, long partitionSession, long memberEpoch
           .thenComparingLong(AssignmentId::partitionSession)
           .thenComparingLong(AssignmentId::memberEpoch);
 
-  /** That nobody has the partition. */
+  /** Stands for a partition without an owner. */
   public static AssignmentId nobody(String group) {
     return new AssignmentId(group, 0, 0);
   }

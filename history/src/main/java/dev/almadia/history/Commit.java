@@ -22,20 +22,17 @@ public record Commit(
     long committedOffset)
     implements Operation {
 
-  /** What can be asked. */
   public enum Kind {
     /** Everything before the offset is done. Never sets it back. */
     COMMIT,
     /** Sets the offset, back or forth. */
     RESET,
-    /** What is committed? */
+    /** The call reads the committed offset. */
     READ
   }
 
-  /** No offset. */
   public static final long NONE = -1;
 
-  /** One that has begun. */
   public static Commit begun(
       Call call, PartitionId partition, AssignmentId tenure, Kind kind, long offset) {
     return new Commit(call, partition, tenure, kind, offset, Outcome.UNKNOWN, NONE);

@@ -22,12 +22,10 @@ public record FinalRead(
     records = List.copyOf(records);
   }
 
-  /** A read that has begun. */
   public static FinalRead begun(Call call, PartitionId partition) {
     return new FinalRead(call, partition, -1, -1, List.of());
   }
 
-  /** Answered. */
   public FinalRead answered(long logStart, long end, List<Seen> all) {
     return new FinalRead(call, partition, logStart, end, all);
   }

@@ -7,10 +7,9 @@ package dev.almadia.history;
  */
 public sealed interface Operation
     permits Produce, Read, Resolve, Admin, FinalRead, ReplicaLog, Ownership, Commit, Transaction {
-  /** Who asked and when. */
   Call call();
 
-  /** The same operation with another call; used by the recorder on completion. */
+  /** Returns a copy with another call. The recorder uses it on completion. */
   Operation with(Call call);
 
   /** Whether it did what it was asked to do, as its client knows it. */

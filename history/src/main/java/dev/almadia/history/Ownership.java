@@ -21,7 +21,7 @@ public record Ownership(
     implements Operation {
 
   /**
-   * What the group agreed on.
+   * All members of a group have these options.
    *
    * @param atMostOnce the broker commits before it sends; else the member does, behind its work
    * @param fromStart a new group begins with the first record that is kept

@@ -16,7 +16,6 @@ public record Produce(
     Call call, PartitionId partition, List<Value> values, Sending sending, Written written)
     implements Operation {
 
-  /** What an acknowledgement stands for. */
   public enum Durability {
     /** Synced by a majority. */
     SYNCED,

@@ -22,8 +22,8 @@ public record Read(Call call, PartitionId partition, Kind kind, long requestedOf
     /** The next answer of a session's subscription; an offset starts it or seeks. */
     SUBSCRIBE,
     /**
-     * As SUBSCRIBE, and the last one of its session, after healing: the reader waited so long that
-     * everything acknowledged before this call began must have come.
+     * This is the last subscription of its session, after healing. The reader waited so long that
+     * everything acknowledged before the call must have arrived.
      */
     DRAIN
   }
@@ -43,7 +43,6 @@ public record Read(Call call, PartitionId partition, Kind kind, long requestedOf
       long highWatermark,
       long logStartOffset,
       long lostRecords) {
-    /** No answer. */
     public static final Answer FAILED = new Answer(List.of(), -1, -1, -1, 0);
 
     /** Copies the records. */
@@ -55,12 +54,10 @@ public record Read(Call call, PartitionId partition, Kind kind, long requestedOf
   /** The requested offset of a read that continues at its session's position. */
   public static final long ON = -1;
 
-  /** A read that has begun. */
   public static Read begun(Call call, PartitionId partition, Kind kind, long requestedOffset) {
     return new Read(call, partition, kind, requestedOffset, Answer.FAILED);
   }
 
-  /** Answered. */
   public Read answered(Answer what) {
     return new Read(call, partition, kind, requestedOffset, what);
   }

@@ -29,7 +29,6 @@ public final class Recorder {
     this.clockNanos = clockNanos;
   }
 
-  /** An operation that has begun. */
   public final class Begun<T extends Operation> {
     private final int index;
     private final T begun;

@@ -25,7 +25,6 @@ public record ReplicaLog(Call call, PartitionId partition, int broker, List<Seen
     return new ReplicaLog(call, partition, broker, List.of());
   }
 
-  /** Answered. */
   public ReplicaLog answered(List<Seen> all) {
     return new ReplicaLog(call, partition, broker, all);
   }

@@ -14,7 +14,6 @@ public record Resolve(
     Call call, PartitionId partition, Question question, long offset, long logStartOffset)
     implements Operation {
 
-  /** What may be asked for. */
   public enum Position {
     /** First offset that is kept. */
     EARLIEST,
@@ -25,7 +24,7 @@ public record Resolve(
   }
 
   /**
-   * What was asked.
+   * Describes the requested position.
    *
    * @param position which offset
    * @param timestampMillis the time, if position is TIME, else -1
@@ -47,7 +46,6 @@ public record Resolve(
   /** Answer of a question that failed. */
   public static final long FAILED = -1;
 
-  /** A question that has begun. */
   public static Resolve begun(Call call, PartitionId partition, Question question) {
     return new Resolve(call, partition, question, FAILED, 0);
   }

@@ -33,11 +33,10 @@ public record Transaction(Call call, Kind kind, Identity identity, Content conte
     FORGET
   }
 
-  /** What an answer says about the whole transaction, including its other calls. */
+  /** A verdict covers the whole transaction, including its other calls. */
   public enum Verdict {
-    /** It is committed. */
     COMMITTED,
-    /** It is not committed and never will be. */
+    /** The transaction is not committed and never will be. */
     ABORTED,
     /** The answer leaves the outcome open. */
     UNKNOWN
@@ -109,12 +108,10 @@ public record Transaction(Call call, Kind kind, Identity identity, Content conte
     }
   }
 
-  /** A call that has begun. */
   public static Transaction begun(Call call, Kind kind, Identity identity, Content content) {
     return new Transaction(call, kind, identity, content, Answer.of(Verdict.UNKNOWN));
   }
 
-  /** The same call with its answer. */
   public Transaction answered(Answer how) {
     return new Transaction(call, kind, identity, content, how);
   }

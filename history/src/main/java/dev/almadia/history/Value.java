@@ -19,7 +19,7 @@ public record Value(int client, long sequence, long topicId) {
   /** Bytes of a value without padding. */
   public static final int HEADER_BYTES = 28;
 
-  /** What {@link #decode} gives for bytes that no writer made. */
+  /** {@link #decode} returns this for bytes that no writer made. */
   public static final Value DAMAGED = new Value(Integer.MIN_VALUE, -1, -1);
 
   /** Whether the bytes were not those of a sound value. */

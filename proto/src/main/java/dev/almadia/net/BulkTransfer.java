@@ -37,7 +37,8 @@ public final class BulkTransfer extends ChannelInboundHandlerAdapter {
   private static final int SHARED_BYTES_MIN = 4 << 10;
 
   /**
-   * As many bytes as Netty's default of 16 smaller reads, before other connections get their turn.
+   * Reads as many bytes as Netty's default of 16 smaller reads, before other connections get their
+   * turn.
    */
   private static final int READS_PER_TURN = 4;
 

@@ -10,7 +10,6 @@ package dev.almadia.storage;
  */
 @FunctionalInterface
 interface CrashPoints {
-  /** Nothing happens. */
   CrashPoints NONE = (step, done) -> {};
 
   /** The step is about to be done, or is done. */

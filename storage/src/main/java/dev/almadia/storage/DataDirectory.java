@@ -207,7 +207,7 @@ public final class DataDirectory implements AutoCloseable {
     return String.valueOf(e.getMessage());
   }
 
-  /** What to do with a directory that cannot be trusted. */
+  /** Tells an operator what to do with a directory that cannot be trusted. */
   static final String RESEED =
       "if the other brokers have all of its data, move the directory away and start the broker with"
           + " an empty one";

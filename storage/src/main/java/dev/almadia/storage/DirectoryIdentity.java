@@ -36,7 +36,7 @@ record DirectoryIdentity(
   /** Layout of a new directory. */
   static final int FORMAT = 5;
 
-  /** The same layout with the line {@code secured}. Versions without security refuse it. */
+  /** This format adds the line {@code secured} to format 5. Versions without security refuse it. */
   static final int FORMAT_SECURED = 6;
 
   /** Format 6 with rows of log that point into the journal's files. Read, but not written. */

@@ -170,7 +170,7 @@ final class DiskSpaceManager {
     }
   }
 
-  /** Also flushes if there is space only for the rows that have not been deleted since. */
+  /** Flushes also if there is space only for the rows that have not been deleted since. */
   private void maybeFlush(Map<Long, GroupState> groups) throws RocksDBException {
     if (files.memoryBytes() >= freeBytes()
         && keptBytes(groups) + sizes.journalFileBytes() < freeBytes()) {

@@ -5,11 +5,9 @@ package dev.almadia.storage;
 enum DurableStep {
   /** A small file is written under another name. */
   FILE_WRITE,
-  /** That file is synced. */
   FILE_SYNC,
   /** The file is renamed to its final name. */
   FILE_RENAME,
-  /** Its directory is synced. */
   DIRECTORY_SYNC,
   /** A store that was never completed is deleted. */
   STORE_DELETE,
@@ -19,7 +17,7 @@ enum DurableStep {
   LOG_CUT,
   /** The truncated file is synced. */
   LOG_CUT_SYNC,
-  /** What an earlier process wrote to the journal, synced or not, is written anew and synced. */
+  /** The journal of an earlier process is written anew and synced, whether it was synced or not. */
   JOURNAL_SYNC,
   /** RocksDB makes or opens its files. */
   DATABASE_OPEN,
@@ -39,7 +37,6 @@ enum DurableStep {
   ROUND_SYNC,
   /** A slot of the synced mark is written. */
   MARK_WRITE,
-  /** The synced mark is synced. */
   MARK_SYNC,
   /** RocksDB writes memtables to files, in the background. */
   FLUSH,

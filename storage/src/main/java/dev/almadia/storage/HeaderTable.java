@@ -50,7 +50,7 @@ final class HeaderTable implements AutoCloseable {
     return row;
   }
 
-  /** As {@link #one}; null if there is none. */
+  /** Looks up one header; null if there is none. */
   static @Nullable Row find(RocksFiles files, long groupId, long index) {
     try {
       byte[] row = files.db().get(files.headers(), Keys.entry(groupId, index));

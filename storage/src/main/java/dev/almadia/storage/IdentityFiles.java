@@ -21,7 +21,7 @@ final class IdentityFiles {
   static final String NAME = "almadia-broker.properties";
   private static final String COPY = NAME + ".copy";
 
-  /** What may be there before the identity is. */
+  /** A directory without an identity may have these files. */
   static final Set<String> WITHOUT_IDENTITY = Set.of(NAME + ".tmp", COPY, COPY + ".tmp");
 
   private static final Logger LOG = LoggerFactory.getLogger(IdentityFiles.class);

@@ -69,7 +69,7 @@ final class Journal implements AutoCloseable {
   private JournalFile file;
   private FileChannel channel;
 
-  /** The same file for direct writes; null until the first one. */
+  /** The file's channel for direct writes is null until the first one. */
   private @Nullable FileChannel directChannel;
 
   private boolean takesDirectWrites;
@@ -265,7 +265,6 @@ final class Journal implements AutoCloseable {
     return new JournalPlace(file.number(), Math.toIntExact(lastStart));
   }
 
-  /** The last round. */
   long lastRound() {
     return lastRound;
   }

@@ -55,7 +55,7 @@ record JournalFile(Path folder, long number) {
     return new JournalFile(folder, number + 1);
   }
 
-  /** Those that are there, in the order in which they were written. */
+  /** Lists the journal files in the order in which they were written. */
   static List<JournalFile> all(Path folder) throws IOException {
     return list(folder, SUFFIX);
   }

@@ -120,7 +120,7 @@ final class JournalValidator {
     return first == null ? end : new End(first.file(), first.startByte());
   }
 
-  /** What is wrong with synced rounds, null if nothing. */
+  /** Describes the damage of synced rounds; null if there is none. */
   @Nullable String damage() {
     if (syncedRound() < neededRound) {
       return null;

@@ -32,7 +32,7 @@ final class PayloadCollector implements AutoCloseable {
   private static final int WASTE_PART = 4;
 
   /**
-   * So many files of waste are normal, because a topic's partitions are not trimmed at the same
+   * This many files of waste are normal, because a topic's partitions are not trimmed at the same
    * moment.
    */
   private static final int WASTE_FILES = 8;

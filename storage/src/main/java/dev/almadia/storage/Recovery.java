@@ -44,7 +44,7 @@ final class Recovery {
     }
   }
 
-  /** What the rounds carry of the incarnation. */
+  /** Returns the part of the incarnation that each round carries. */
   static long incarnationOf(DataDirectory directory) {
     return directory.incarnation().getMostSignificantBits();
   }

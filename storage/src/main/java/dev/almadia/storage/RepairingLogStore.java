@@ -53,7 +53,7 @@ public final class RepairingLogStore implements LogStore {
 
   // Changed by the log writer thread, read by any.
   private volatile RocksLogStore store;
-  // Likewise; the list itself never changes.
+  // The log writer thread replaces the list, and never changes it.
   private volatile List<DamagedTable> damaged;
 
   private RepairingLogStore(DataDirectory directory, RocksLogStore store) {

@@ -253,7 +253,7 @@ final class RocksFiles implements AutoCloseable {
     }
   }
 
-  /** What RocksDB knows of a table file; null if it is none of its files any more. */
+  /** Returns RocksDB's metadata of a table file; null if the file is gone. */
   @Nullable LiveFileMetaData table(long number) {
     String name = DamagedTable.nameOf(number);
     return db.getLiveFilesMetaData().stream()

@@ -62,7 +62,7 @@ final class RocksLibrary {
         + " names another one";
   }
 
-  /** What the names of this process's directories begin with. */
+  /** Returns the prefix of this process's directories. */
   static String directoryPrefix() {
     return "almadia-rocksdb-" + ProcessHandle.current().pid() + "-";
   }

@@ -72,7 +72,6 @@ final class RoundRecord {
     buffer.position(HEADER_BYTES);
   }
 
-  /** A row. */
   void put(int family, byte[] key, byte[] value) {
     operation(PUT, family, key.length, value.length).put(key).put(value);
   }

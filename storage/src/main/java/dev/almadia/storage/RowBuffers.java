@@ -10,7 +10,9 @@ import org.rocksdb.RocksIterator;
  * but allocating one per read would cost more than that. Any thread.
  */
 final class RowBuffers {
-  /** As many as the read pool has threads on a small machine; more readers make their own. */
+  /**
+   * The read pool of a small machine has this many threads. Further readers make their own buffers.
+   */
   private static final int KEPT = 8;
 
   private static final int FIRST_BYTES = 64 << 10;

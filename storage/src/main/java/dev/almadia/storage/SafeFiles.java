@@ -96,7 +96,6 @@ final class SafeFiles {
     }
   }
 
-  /** Writes all of the buffer at this place. */
   static void writeFully(FileChannel channel, ByteBuffer content, long place) throws IOException {
     long at = place;
     while (content.hasRemaining()) {

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * beside a busy one had 37,000 files of 2 KiB after 2,500 flushes.
  */
 final class SmallFileJoiner {
-  /** So many neighbours are joined. */
+  /** This many neighbouring files are joined at once. */
   private static final int JOINED = 32;
 
   /** Full files of the journal from one search to the next: some ten flushes. */

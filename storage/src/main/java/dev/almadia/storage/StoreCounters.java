@@ -60,7 +60,6 @@ public final class StoreCounters {
     corruptReads.increment();
   }
 
-  /** Rounds written. */
   public long rounds() {
     return rounds.sum();
   }
@@ -70,7 +69,6 @@ public final class StoreCounters {
     return syncedRounds.sum();
   }
 
-  /** Entries written. */
   public long writtenEntries() {
     return writtenEntries.sum();
   }
@@ -100,7 +98,6 @@ public final class StoreCounters {
     return movedBytes.sum();
   }
 
-  /** Entries read. */
   public long readEntries() {
     return readEntries.sum();
   }

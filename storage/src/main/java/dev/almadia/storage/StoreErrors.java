@@ -28,7 +28,7 @@ final class StoreErrors {
         Reason.CORRUPT, "group " + groupId + ", index " + index + ": " + cause.getMessage(), cause);
   }
 
-  /** Whole, but for a newer version to read. */
+  /** The entry is intact, but only a newer version can read it. */
   static StoreException newer(long index, NewerVersionException cause) {
     return new StoreException(Reason.NEWER_VERSION, cause.found() + " at index " + index, cause);
   }

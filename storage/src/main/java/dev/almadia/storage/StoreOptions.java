@@ -89,7 +89,7 @@ public record StoreOptions(
     return memtableTotalBytes / 2 / logs;
   }
 
-  /** The same with another size of the memtables and what follows from it. */
+  /** Returns a copy with another size of the memtables, and the sizes that follow from it. */
   public StoreOptions withMemtableBytes(long bytes) {
     return new StoreOptions(
         logs,
@@ -105,7 +105,6 @@ public record StoreOptions(
         markRounds);
   }
 
-  /** The same with another size of the block cache. */
   public StoreOptions withBlockCacheBytes(long bytes) {
     return new StoreOptions(
         logs,
@@ -121,7 +120,6 @@ public record StoreOptions(
         markRounds);
   }
 
-  /** The same with another number of open table files. */
   public StoreOptions withOpenFilesMax(int files) {
     return new StoreOptions(
         logs,
@@ -137,7 +135,6 @@ public record StoreOptions(
         markRounds);
   }
 
-  /** The same with another distance of synced marks. */
   public StoreOptions withMarkRounds(int rounds) {
     return new StoreOptions(
         logs,

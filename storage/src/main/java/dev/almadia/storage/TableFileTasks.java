@@ -14,7 +14,6 @@ import org.rocksdb.RocksDBException;
  * later start could fail at a limit of threads. Only the log writer thread calls it.
  */
 final class TableFileTasks implements AutoCloseable {
-  /** A task. */
   @FunctionalInterface
   interface Task {
     void run() throws RocksDBException;

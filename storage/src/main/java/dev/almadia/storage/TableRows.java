@@ -41,7 +41,7 @@ final class TableRows {
     }
   }
 
-  /** What cannot be read may be a row of the group. */
+  /** An unreadable row may belong to the Raft group. */
   private static boolean hasRows(SstFileReaderIterator rows, long groupId, long firstIndex) {
     rows.seek(Keys.entry(groupId, firstIndex));
     if (rows.isValid()) {

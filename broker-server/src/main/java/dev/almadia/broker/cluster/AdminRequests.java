@@ -64,7 +64,7 @@ final class AdminRequests {
   /** Starts an operation, or only returns its plan. */
   <Q> CompletableFuture<OperationResponse> begin(Request<Q> asked) {
     // Only the leader plans. Other brokers forward the request, and need no sizes.
-    GroupView metadata = context.groups().view(MetadataImage.METADATA_GROUP);
+    GroupView metadata = context.raft().view(MetadataImage.METADATA_GROUP);
     CompletableFuture<Map<Long, Long>> sizes =
         metadata != null && metadata.role() == Role.LEADER
             ? collector.sizes()
@@ -177,13 +177,13 @@ final class AdminRequests {
       MetadataImage image, Map<Long, Long> sizes, OperationImage.Move move) {
     ReplicaMove.Builder shown =
         ReplicaMove.newBuilder().addAllBrokerIds(move.after()).addAllFromBrokerIds(move.before());
-    PartitionOfTopic placed = image.partitionOf(move.groupId());
+    PartitionOfTopic placed = image.partitionOf(move.raftGroupId());
     if (placed != null) {
       shown.setTopic(placed.topic().name()).setPartition(placed.partition().partition());
     }
 
     List<Integer> added = move.after().stream().filter(id -> !move.before().contains(id)).toList();
-    return shown.setBytes(sizes.getOrDefault(move.groupId(), 0L) * added.size()).build();
+    return shown.setBytes(sizes.getOrDefault(move.raftGroupId(), 0L) * added.size()).build();
   }
 
   /** Changes the metadata, and responds once the local image shows the change. */

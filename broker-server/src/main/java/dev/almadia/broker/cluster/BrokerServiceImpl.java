@@ -194,7 +194,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     Answers.sendWhenDone(out, request.getOnlyAsk() ? coordinators.ask() : coordinators.create());
   }
 
-  /** Hands over the Raft groups that this broker still leads, and ignores the others. */
+  /** Hands over the Raft forcedRaftGroups that this broker still leads, and ignores the others. */
   @Override
   public void handOverGroups(
       HandOverGroupsRequest request, StreamObserver<HandOverGroupsResponse> out) {
@@ -206,14 +206,14 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
    * Never hands over from a broker with free space to a full one, which would hand back at once.
    */
   private void handOver(GroupHandOver one) {
-    RaftGroups groups = context.groups();
+    RaftGroups forcedRaftGroups = context.raft();
     int to = one.getToBrokerId();
-    groups.peers(
+    forcedRaftGroups.peers(
         one.getGroupId(),
         peers -> {
           if (disk.isLow()
               || peers.stream().noneMatch(peer -> peer.brokerId() == to && peer.full())) {
-            groups.transferLeadership(one.getGroupId(), to);
+            forcedRaftGroups.transferLeadership(one.getGroupId(), to);
           }
         });
   }
@@ -281,7 +281,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
 
   @Override
   public void getReplicas(GetReplicasRequest request, StreamObserver<GetReplicasResponse> out) {
-    Answers.sendWhenDone(out, reports.here(request));
+    Answers.sendWhenDone(out, reports.local(request));
   }
 
   @Override
@@ -298,23 +298,23 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   @Override
   public void getBrokerStatus(
       GetBrokerStatusRequest request, StreamObserver<GetBrokerStatusResponse> out) {
-    Answers.send(out, statuses.here(request));
+    Answers.send(out, statuses.local(request));
   }
 
   @Override
   public void measureRetention(
       MeasureRetentionRequest request, StreamObserver<MeasureRetentionResponse> out) {
-    Answers.sendWhenDone(out, impacts.here(request));
+    Answers.sendWhenDone(out, impacts.measureLocally(request));
   }
 
   @Override
   public void readSegment(ReadSegmentRequest request, StreamObserver<ReadSegmentResponse> out) {
-    Answers.sendWhenDone(out, StateTransfers.serve(context.groups(), request));
+    Answers.sendWhenDone(out, StateTransfers.serve(context.raft(), request));
   }
 
   @Override
   public void digestReplica(
       DigestReplicaRequest request, StreamObserver<DigestReplicaResponse> out) {
-    Answers.sendWhenDone(out, digests.here(request));
+    Answers.sendWhenDone(out, digests.digestLocally(request));
   }
 }

@@ -34,7 +34,7 @@ public final class BrokerStatuses {
   }
 
   /** This broker's own status. */
-  GetBrokerStatusResponse here(GetBrokerStatusRequest request) {
+  GetBrokerStatusResponse local(GetBrokerStatusRequest request) {
     StoreSpace space = disk.space();
     GetBrokerStatusResponse.Builder status =
         GetBrokerStatusResponse.newBuilder()
@@ -60,7 +60,7 @@ public final class BrokerStatuses {
   /** The statuses by broker id, without brokers that did not respond. Never fails. */
   public CompletableFuture<NavigableMap<Integer, GetBrokerStatusResponse>> ask() {
     GetBrokerStatusRequest request = GetBrokerStatusRequest.getDefaultInstance();
-    return poll.all(here(request), brokerId -> call(brokerId, request));
+    return poll.all(local(request), brokerId -> call(brokerId, request));
   }
 
   /** Whether the broker has begun a graceful stop. Fails if it does not respond. */
@@ -71,12 +71,12 @@ public final class BrokerStatuses {
             .thenApply(GetBrokerStatusResponse::getStopping);
   }
 
-  /** Like {@link #ask}, with clock comparisons, load, and the traffic of these topics. */
+  /** Asks the brokers for their status, clocks and load, and for the traffic of these topics. */
   CompletableFuture<NavigableMap<Integer, BrokerReading>> read(List<Long> topicIds) {
     GetBrokerStatusRequest request =
         GetBrokerStatusRequest.newBuilder().setIncludeLoad(true).addAllTopicIds(topicIds).build();
     return poll.all(
-        new BrokerReading(here(request), 0, 0),
+        new BrokerReading(local(request), 0, 0),
         brokerId -> {
           long sentMs = context.machineMillis();
           return call(brokerId, request)

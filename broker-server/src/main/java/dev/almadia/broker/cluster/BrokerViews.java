@@ -53,7 +53,7 @@ final class BrokerViews {
             .setMetadataRevision(image.revision())
             .addAllBrokers(brokers(image))
             .setTopics(image.topics().size())
-            .setPartitions(image.partitionsByGroup().size())
+            .setPartitions(image.partitionsByRaftGroup().size())
             .addAllForced(forced(image));
     for (Broker.Builder broker : cluster.getBrokersBuilderList()) {
       BrokerReading reading = readings.get(broker.getBrokerId());
@@ -90,7 +90,7 @@ final class BrokerViews {
   private List<ForcedLine> forced(MetadataImage image) {
     List<ForcedLine> lines = new ArrayList<>();
     for (ForcedNote note : image.forced()) {
-      PartitionOfTopic placed = image.partitionOf(note.groupId());
+      PartitionOfTopic placed = image.partitionOf(note.raftGroupId());
       lines.add(
           ForcedLine.newBuilder()
               .setTimeMs(note.timeMs())
@@ -105,8 +105,8 @@ final class BrokerViews {
   Balancing balancing(MetadataImage image) {
     Balancing.Builder shown = Balancing.newBuilder().setLeaderBalancing(image.leaderBalancing());
     int misplaced = 0;
-    for (PartitionOfTopic one : image.partitionsByGroup().values()) {
-      int leader = router.leaderOf(one.partition().groupId()).brokerId();
+    for (PartitionOfTopic one : image.partitionsByRaftGroup().values()) {
+      int leader = router.leaderOf(one.partition().raftGroupId()).brokerId();
       misplaced += leader == one.partition().preferredLeader() ? 0 : 1;
     }
     for (Broker broker : brokers(image)) {
@@ -125,13 +125,13 @@ final class BrokerViews {
     Map<Integer, Integer> leaders = new HashMap<>();
     Map<Integer, Integer> preferred = new HashMap<>();
     Map<Integer, Integer> leaving = new HashMap<>();
-    for (PartitionOfTopic one : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic one : image.partitionsByRaftGroup().values()) {
       one.partition().replicas().forEach(broker -> replicas.merge(broker, 1, Integer::sum));
       preferred.merge(one.partition().preferredLeader(), 1, Integer::sum);
       one.partition()
           .leaving()
           .forEach(replica -> leaving.merge(ReplicaId.broker(replica), 1, Integer::sum));
-      int leader = router.leaderOf(one.partition().groupId()).brokerId();
+      int leader = router.leaderOf(one.partition().raftGroupId()).brokerId();
       leaders.merge(leader, 1, Integer::sum);
     }
     List<Broker> brokers = new ArrayList<>();

@@ -36,7 +36,7 @@ public final class CatchUpCheck {
   private final ControlContext context;
   private final ReplicaReports replicas;
   private final int leaderlessRoundsMax;
-  private final Map<Long, CatchUpProgress> progressByGroup = new TreeMap<>();
+  private final Map<Long, CatchUpProgress> progressByRaftGroup = new TreeMap<>();
   private long metadataGoalIndex = Long.MAX_VALUE;
   private long rounds;
 
@@ -88,7 +88,7 @@ public final class CatchUpCheck {
         hasCurrentMetadata(reports) ? blockers(reports) : List.of("metadata: " + State.BEHIND);
     if (blockers.isEmpty()) {
       LOG.info("broker {} has caught up", context.brokerId());
-      progressByGroup.clear();
+      progressByRaftGroup.clear();
       caughtUp = true;
     } else if (++rounds % ROUNDS_PER_LOG_LINE == 0) {
       LOG.info("{} replicas have not caught up, such as {}", blockers.size(), blockers.get(0));
@@ -102,22 +102,22 @@ public final class CatchUpCheck {
     if (leader != null) {
       metadataGoalIndex = Math.min(metadataGoalIndex, leader.getCommitIndex());
     }
-    GroupView own = context.groups().view(MetadataImage.METADATA_GROUP);
+    GroupView own = context.raft().view(MetadataImage.METADATA_GROUP);
     return own != null && own.appliedIndex() >= metadataGoalIndex;
   }
 
   private List<String> blockers(Reports reports) {
     MetadataImage image = context.image();
-    progressByGroup.keySet().removeIf(image::isDeleted);
+    progressByRaftGroup.keySet().removeIf(image::isDeleted);
     List<String> blockers = new ArrayList<>();
     State metadata = update(MetadataImage.METADATA_GROUP, image.metadataGroup().voters(), reports);
     if (metadata != State.CAUGHT_UP) {
       blockers.add("metadata: " + metadata);
     }
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       PartitionImage partition = placed.partition();
       if (partition.touches(context.brokerId())) {
-        State state = update(partition.groupId(), partition.target(), reports);
+        State state = update(partition.raftGroupId(), partition.target(), reports);
         if (state.blocks()) {
           blockers.add(placed.resource() + ": " + state);
         }
@@ -126,17 +126,17 @@ public final class CatchUpCheck {
     return blockers;
   }
 
-  private State update(long groupId, List<Integer> target, Reports reports) {
-    return progressByGroup
+  private State update(long raftGroupId, List<Integer> target, Reports reports) {
+    return progressByRaftGroup
         .computeIfAbsent(
-            groupId, unused -> new CatchUpProgress(context.brokerId(), leaderlessRoundsMax))
-        .update(target, byBroker(reports, groupId));
+            raftGroupId, unused -> new CatchUpProgress(context.brokerId(), leaderlessRoundsMax))
+        .update(target, byBroker(reports, raftGroupId));
   }
 
-  private static Map<Integer, ReplicaReport> byBroker(Reports reports, long groupId) {
+  private static Map<Integer, ReplicaReport> byBroker(Reports reports, long raftGroupId) {
     Map<Integer, ReplicaReport> found = new TreeMap<>();
     for (int broker : reports.byBroker().keySet()) {
-      ReplicaReport report = reports.of(broker, groupId);
+      ReplicaReport report = reports.of(broker, raftGroupId);
       if (report != null) {
         found.put(broker, report);
       }

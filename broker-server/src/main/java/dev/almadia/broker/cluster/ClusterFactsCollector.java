@@ -7,8 +7,8 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.OperationKind;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.raft.core.config.GroupConfigCodec;
@@ -90,8 +90,8 @@ final class ClusterFactsCollector {
   }
 
   /** The facts with fresh reports on these Raft groups, at most {@link #REPORTS_MAX}. */
-  CompletableFuture<ClusterFacts> gather(Collection<Long> groups) {
-    List<Long> few = groups.stream().limit(REPORTS_MAX).toList();
+  CompletableFuture<ClusterFacts> gather(Collection<Long> raftGroups) {
+    List<Long> few = raftGroups.stream().limit(REPORTS_MAX).toList();
     MetadataImage image = context.image();
     return ask(byLeader(few)).thenApply(found -> facts(image, found));
   }
@@ -103,16 +103,17 @@ final class ClusterFactsCollector {
     // These queries are the broker's own, and no forwards of the caller's request.
     Context.ROOT.run(
         () ->
-            byLeader(context.image().partitionsByGroup().keySet())
-                .forEach((leader, groups) -> calls.add(addSizes(leader, groups, sizes))));
+            byLeader(context.image().partitionsByRaftGroup().keySet())
+                .forEach((leader, raftGroups) -> calls.add(addSizes(leader, raftGroups, sizes))));
     // This broker's own disk may hang, which is a reason to drain it.
-    return CompletableFuture.anyOf(Later.all(calls), Later.pause(context, SIZES_WAIT_MS))
+    return CompletableFuture.anyOf(Async.all(calls), Async.pause(context, SIZES_WAIT_MS))
         .thenApply(done -> Map.copyOf(sizes));
   }
 
-  private CompletableFuture<Void> addSizes(int leader, List<Long> groups, Map<Long, Long> sizes) {
+  private CompletableFuture<Void> addSizes(
+      int leader, List<Long> raftGroups, Map<Long, Long> sizes) {
     return reports
-        .askSizes(List.of(leader), groups)
+        .askSizes(List.of(leader), raftGroups)
         .thenAccept(
             answer ->
                 answer.allOf(leader).stream()
@@ -148,9 +149,9 @@ final class ClusterFactsCollector {
 
   /** Raft groups that are changing members, followed by those of running operations. */
   private static Set<Long> concerned(MetadataImage image) {
-    Set<Long> groups = new LinkedHashSet<>();
+    Set<Long> raftGroups = new LinkedHashSet<>();
     if (!image.metadataGroup().isSettled()) {
-      groups.add(MetadataImage.METADATA_GROUP);
+      raftGroups.add(MetadataImage.METADATA_GROUP);
     }
     Set<Integer> brokers = new TreeSet<>();
     List<OperationImage> running = image.runningOperations();
@@ -158,32 +159,33 @@ final class ClusterFactsCollector {
         .filter(
             one -> one.kind() == OperationKind.DECOMMISSION || one.kind() == OperationKind.RESEED)
         .forEach(one -> brokers.add(one.brokerId()));
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
-      if (groups.size() < REPORTS_MAX && !placed.partition().isSettled()) {
-        groups.add(placed.partition().groupId());
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
+      if (raftGroups.size() < REPORTS_MAX && !placed.partition().isSettled()) {
+        raftGroups.add(placed.partition().raftGroupId());
       }
     }
     if (!brokers.isEmpty()) {
-      for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
-        if (groups.size() < REPORTS_MAX && brokers.stream().anyMatch(placed.partition()::wants)) {
-          groups.add(placed.partition().groupId());
+      for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
+        if (raftGroups.size() < REPORTS_MAX
+            && brokers.stream().anyMatch(placed.partition()::wants)) {
+          raftGroups.add(placed.partition().raftGroupId());
         }
       }
     }
     for (OperationImage operation : running) {
       operation.moves().stream()
-          .limit(Math.max(0, REPORTS_MAX - groups.size()))
-          .forEach(move -> groups.add(move.groupId()));
+          .limit(Math.max(0, REPORTS_MAX - raftGroups.size()))
+          .forEach(move -> raftGroups.add(move.raftGroupId()));
     }
-    return groups;
+    return raftGroups;
   }
 
-  private Map<Integer, List<Long>> byLeader(Collection<Long> groups) {
+  private Map<Integer, List<Long>> byLeader(Collection<Long> raftGroups) {
     Map<Integer, List<Long>> asked = new TreeMap<>();
-    for (long groupId : groups) {
-      int leader = router.leaderOf(groupId).brokerId();
+    for (long raftGroupId : raftGroups) {
+      int leader = router.leaderOf(raftGroupId).brokerId();
       if (leader != 0) {
-        asked.computeIfAbsent(leader, unused -> new ArrayList<>()).add(groupId);
+        asked.computeIfAbsent(leader, unused -> new ArrayList<>()).add(raftGroupId);
       }
     }
     return asked;
@@ -191,15 +193,15 @@ final class ClusterFactsCollector {
 
   private static void take(
       int broker,
-      List<Long> groups,
+      List<Long> raftGroups,
       ReplicaReports.Reports answer,
       NavigableMap<Long, RaftGroupReport> found) {
-    for (long groupId : groups) {
-      ReplicaReport report = answer.of(broker, groupId);
+    for (long raftGroupId : raftGroups) {
+      ReplicaReport report = answer.of(broker, raftGroupId);
       if (report != null && !report.getConfig().isEmpty()) {
         RaftGroupReport read = read(broker, report);
         synchronized (found) {
-          found.put(groupId, read);
+          found.put(raftGroupId, read);
         }
       }
     }
@@ -225,10 +227,10 @@ final class ClusterFactsCollector {
   private ClusterFacts facts(MetadataImage image, NavigableMap<Long, RaftGroupReport> found) {
     long nowMillis = TimeUnit.NANOSECONDS.toMillis(context.nanoTime());
     NavigableMap<Long, Integer> leaders = new TreeMap<>();
-    for (long groupId : image.partitionsByGroup().keySet()) {
-      int leader = router.leaderOf(groupId).brokerId();
+    for (long raftGroupId : image.partitionsByRaftGroup().keySet()) {
+      int leader = router.leaderOf(raftGroupId).brokerId();
       if (leader != 0) {
-        leaders.put(groupId, leader);
+        leaders.put(raftGroupId, leader);
       }
     }
     int leader = router.leaderOf(MetadataImage.METADATA_GROUP).brokerId();

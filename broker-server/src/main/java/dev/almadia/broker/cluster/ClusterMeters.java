@@ -8,8 +8,8 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.shard.GroupView;
@@ -67,11 +67,11 @@ final class ClusterMeters {
   void start() {
     Metric.METADATA_HAS_LEADER.read(
         context.meters(), this, self -> self.leaderOf(MetadataImage.METADATA_GROUP) == 0 ? 0 : 1);
-    Later.run(context, this::turn, TURN_MS);
+    Async.schedule(context, this::turn, TURN_MS);
   }
 
   private void turn() {
-    Later.run(context, this::turn, TURN_MS);
+    Async.schedule(context, this::turn, TURN_MS);
     MetadataImage image = context.image();
     reachable.register(
         image.brokers().keySet().stream().<MultiGauge.Row<?>>map(this::reachability).toList());
@@ -88,25 +88,25 @@ final class ClusterMeters {
     List<PartitionImage> ledHere = new ArrayList<>();
     int leaderlessCount = 0;
     int damagedCount = 0;
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
-      long groupId = placed.partition().groupId();
-      int leader = leaderOf(groupId);
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
+      long raftGroupId = placed.partition().raftGroupId();
+      int leader = leaderOf(raftGroupId);
       if (leader == context.brokerId()) {
         ledHere.add(placed.partition());
       } else if (leader == 0) {
         leaderlessCount++;
       }
-      if (context.groups().problem(groupId) != null && !context.groups().isNewer(groupId)) {
+      if (context.raft().problem(raftGroupId) != null && !context.raft().isNewer(raftGroupId)) {
         damagedCount++;
       }
     }
-    partitions.set(image.partitionsByGroup().size());
+    partitions.set(image.partitionsByRaftGroup().size());
     led.set(ledHere.size());
     withoutLeader.set(leaderlessCount);
     damaged.set(damagedCount);
     if (asking.isDone()) {
       asking =
-          Later.all(ledHere.stream().map(this::isUnderReplicated).toList())
+          Async.all(ledHere.stream().map(this::isUnderReplicated).toList())
               .thenAccept(answers -> underReplicated.set(Collections.frequency(answers, true)));
     }
   }
@@ -115,9 +115,9 @@ final class ClusterMeters {
    * The leader if it is reachable, else 0. The router alone would not do: it remembers a leader
    * until there is another one.
    */
-  private int leaderOf(long groupId) {
-    GroupView view = context.groups().view(groupId);
-    int leader = view == null ? router.leaderOf(groupId).brokerId() : view.leaderId();
+  private int leaderOf(long raftGroupId) {
+    GroupView view = context.raft().view(raftGroupId);
+    int leader = view == null ? router.leaderOf(raftGroupId).brokerId() : view.leaderId();
     boolean serves =
         leader == context.brokerId()
             ? view != null && view.confirmed()
@@ -127,10 +127,10 @@ final class ClusterMeters {
 
   private CompletableFuture<Boolean> isUnderReplicated(PartitionImage partition) {
     CompletableFuture<List<PeerStatus>> answer = new CompletableFuture<>();
-    context.groups().peers(partition.groupId(), answer::complete);
+    context.raft().peers(partition.raftGroupId(), answer::complete);
     return answer.thenApply(
         followers -> {
-          GroupView view = context.groups().view(partition.groupId());
+          GroupView view = context.raft().view(partition.raftGroupId());
           return view != null
               && view.confirmed()
               && InSyncReplicas.count(view, followers) < partition.replicas().size();

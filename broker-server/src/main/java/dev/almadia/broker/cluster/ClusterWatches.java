@@ -9,7 +9,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.LeaderTable.Leader;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -66,7 +66,7 @@ final class ClusterWatches {
 
   /** Records events until the broker shuts down. */
   void start() {
-    Later.run(context, this::look, LOOK_MS);
+    Async.schedule(context, this::look, LOOK_MS);
   }
 
   /** The resources whose leader changes too often. */
@@ -115,7 +115,7 @@ final class ClusterWatches {
     watchers.remove(watcher);
   }
 
-  /** Timer thread. */
+  /** Runs on the timer thread. */
   private void look() {
     List<ClusterWatcher> present;
     boolean ends = context.isShuttingDown();
@@ -124,7 +124,7 @@ final class ClusterWatches {
       if (ends) {
         watchers.clear();
       } else {
-        Later.run(context, this::look, LOOK_MS);
+        Async.schedule(context, this::look, LOOK_MS);
         if (++looks % IDLE_LOOKS == 0 || !present.isEmpty() || !wasServing) {
           compare();
         }
@@ -175,16 +175,16 @@ final class ClusterWatches {
   private NavigableMap<Long, Leader> leaders(MetadataImage image) {
     NavigableMap<Long, Leader> leaders = new TreeMap<>();
     note(leaders, MetadataImage.METADATA_GROUP);
-    image.partitionsByGroup().keySet().forEach(group -> note(leaders, group));
+    image.partitionsByRaftGroup().keySet().forEach(raftGroup -> note(leaders, raftGroup));
     return leaders;
   }
 
-  private void note(NavigableMap<Long, Leader> leaders, long groupId) {
-    Leader now = router.leaderOf(groupId);
+  private void note(NavigableMap<Long, Leader> leaders, long raftGroupId) {
+    Leader now = router.leaderOf(raftGroupId);
     // During an election, keep the previous leader so that the next event can name it.
-    Leader leader = now.term() > 0 ? now : last.leaders().get(groupId);
+    Leader leader = now.term() > 0 ? now : last.leaders().get(raftGroupId);
     if (leader != null) {
-      leaders.put(groupId, leader);
+      leaders.put(raftGroupId, leader);
     }
   }
 }

@@ -46,7 +46,7 @@ public record ControlParts(
     LongSupplier leaderChanges,
     ServerFacts facts) {
   /**
-   * What does not change while the broker runs.
+   * These values do not change while the broker runs.
    *
    * @param version version of the software
    * @param maxBatchBytes the setting max-batch-bytes

@@ -166,7 +166,9 @@ final class ControllerLoop {
       byLeader
           .computeIfAbsent(one.fromBrokerId(), unused -> HandOverGroupsRequest.newBuilder())
           .addGroups(
-              GroupHandOver.newBuilder().setGroupId(one.groupId()).setToBrokerId(one.toBrokerId()));
+              GroupHandOver.newBuilder()
+                  .setGroupId(one.raftGroupId())
+                  .setToBrokerId(one.toBrokerId()));
     }
     byLeader.forEach(
         (leader, request) -> requestHandover(context, forwarder, leader, request.build()));
@@ -178,8 +180,7 @@ final class ControllerLoop {
     if (leader == context.brokerId()) {
       request
           .getGroupsList()
-          .forEach(
-              one -> context.groups().transferLeadership(one.getGroupId(), one.getToBrokerId()));
+          .forEach(one -> context.raft().transferLeadership(one.getGroupId(), one.getToBrokerId()));
       return;
     }
     var unused =

@@ -51,7 +51,7 @@ final class DamagedReplicas {
   }
 
   private boolean canDoWithout(PartitionOfTopic placed, int replicaId) {
-    int leader = router.leaderOf(placed.partition().groupId()).brokerId();
+    int leader = router.leaderOf(placed.partition().raftGroupId()).brokerId();
     int others = 0;
     for (int other : placed.partition().target()) {
       boolean isThere = context.isReachable(ReplicaId.broker(other));

@@ -28,7 +28,7 @@ public final class DiskGuard {
   private final long settingBytes;
   // Written by the timer thread, read by any.
   private volatile StoreSpace space;
-  // Likewise, and more often.
+  // The timer thread writes it more often than the space.
   private volatile long freeBytes;
 
   public DiskGuard(int self, LogStore store, long reserveBytes) {

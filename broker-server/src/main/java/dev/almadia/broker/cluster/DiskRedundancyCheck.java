@@ -26,7 +26,7 @@ final class DiskRedundancyCheck {
 
   /** Why the disk is still needed, as the end of a sentence; empty if it is not. */
   String neededFor(int brokerId) {
-    GroupView metadata = context.groups().view(MetadataImage.METADATA_GROUP);
+    GroupView metadata = context.raft().view(MetadataImage.METADATA_GROUP);
     if (metadata == null || metadata.role() != Role.LEADER || !metadata.confirmed()) {
       return "the metadata, which has no known leader";
     }
@@ -39,7 +39,7 @@ final class DiskRedundancyCheck {
     }
     int count = 0;
     String first = "";
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       if (placed.partition().touches(brokerId) && !isLedWithout(placed, brokerId)) {
         first =
             first.isEmpty()
@@ -52,7 +52,7 @@ final class DiskRedundancyCheck {
   }
 
   private boolean isLedWithout(PartitionOfTopic placed, int brokerId) {
-    int leader = router.leaderOf(placed.partition().groupId()).brokerId();
+    int leader = router.leaderOf(placed.partition().raftGroupId()).brokerId();
     return leader != 0 && leader != brokerId && context.isReachable(leader);
   }
 }

@@ -71,13 +71,13 @@ final class DiskReliefLoop {
     if (broker == 0) {
       return CompletableFuture.completedFuture(null);
     }
-    List<Long> groups =
-        image.partitionsByGroup().values().stream()
+    List<Long> raftGroups =
+        image.partitionsByRaftGroup().values().stream()
             .filter(placed -> placed.partition().wants(broker))
-            .map(placed -> placed.partition().groupId())
+            .map(placed -> placed.partition().raftGroupId())
             .toList();
     return collector
-        .gather(groups)
+        .gather(raftGroups)
         .thenCompose(facts -> propose(relief.next(context.image(), facts, disks, broker)));
   }
 

@@ -39,8 +39,8 @@ final class ForcedRaftGroups {
 
   CompletableFuture<ForceGroupsResponse> force(ForceGroupsRequest request) {
     List<CompletableFuture<String>> forced = new ArrayList<>();
-    for (ForcedGroup group : request.getGroupsList()) {
-      forced.add(new Attempt(group, request.getLostBrokerIdsList()).start());
+    for (ForcedGroup raftGroup : request.getGroupsList()) {
+      forced.add(new Attempt(raftGroup, request.getLostBrokerIdsList()).start());
     }
     return CompletableFuture.allOf(forced.toArray(CompletableFuture<?>[]::new))
         .thenApply(
@@ -54,12 +54,12 @@ final class ForcedRaftGroups {
   /** Forces one Raft group. One thread at a time. */
   private final class Attempt {
     private final CompletableFuture<String> done = new CompletableFuture<>();
-    private final ForcedGroup group;
+    private final ForcedGroup raftGroup;
     private final List<Integer> lost;
     private final Deadline budget = context.deadlineAfter(BUDGET_MS);
 
-    Attempt(ForcedGroup group, List<Integer> lost) {
-      this.group = group;
+    Attempt(ForcedGroup raftGroup, List<Integer> lost) {
+      this.raftGroup = raftGroup;
       this.lost = lost;
     }
 
@@ -78,13 +78,13 @@ final class ForcedRaftGroups {
       LOG.warn(
           "unsafe: forcing Raft group {} to continue with replicas {} only; brokers {}"
               + " are given up",
-          group.getGroupId(),
-          group.getVotersList(),
+          raftGroup.getGroupId(),
+          raftGroup.getVotersList(),
           lost);
       var unused =
           context
-              .groups()
-              .forceConfig(group.getGroupId(), group.getVotersList())
+              .raft()
+              .forceConfig(raftGroup.getGroupId(), raftGroup.getVotersList())
               .whenComplete(
                   (result, thrown) -> {
                     if (thrown != null) {
@@ -96,10 +96,10 @@ final class ForcedRaftGroups {
     }
 
     private void answered(ForceResult result) {
-      LOG.warn("unsafe: group {}: {}", group.getGroupId(), result);
+      LOG.warn("unsafe: Raft group {}: {}", raftGroup.getGroupId(), result);
       switch (result) {
         case FORCED -> {
-          tellTarget(group.getGroupId());
+          tellTarget(raftGroup.getGroupId());
           done.complete("");
         }
         case LEADS, HAS_LEADER -> again(result);
@@ -125,22 +125,22 @@ final class ForcedRaftGroups {
    * Sets the target again, because forcing clears it. If the local metadata is older, the new
    * target follows later.
    */
-  private void tellTarget(long groupId) {
+  private void tellTarget(long raftGroupId) {
     MetadataImage image = context.image();
     MetadataGroupImage metadata = image.metadataGroup();
-    PartitionOfTopic placed = image.partitionOf(groupId);
+    PartitionOfTopic placed = image.partitionOf(raftGroupId);
     if (placed != null) {
       context
-          .groups()
+          .raft()
           .setTarget(
-              groupId,
+              raftGroupId,
               new MemberTarget(
                   placed.partition().targetRevision(), placed.partition().target(), List.of()));
-    } else if (groupId == MetadataImage.METADATA_GROUP && metadata.isManaged()) {
+    } else if (raftGroupId == MetadataImage.METADATA_GROUP && metadata.isManaged()) {
       context
-          .groups()
+          .raft()
           .setTarget(
-              groupId,
+              raftGroupId,
               new MemberTarget(metadata.targetRevision(), metadata.voters(), metadata.learners()));
     }
   }

@@ -162,7 +162,7 @@ final class HealthCheck {
     List<PartitionOfTopic> leaderless = new ArrayList<>();
     List<PartitionOfTopic> underReplicated = new ArrayList<>();
     List<PartitionOfTopic> waiting = new ArrayList<>();
-    for (PartitionOfTopic partition : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic partition : image.partitionsByRaftGroup().values()) {
       ReplicaReport leader = Partitions.leaderOf(partition, reports);
       if (leader == null) {
         leaderless.add(partition);
@@ -171,7 +171,7 @@ final class HealthCheck {
       }
 
       for (int broker : partition.partition().replicas()) {
-        ReplicaReport report = reports.of(broker, partition.partition().groupId());
+        ReplicaReport report = reports.of(broker, partition.partition().raftGroupId());
 
         if (report != null && !report.getProblem().isEmpty()) {
           addProblem(partition, broker, report);

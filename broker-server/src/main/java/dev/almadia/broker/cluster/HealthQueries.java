@@ -73,7 +73,8 @@ final class HealthQueries {
   }
 
   CompletableFuture<GetClusterHealthResponse> health(GetClusterHealthRequest request) {
-    boolean isLarge = context.image().partitionsByGroup().size() >= PartitionScans.LARGE_PARTITIONS;
+    boolean isLarge =
+        context.image().partitionsByRaftGroup().size() >= PartitionScans.LARGE_PARTITIONS;
     return isLarge && request.getAllChecks() ? share(request) : check(request);
   }
 
@@ -94,7 +95,7 @@ final class HealthQueries {
 
   private CompletableFuture<GetClusterHealthResponse> check(GetClusterHealthRequest request) {
     MetadataImage image = context.image();
-    Executor scans = PartitionScans.executor(context, image.partitionsByGroup().size());
+    Executor scans = PartitionScans.executor(context, image.partitionsByRaftGroup().size());
     Set<Integer> asked = new TreeSet<>(image.brokers().keySet());
     asked.add(context.brokerId()); // it may not be a member yet
     var readings = statuses.read(List.of());

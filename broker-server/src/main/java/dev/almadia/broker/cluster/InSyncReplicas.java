@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * counted, an operator might replace the next disk and lose the only copy.
  */
 final class InSyncReplicas {
-  /** What is appended between the reports of two brokers is not lag. */
+  /** A replica may lack this many entries, because brokers do not report at the same moment. */
   private static final long LACKED_ENTRIES_MAX = 1_000;
 
   private InSyncReplicas() {}
@@ -24,7 +24,7 @@ final class InSyncReplicas {
   /**
    * Counts the voters that run and have almost no lag.
    *
-   * @param leader what the group's leader says of itself
+   * @param leader what the Raft group's leader says of itself
    */
   static int count(ReplicaReport leader, Reports reports) {
     GroupConfig config = GroupConfigCodec.decode(leader.getConfig().toByteArray());

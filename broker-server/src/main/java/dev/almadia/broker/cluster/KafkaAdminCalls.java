@@ -3,8 +3,8 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.log.LogSizes;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.AwaitAccessRequest;
 import dev.almadia.internal.v1.BrokerAccessServiceGrpc;
@@ -64,7 +64,7 @@ public final class KafkaAdminCalls {
     MetadataImage image = context.image();
     AwaitAccessRequest request =
         AwaitAccessRequest.newBuilder().setRevision(image.revision()).build();
-    return Later.all(
+    return Async.all(
         image.brokers().keySet().stream()
             .filter(id -> id != context.brokerId() && context.isReachable(id))
             .map(
@@ -83,19 +83,19 @@ public final class KafkaAdminCalls {
   /** The sizes of the local partition replicas, by Raft group. */
   public CompletableFuture<Map<Long, Long>> logBytes() {
     return sizes.current(
-        context.image().partitionsByGroup().keySet().stream()
-            .filter(group -> context.groups().view(group) != null)
+        context.image().partitionsByRaftGroup().keySet().stream()
+            .filter(group -> context.raft().view(group) != null)
             .toList());
   }
 
   /** Asks the metadata leader. Empty if that broker does not answer or no longer leads. */
   public CompletableFuture<Optional<Quorum>> quorum(int leaderId) {
-    long groupId = MetadataImage.METADATA_GROUP;
+    long raftGroupId = MetadataImage.METADATA_GROUP;
     return reports
-        .ask(List.of(leaderId), List.of(groupId))
+        .ask(List.of(leaderId), List.of(raftGroupId))
         .thenApply(
             answers ->
-                Optional.ofNullable(answers.of(leaderId, groupId))
+                Optional.ofNullable(answers.of(leaderId, raftGroupId))
                     .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_LEADER)
                     .map(report -> quorumOf(leaderId, report)));
   }

@@ -12,7 +12,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -52,17 +52,17 @@ final class LeaderTransfer {
     MetadataImage image = context.image();
     TopicImage topic = image.topic(request.getTopic());
     if (topic == null) {
-      return Later.refused(TopicNames.notFound(image, request.getTopic()));
+      return Async.refused(TopicNames.notFound(image, request.getTopic()));
     }
     if (request.getPartition() < 0 || request.getPartition() >= topic.partitions().size()) {
-      return Later.refused(
+      return Async.refused(
           Errors.partitionNotFound(
               topic.name(), request.getPartition(), topic.partitions().size()));
     }
     PartitionImage partition = topic.partitions().get(request.getPartition());
-    int leader = router.leaderOf(partition.groupId()).brokerId();
+    int leader = router.leaderOf(partition.raftGroupId()).brokerId();
     if (leader == 0) {
-      return Later.refused(Errors.noLeader(topic.name(), request.getPartition()));
+      return Async.refused(Errors.noLeader(topic.name(), request.getPartition()));
     }
     List<Integer> able =
         partition.replicas().stream()
@@ -75,9 +75,9 @@ final class LeaderTransfer {
     Decision<Ok> checked =
         target == leader ? Decision.ok() : checkTarget(image, partition, target, able);
     if (checked.isRefused()) {
-      return Later.refused(checked.error());
+      return Async.refused(checked.error());
     }
-    Wait wait = new Wait(partition.groupId(), topic.name(), request.getPartition(), target);
+    Wait wait = new Wait(partition.raftGroupId(), topic.name(), request.getPartition(), target);
     wait.look();
     return wait.done;
   }
@@ -117,7 +117,7 @@ final class LeaderTransfer {
   /** One transfer under way. One thread at a time. */
   private final class Wait {
     final CompletableFuture<TransferLeadershipResponse> done = new CompletableFuture<>();
-    private final long groupId;
+    private final long raftGroupId;
     private final String topic;
     private final int partition;
     private final int target;
@@ -125,15 +125,15 @@ final class LeaderTransfer {
     private final Deadline budget = context.deadlineAfter(BUDGET_MS);
     private int looks;
 
-    Wait(long groupId, String topic, int partition, int target) {
-      this.groupId = groupId;
+    Wait(long raftGroupId, String topic, int partition, int target) {
+      this.raftGroupId = raftGroupId;
       this.topic = topic;
       this.partition = partition;
       this.target = target;
     }
 
     void look() {
-      LeaderTable.Leader leader = router.leaderOf(groupId);
+      LeaderTable.Leader leader = router.leaderOf(raftGroupId);
       if (leader.brokerId() == target) {
         done.complete(
             TransferLeadershipResponse.newBuilder()
@@ -152,7 +152,7 @@ final class LeaderTransfer {
             forwarder,
             leader.brokerId(),
             HandOverGroupsRequest.newBuilder()
-                .addGroups(GroupHandOver.newBuilder().setGroupId(groupId).setToBrokerId(target))
+                .addGroups(GroupHandOver.newBuilder().setGroupId(raftGroupId).setToBrokerId(target))
                 .build());
       }
       try {

@@ -2,13 +2,12 @@
 package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
-import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.ImageWaits;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
+import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
@@ -17,9 +16,6 @@ import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.MetadataCommand;
-import dev.almadia.raft.shard.GroupView;
-import dev.almadia.raft.shard.ProposalFailure;
-import dev.almadia.raft.shard.ReadCallback;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -47,7 +43,7 @@ final class MetadataChanges {
     this.imageWaits = parts.imageWaits();
   }
 
-  /** Starts it; to be called on the thread of the call's handler. */
+  /** Starts the change. Call it on the thread of the call's handler. */
   <Q, R> CompletableFuture<R> start(MetadataChange<Q, R> change) {
     CallContext call = CallContext.current();
     return LeaderCall.start(
@@ -59,7 +55,6 @@ final class MetadataChanges {
         new Steps<>(change, call));
   }
 
-  /** One change. */
   private final class Steps<Q, R> implements LeaderCall.Steps<R> {
     private final MetadataChange<Q, R> change;
     private final Hop hop;
@@ -80,15 +75,16 @@ final class MetadataChanges {
     }
 
     @Override
-    public long groupId() {
+    public long raftGroupId() {
       return MetadataImage.METADATA_GROUP;
     }
 
     @Override
-    public CompletableFuture<R> here(Route.Local leader) {
+    public CompletableFuture<R> runLocally(Route.Local leader) {
       if (change.validateOnly()) {
-        return confirmed()
-            .thenCompose(unused -> Later.pause(context, 0))
+        // A leader that has unknowingly lost its majority would see stale metadata.
+        return LeaderReads.read(context, MetadataImage.METADATA_GROUP, view -> view)
+            .thenCompose(unused -> Async.pause(context, 0))
             .thenApply(unused -> validated());
       }
       MetadataCommand command = change.command().apply(context.image()).value();
@@ -101,38 +97,13 @@ final class MetadataChanges {
               });
     }
 
-    /**
-     * Confirms the leadership. A leader that has unknowingly lost its majority would see stale
-     * metadata.
-     */
-    private CompletableFuture<GroupView> confirmed() {
-      CompletableFuture<GroupView> confirmed = new CompletableFuture<>();
-      context
-          .groups()
-          .read(
-              MetadataImage.METADATA_GROUP,
-              new ReadCallback() {
-                @Override
-                public void onReady(GroupView view) {
-                  confirmed.complete(view);
-                }
-
-                @Override
-                public void onFailed(ProposalFailure failure) {
-                  confirmed.completeExceptionally(
-                      new BrokerException(Errors.noLeader(Router.METADATA, 0)));
-                }
-              });
-      return confirmed;
-    }
-
     private R validated() {
       MetadataImage image = context.image();
       return change.answer().of(image, change.command().apply(image).value(), 0);
     }
 
     @Override
-    public CompletableFuture<R> there(int brokerId) {
+    public CompletableFuture<R> forward(int brokerId) {
       return forwarder
           .unary(
               Forwarder.Destination.of(brokerId).onBehalfOf(caller),
@@ -159,9 +130,9 @@ final class MetadataChanges {
      * it.
      */
     @Override
-    public boolean isRetryable(BrokerError error, boolean isOfOther) {
+    public boolean isRetryable(BrokerError error, boolean wasForwarded) {
       return error.reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH
-          ? !isOfOther && change.remakeOnRace() && remakes++ < REMAKES_MAX
+          ? !wasForwarded && change.remakeOnRace() && remakes++ < REMAKES_MAX
           : Retryable.is(error);
     }
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -36,7 +36,7 @@ final class PartitionScans {
           }
         };
     if (context.readPool().maybeRun(once)) {
-      Later.run(context, once, POOL_WAIT_MS);
+      Async.schedule(context, once, POOL_WAIT_MS);
     } else {
       once.run();
     }

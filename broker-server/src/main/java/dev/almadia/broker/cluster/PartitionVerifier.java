@@ -59,20 +59,19 @@ final class PartitionVerifier {
     Deadline asked = Context.current().getDeadline();
     Run run = new Run(partition, asked == null ? own : asked);
     return reports
-        .ask(partition.partition().replicas(), List.of(partition.partition().groupId()))
+        .ask(partition.partition().replicas(), List.of(partition.partition().raftGroupId()))
         .thenCompose(run::compare);
   }
 
-  /** One comparison. */
   private final class Run {
     private final PartitionOfTopic partition;
-    private final long groupId;
+    private final long raftGroupId;
     private final Deadline deadline;
     private final Map<Integer, Failure> failures = new HashMap<>();
 
     Run(PartitionOfTopic partition, Deadline deadline) {
       this.partition = partition;
-      this.groupId = partition.partition().groupId();
+      this.raftGroupId = partition.partition().raftGroupId();
       this.deadline = deadline;
     }
 
@@ -81,7 +80,7 @@ final class PartitionVerifier {
       long from = 1;
       long to = Long.MAX_VALUE;
       for (int broker : partition.partition().replicas()) {
-        ReplicaReport report = found.of(broker, groupId);
+        ReplicaReport report = found.of(broker, raftGroupId);
         Failure failure = failureOf(broker, report, found.answered(broker));
         if (failure != null || report == null) {
           failures.put(broker, failure == null ? unreachable(broker) : failure);
@@ -157,7 +156,7 @@ final class PartitionVerifier {
         Set<Integer> brokers, long from, long to) {
       DigestReplicaRequest request =
           DigestReplicaRequest.newBuilder()
-              .setGroupId(groupId)
+              .setGroupId(raftGroupId)
               .setFromIndex(from)
               .setToIndex(to)
               .build();
@@ -180,7 +179,7 @@ final class PartitionVerifier {
     private CompletableFuture<DigestReplicaResponse> digest(
         int broker, DigestReplicaRequest request) {
       if (broker == context.brokerId()) {
-        return own.here(request);
+        return own.digestLocally(request);
       }
       return forwarder.unary(
           Forwarder.Destination.of(broker),

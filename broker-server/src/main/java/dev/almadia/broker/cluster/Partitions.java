@@ -41,7 +41,7 @@ final class Partitions {
   static @Nullable ReplicaReport leaderOf(PartitionOfTopic partition, Reports reports) {
     ReplicaReport leader = null;
     for (int broker : holdersOf(partition)) {
-      ReplicaReport report = reports.of(broker, partition.partition().groupId());
+      ReplicaReport report = reports.of(broker, partition.partition().raftGroupId());
       if (report != null
           && report.getRole() == ReplicaRole.REPLICA_ROLE_LEADER
           && (leader == null || report.getTerm() > leader.getTerm())) {
@@ -56,7 +56,7 @@ final class Partitions {
       PartitionOfTopic partition, @Nullable ReplicaReport leader, Reports reports) {
     List<Integer> wanted = partition.partition().replicas();
     for (int broker : wanted) {
-      ReplicaReport report = reports.of(broker, partition.partition().groupId());
+      ReplicaReport report = reports.of(broker, partition.partition().raftGroupId());
       if (report == null || !report.getProblem().isEmpty()) {
         return true;
       }
@@ -66,17 +66,17 @@ final class Partitions {
 
   /** The partition for an answer. */
   static Partition toProto(PartitionOfTopic partition, Reports reports) {
-    long groupId = partition.partition().groupId();
+    long raftGroupId = partition.partition().raftGroupId();
     Partition.Builder answer =
         Partition.newBuilder()
             .setTopic(partition.topic().name())
             .setPartition(partition.partition().partition())
-            .setGroupId(groupId)
+            .setGroupId(raftGroupId)
             .addAllTargetBrokerIds(partition.partition().replicas())
             .addAllLeavingBrokerIds(leaversOf(partition));
     ReplicaReport leader = leaderOf(partition, reports);
     for (int broker : holdersOf(partition)) {
-      ReplicaReport report = reports.of(broker, groupId);
+      ReplicaReport report = reports.of(broker, raftGroupId);
       if (report == null && !partition.partition().wants(broker)) {
         continue; // it has gone, or went with its disk
       }

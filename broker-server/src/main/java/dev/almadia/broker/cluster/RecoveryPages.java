@@ -38,7 +38,7 @@ final class RecoveryPages {
   /** The wanted page of a plan. */
   static UnsafeRecoverResponse ofPlan(
       UnsafeRecoverRequest request, UnsafeRecoverResponse plan, int bytesMax) {
-    int from = placeOf(request.getPageToken(), plan);
+    int from = startOf(request.getPageToken(), plan);
     List<RecoverPlan> rest = plan.getPartitionsList().subList(from, plan.getPartitionsCount());
     int count = count(request, rest, bytesMax);
     return plan.toBuilder()
@@ -48,7 +48,7 @@ final class RecoveryPages {
         .build();
   }
 
-  private static int placeOf(String token, UnsafeRecoverResponse plan) {
+  private static int startOf(String token, UnsafeRecoverResponse plan) {
     if (token.isEmpty()) {
       return 0;
     }

@@ -11,9 +11,9 @@ public final class ReplicaProblems {
   private ReplicaProblems() {}
 
   /** The local replica's problem, with the version that it needs, if any; null if it is healthy. */
-  public static @Nullable String of(BrokerContext context, long groupId) {
-    String problem = context.groups().problem(groupId);
-    return problem != null && context.groups().isNewer(groupId)
+  public static @Nullable String of(BrokerContext context, long raftGroupId) {
+    String problem = context.raft().problem(raftGroupId);
+    return problem != null && context.raft().isNewer(raftGroupId)
         ? problem + ", " + NewerVersions.advice(context.image().featureVersion(), Version.current())
         : problem;
   }

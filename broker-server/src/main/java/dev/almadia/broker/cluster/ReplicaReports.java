@@ -58,7 +58,7 @@ final class ReplicaReports {
   }
 
   /**
-   * Reports by broker and group.
+   * Reports by broker and Raft group.
    *
    * @param byBroker a broker that did not answer is not in it
    * @param refusals brokers that refuse the calls of clients at present, and why
@@ -72,29 +72,30 @@ final class ReplicaReports {
       return byBroker.containsKey(brokerId);
     }
 
-    /** All replicas of a broker, by group; none if it did not answer. */
+    /** All replicas of a broker, by Raft group; none if it did not answer. */
     Collection<ReplicaReport> allOf(int brokerId) {
       return new TreeMap<>(byBroker.getOrDefault(brokerId, Map.of())).values();
     }
 
-    @Nullable ReplicaReport of(int brokerId, long groupId) {
+    @Nullable ReplicaReport of(int brokerId, long raftGroupId) {
       Map<Long, ReplicaReport> reports = byBroker.get(brokerId);
-      return reports == null ? null : reports.get(groupId);
+      return reports == null ? null : reports.get(raftGroupId);
     }
   }
 
-  /** Asks these brokers about these groups, all groups if there are none named. */
-  CompletableFuture<Reports> ask(Collection<Integer> brokers, Collection<Long> groups) {
-    return ask(brokers, GetReplicasRequest.newBuilder().addAllGroupIds(groups).build());
+  /** Asks these brokers about these Raft groups, all Raft groups if there are none named. */
+  CompletableFuture<Reports> ask(Collection<Integer> brokers, Collection<Long> raftGroups) {
+    return ask(brokers, GetReplicasRequest.newBuilder().addAllGroupIds(raftGroups).build());
   }
 
   /** Asks about these Raft groups, with current log sizes and without followers. */
-  CompletableFuture<Reports> askSizes(Collection<Integer> brokers, Collection<Long> groups) {
+  CompletableFuture<Reports> askSizes(Collection<Integer> brokers, Collection<Long> raftGroups) {
     return ask(
-        brokers, GetReplicasRequest.newBuilder().addAllGroupIds(groups).setSizesOnly(true).build());
+        brokers,
+        GetReplicasRequest.newBuilder().addAllGroupIds(raftGroups).setSizesOnly(true).build());
   }
 
-  /** Asks these brokers about all their groups, and where their logs end. */
+  /** Asks these brokers about all their Raft groups, and where their logs end. */
   CompletableFuture<Reports> askWithLastEntries(Collection<Integer> brokers) {
     return ask(brokers, GetReplicasRequest.newBuilder().setLastEntries(true).build());
   }
@@ -110,7 +111,7 @@ final class ReplicaReports {
                         .handle(
                             (answer, thrown) -> {
                               if (thrown == null) {
-                                answers.put(broker, byGroup(answer.getReplicasList()));
+                                answers.put(broker, byRaftGroup(answer.getReplicasList()));
                                 if (!answer.getRefusal().isEmpty()) {
                                   refusals.put(broker, answer.getRefusal());
                                 }
@@ -123,7 +124,7 @@ final class ReplicaReports {
 
   private CompletableFuture<GetReplicasResponse> askOne(int broker, GetReplicasRequest request) {
     if (broker == context.brokerId()) {
-      return here(request);
+      return local(request);
     }
     if (!context.isReachable(broker)) {
       // Its links are down: a call would find that out at its deadline at the latest.
@@ -141,11 +142,11 @@ final class ReplicaReports {
   /**
    * This broker's reports. They include follower progress only if the request names Raft groups.
    */
-  CompletableFuture<GetReplicasResponse> here(GetReplicasRequest request) {
+  CompletableFuture<GetReplicasResponse> local(GetReplicasRequest request) {
     int named = request.getGroupIdsCount();
     Executor scans =
         PartitionScans.executor(
-            context, named > 0 ? named : context.image().partitionsByGroup().size());
+            context, named > 0 ? named : context.image().partitionsByRaftGroup().size());
     return CompletableFuture.completedFuture(request).thenComposeAsync(this::report, scans);
   }
 
@@ -157,16 +158,16 @@ final class ReplicaReports {
     }
     if (request.getGroupIdsCount() == 0) {
       Set<Long> seen =
-          context.groups().views().stream()
+          context.raft().views().stream()
               .map(GroupView::groupId)
               .collect(Collectors.toCollection(TreeSet::new));
-      seen.addAll(context.image().partitionsByGroup().keySet());
-      seen.forEach(group -> addReport(answer, group));
+      seen.addAll(context.image().partitionsByRaftGroup().keySet());
+      seen.forEach(raftGroup -> addReport(answer, raftGroup));
       if (request.getLastEntries()) {
         return lastEntries.addTo(answer);
       }
     } else {
-      request.getGroupIdsList().forEach(group -> addReport(answer, group));
+      request.getGroupIdsList().forEach(raftGroup -> addReport(answer, raftGroup));
       return request.getSizesOnly() ? withSizes(answer) : withFollowers(answer);
     }
     return CompletableFuture.completedFuture(answer.build());
@@ -195,7 +196,7 @@ final class ReplicaReports {
         CompletableFuture<List<PeerStatus>> peers = new CompletableFuture<>();
         asked.put(i, peers);
         led.add(answer.getReplicas(i).getGroupId());
-        context.groups().peers(answer.getReplicas(i).getGroupId(), peers::complete);
+        context.raft().peers(answer.getReplicas(i).getGroupId(), peers::complete);
       }
     }
     return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
@@ -222,15 +223,15 @@ final class ReplicaReports {
     }
   }
 
-  private void addReport(GetReplicasResponse.Builder answer, long group) {
-    GroupView view = context.groups().view(group);
-    String problem = ReplicaProblems.of(context, group);
+  private void addReport(GetReplicasResponse.Builder answer, long raftGroup) {
+    GroupView view = context.raft().view(raftGroup);
+    String problem = ReplicaProblems.of(context, raftGroup);
     if (view == null && problem == null) {
       return;
     }
-    ReplicaReport.Builder report = ReplicaReport.newBuilder().setGroupId(group);
+    ReplicaReport.Builder report = ReplicaReport.newBuilder().setGroupId(raftGroup);
     if (problem != null) {
-      report.setProblem(problem).setNewerVersion(context.groups().isNewer(group));
+      report.setProblem(problem).setNewerVersion(context.raft().isNewer(raftGroup));
     }
     if (view != null) {
       report
@@ -247,12 +248,12 @@ final class ReplicaReports {
           .setCommitIndex(view.commitIndex())
           .setLogStartOffset(view.logStartOffset())
           .setHighWatermark(view.highWatermark())
-          .setUnsentStateBytes(context.groups().unsentStateBytes(group));
+          .setUnsentStateBytes(context.raft().unsentStateBytes(raftGroup));
     }
     answer.addReplicas(report);
   }
 
-  private static Map<Long, ReplicaReport> byGroup(List<ReplicaReport> reports) {
+  private static Map<Long, ReplicaReport> byRaftGroup(List<ReplicaReport> reports) {
     Map<Long, ReplicaReport> map = new HashMap<>();
     reports.forEach(report -> map.put(report.getGroupId(), report));
     return map;

@@ -32,12 +32,12 @@ public final class StateTransfers {
   /** How this broker's Raft groups send and fetch large checkpoints. */
   public static StatePieces pieces(BrokerContext broker, Forwarder forwarder, int pieceBytes) {
     return new StatePieces(
-        (brokerId, groupId, name, position) ->
+        (brokerId, raftGroupId, name, position) ->
             forwarder
                 .unary(
                     Forwarder.Destination.of(brokerId),
                     BrokerServiceGrpc.getReadSegmentMethod(),
-                    request(groupId, name, position),
+                    request(raftGroupId, name, position),
                     Forwarder.Effect.READ,
                     broker.deadlineAfter(CALL_MS))
                 .thenApply(response -> response.getPiece().asReadOnlyByteBuffer()),
@@ -46,9 +46,9 @@ public final class StateTransfers {
         MESSAGE_BYTES_MAX);
   }
 
-  private static ReadSegmentRequest request(long groupId, StateName name, int position) {
+  private static ReadSegmentRequest request(long raftGroupId, StateName name, int position) {
     return ReadSegmentRequest.newBuilder()
-        .setGroupId(groupId)
+        .setGroupId(raftGroupId)
         .setPosition(position)
         .setCheckpointIndex(name.id().index())
         .setCheckpointTerm(name.id().term())
@@ -57,12 +57,10 @@ public final class StateTransfers {
         .build();
   }
 
-  static CompletableFuture<ReadSegmentResponse> serve(
-      RaftGroups groups, ReadSegmentRequest request) {
+  static CompletableFuture<ReadSegmentResponse> serve(RaftGroups raft, ReadSegmentRequest request) {
     EntryId id = new EntryId(request.getCheckpointTerm(), request.getCheckpointIndex());
     StateName name = new StateName(id, request.getCheckpointBytes(), request.getCheckpointCrc32C());
-    return groups
-        .readState(request.getGroupId(), name, Ints.saturatedCast(request.getPosition()))
+    return raft.readState(request.getGroupId(), name, Ints.saturatedCast(request.getPosition()))
         .thenApply(
             piece ->
                 ReadSegmentResponse.newBuilder()

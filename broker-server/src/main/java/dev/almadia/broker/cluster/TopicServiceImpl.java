@@ -278,11 +278,11 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
 
   private <R> CompletableFuture<R> reported(
       List<PartitionOfTopic> partitions, Function<ReplicaReports.Reports, R> answer) {
-    List<Long> groups = partitions.stream().map(one -> one.partition().groupId()).toList();
-    if (groups.isEmpty()) {
+    List<Long> raftGroups = partitions.stream().map(one -> one.partition().raftGroupId()).toList();
+    if (raftGroups.isEmpty()) {
       return CompletableFuture.completedFuture(answer.apply(ReplicaReports.Reports.NONE));
     }
-    return reports.ask(Partitions.brokersOf(partitions), groups).thenApply(answer);
+    return reports.ask(Partitions.brokersOf(partitions), raftGroups).thenApply(answer);
   }
 
   private Decision<MetadataCommand> create(MetadataImage image, CreateTopicRequest request) {

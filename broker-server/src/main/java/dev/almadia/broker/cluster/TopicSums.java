@@ -34,11 +34,11 @@ final class TopicSums {
   CompletableFuture<Map<String, TopicStats>> of(List<TopicImage> topics) {
     List<PartitionOfTopic> partitions =
         topics.stream().flatMap(topic -> partitionsOf(topic).stream()).toList();
-    List<Long> groups = partitions.stream().map(one -> one.partition().groupId()).toList();
+    List<Long> raftGroups = partitions.stream().map(one -> one.partition().raftGroupId()).toList();
     return statuses
         .read(topics.stream().map(TopicImage::topicId).toList())
         .thenCombineAsync(
-            reports.askSizes(Partitions.brokersOf(partitions), groups),
+            reports.askSizes(Partitions.brokersOf(partitions), raftGroups),
             (readings, found) -> {
               Map<String, TopicStats> sums = new LinkedHashMap<>();
               for (TopicImage topic : topics) {
@@ -47,7 +47,7 @@ final class TopicSums {
               }
               return sums;
             },
-            PartitionScans.executor(context, groups.size()));
+            PartitionScans.executor(context, raftGroups.size()));
   }
 
   private static List<PartitionOfTopic> partitionsOf(TopicImage topic) {

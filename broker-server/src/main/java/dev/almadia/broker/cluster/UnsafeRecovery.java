@@ -13,8 +13,8 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.OperationKind;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.GrpcServers;
@@ -88,7 +88,7 @@ final class UnsafeRecovery {
     NavigableSet<Integer> lost = new TreeSet<>(request.getLostBrokerIdsList());
     Decision<Ok> checked = checkLostBrokers(image, lost);
     if (checked.isRefused()) {
-      return Later.refused(checked.error());
+      return Async.refused(checked.error());
     }
     String requestedBy = CallContext.current().requestedBy();
     NavigableSet<Integer> left = new TreeSet<>(image.brokers().keySet());
@@ -100,10 +100,10 @@ final class UnsafeRecovery {
             found -> {
               for (int broker : left) {
                 if (!found.answered(broker)) {
-                  return Later.refused(silent(broker));
+                  return Async.refused(silent(broker));
                 }
                 if (found.allOf(broker).stream().anyMatch(ReplicaReport::getNewerVersion)) {
-                  return Later.refused(outdated(broker));
+                  return Async.refused(outdated(broker));
                 }
               }
               RecoveryPlan plan = RecoveryPlan.of(image, lost, seen(left, found));
@@ -181,7 +181,7 @@ final class UnsafeRecovery {
   private CompletableFuture<UnsafeRecoverResponse> confirmed(
       MetadataImage image, UnsafeRecoverRequest request, RecoveryPlan plan, String requestedBy) {
     if (!plan.confirm().equals(request.getConfirm())) {
-      return Later.refused(
+      return Async.refused(
           BrokerError.of(
               ErrorReason.ERROR_REASON_CONFIRMATION_NEEDED,
               "The confirmation does not match the current recovery plan; review the plan"
@@ -189,7 +189,7 @@ final class UnsafeRecovery {
               "field",
               "confirm"));
     }
-    if (plan.groups().stream().allMatch(group -> group.survivor() == null)) {
+    if (plan.raftGroups().stream().allMatch(raftGroup -> raftGroup.survivor() == null)) {
       return CompletableFuture.completedFuture(show(image, plan, Map.of()).build());
     }
     List<Integer> lost = request.getLostBrokerIdsList();
@@ -201,7 +201,7 @@ final class UnsafeRecovery {
             problems -> {
               String problem = problems.getOrDefault(MetadataImage.METADATA_GROUP, "");
               if (!problem.isEmpty()) {
-                return Later.refused(notForced(problem));
+                return Async.refused(notForced(problem));
               }
               return records.begin(startOf(image, lost, others, requestedBy));
             })
@@ -216,9 +216,10 @@ final class UnsafeRecovery {
   }
 
   private static List<RecoveryPlan.RaftGroup> only(RecoveryPlan plan, boolean isMetadata) {
-    return plan.groups().stream()
-        .filter(group -> group.survivor() != null)
-        .filter(group -> (group.groupId() == MetadataImage.METADATA_GROUP) == isMetadata)
+    return plan.raftGroups().stream()
+        .filter(raftGroup -> raftGroup.survivor() != null)
+        .filter(
+            raftGroup -> (raftGroup.raftGroupId() == MetadataImage.METADATA_GROUP) == isMetadata)
         .toList();
   }
 
@@ -233,15 +234,15 @@ final class UnsafeRecovery {
   }
 
   private StartRecovery startOf(
-      MetadataImage image, List<Integer> lost, List<RecoveryPlan.RaftGroup> groups, String by) {
+      MetadataImage image, List<Integer> lost, List<RecoveryPlan.RaftGroup> raftGroups, String by) {
     OperationRecord.Builder operation =
         OperationRecord.newBuilder().setKind(OperationKind.RECOVER.apiName()).setRequestedBy(by);
-    for (RecoveryPlan.RaftGroup group : groups) {
-      PartitionOfTopic placed = image.partitionOf(group.groupId());
+    for (RecoveryPlan.RaftGroup raftGroup : raftGroups) {
+      PartitionOfTopic placed = image.partitionOf(raftGroup.raftGroupId());
       if (placed != null) {
         operation.addMoves(
             GroupTarget.newBuilder()
-                .setGroupId(group.groupId())
+                .setGroupId(raftGroup.raftGroupId())
                 .addAllBrokerIds(placed.partition().replicas()));
       }
     }
@@ -254,21 +255,21 @@ final class UnsafeRecovery {
                 + ": brokers "
                 + lost
                 + " are given up with their disks; "
-                + groups.size()
+                + raftGroups.size()
                 + " partitions go on with the replicas that are left")
         .build();
   }
 
-  /** Why each group was not forced, by group; an empty text if it was. Never fails. */
+  /** Why each Raft group was not forced, by Raft group; an empty text if it was. Never fails. */
   private CompletableFuture<Map<Long, String>> force(
-      List<RecoveryPlan.RaftGroup> groups, List<Integer> lost) {
+      List<RecoveryPlan.RaftGroup> raftGroups, List<Integer> lost) {
     Map<Integer, List<RecoveryPlan.RaftGroup>> byBroker = new TreeMap<>();
-    for (RecoveryPlan.RaftGroup group : groups) {
-      RecoveryPlan.Replica survivor = group.survivor();
+    for (RecoveryPlan.RaftGroup raftGroup : raftGroups) {
+      RecoveryPlan.Replica survivor = raftGroup.survivor();
       if (survivor != null) {
         byBroker
             .computeIfAbsent(ReplicaId.broker(survivor.replicaId()), unused -> new ArrayList<>())
-            .add(group);
+            .add(raftGroup);
       }
     }
     Map<Long, String> problems = new TreeMap<>();
@@ -294,25 +295,27 @@ final class UnsafeRecovery {
   }
 
   private static void take(
-      List<RecoveryPlan.RaftGroup> groups,
+      List<RecoveryPlan.RaftGroup> raftGroups,
       @Nullable ForceGroupsResponse answer,
       @Nullable Throwable thrown,
       Map<Long, String> problems) {
-    for (int i = 0; i < groups.size(); i++) {
+    for (int i = 0; i < raftGroups.size(); i++) {
       String problem =
           answer != null && i < answer.getProblemsCount()
               ? answer.getProblems(i)
               : "its broker did not answer: " + (thrown == null ? "" : thrown.getMessage());
-      problems.put(groups.get(i).groupId(), problem);
+      problems.put(raftGroups.get(i).raftGroupId(), problem);
     }
   }
 
   private CompletableFuture<ForceGroupsResponse> forceAt(
-      int broker, List<RecoveryPlan.RaftGroup> groups, List<Integer> lost) {
+      int broker, List<RecoveryPlan.RaftGroup> raftGroups, List<Integer> lost) {
     ForceGroupsRequest.Builder request = ForceGroupsRequest.newBuilder().addAllLostBrokerIds(lost);
-    for (RecoveryPlan.RaftGroup group : groups) {
+    for (RecoveryPlan.RaftGroup raftGroup : raftGroups) {
       request.addGroups(
-          ForcedGroup.newBuilder().setGroupId(group.groupId()).addAllVoters(group.voters()));
+          ForcedGroup.newBuilder()
+              .setGroupId(raftGroup.raftGroupId())
+              .addAllVoters(raftGroup.voters()));
     }
     return broker == context.brokerId()
         ? forced.force(request.build())
@@ -325,11 +328,12 @@ final class UnsafeRecovery {
   }
 
   private static NoteForced summary(
-      List<RecoveryPlan.RaftGroup> groups, Map<Long, String> problems) {
+      List<RecoveryPlan.RaftGroup> raftGroups, Map<Long, String> problems) {
     long done = problems.values().stream().filter(String::isEmpty).count();
     return NoteForced.newBuilder()
         .setGroupId(-1)
-        .setMessage("unsafe recovery: " + done + " of " + groups.size() + " partitions were forced")
+        .setMessage(
+            "unsafe recovery: " + done + " of " + raftGroups.size() + " partitions were forced")
         .build();
   }
 
@@ -354,21 +358,21 @@ final class UnsafeRecovery {
       MetadataImage image, RecoveryPlan plan, Map<Long, String> problems) {
     UnsafeRecoverResponse.Builder answer =
         UnsafeRecoverResponse.newBuilder().setConfirm(plan.confirm());
-    for (RecoveryPlan.RaftGroup group : plan.groups()) {
+    for (RecoveryPlan.RaftGroup raftGroup : plan.raftGroups()) {
       RecoverPlan.Builder shown = RecoverPlan.newBuilder();
-      PartitionOfTopic placed = image.partitionOf(group.groupId());
+      PartitionOfTopic placed = image.partitionOf(raftGroup.raftGroupId());
       if (placed != null) {
         shown.setTopic(placed.topic().name()).setPartition(placed.partition().partition());
       }
-      RecoveryPlan.Replica survivor = group.survivor();
+      RecoveryPlan.Replica survivor = raftGroup.survivor();
       if (survivor != null) {
         shown
             .setSurvivorBrokerId(ReplicaId.broker(survivor.replicaId()))
             .setKeptEndOffset(survivor.endOffset());
       }
-      String problem = problems.getOrDefault(group.groupId(), "");
+      String problem = problems.getOrDefault(raftGroup.raftGroupId(), "");
       answer.addPartitions(
-          shown.setLoss(problem.isEmpty() ? group.loss() : RecoveryPages.NOT_FORCED + problem));
+          shown.setLoss(problem.isEmpty() ? raftGroup.loss() : RecoveryPages.NOT_FORCED + problem));
     }
     return answer;
   }

@@ -52,7 +52,6 @@ public record BrokerConfig(
     settings = List.copyOf(settings);
   }
 
-  /** Format of the log. */
   public enum LogFormat {
     /** A line of text. */
     TEXT,
@@ -61,7 +60,7 @@ public record BrokerConfig(
   }
 
   /**
-   * Addresses.
+   * The broker listens on these addresses and advertises them.
    *
    * @param listen public gRPC port
    * @param internalListen gRPC port for brokers
@@ -102,8 +101,8 @@ public record BrokerConfig(
   /**
    * Bounds in bytes.
    *
-   * @param tailCacheBytes recent entries of all groups, for tail reads and slow followers
-   * @param inflightBytes proposals of all groups that are not committed yet
+   * @param tailCacheBytes recent entries of all Raft groups, for tail reads and slow followers
+   * @param inflightBytes proposals of all Raft groups that are not committed yet
    * @param peerQueueBytes what waits to be sent to one peer
    * @param memtableBytes a write buffer of the store
    * @param blockCacheBytes blocks that the store read
@@ -125,7 +124,7 @@ public record BrokerConfig(
   public record Threads(int shards, int readThreads, int readQueueMax) {}
 
   /**
-   * What users may ask for.
+   * These settings limit requests.
    *
    * @param maxPartitions partitions of the cluster
    * @param maxBatchBytes largest batch that a topic may allow

@@ -56,7 +56,6 @@ public record Endpoint(String host, int port) {
     throw new IllegalArgumentException("the port is not between 0 and 65535");
   }
 
-  /** The same host with another port. */
   public Endpoint withPort(int otherPort) {
     return new Endpoint(host, otherPort);
   }

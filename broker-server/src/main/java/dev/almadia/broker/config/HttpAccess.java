@@ -29,7 +29,6 @@ public record HttpAccess(Mode mode, Mode enforcedMode, Set<String> origins, Set<
 
   /** The allowed calls. */
   public enum Mode {
-    /** All methods. */
     ON,
     /** Methods without side effects. */
     READ,

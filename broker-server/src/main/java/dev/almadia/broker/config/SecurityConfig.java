@@ -28,7 +28,6 @@ public record SecurityConfig(
 
   static final String ADMIN_DEFAULT = "spiffe://almadia/client/admin";
 
-  /** The defaults. */
   public static final SecurityConfig NONE =
       new SecurityConfig(
           null, false, List.of(ADMIN_DEFAULT), List.of(BROKER_PREFIX + "*"), null, false);

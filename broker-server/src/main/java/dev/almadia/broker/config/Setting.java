@@ -172,7 +172,7 @@ public enum Setting {
     return defaultValue;
   }
 
-  /** What it is for, one line. */
+  /** Describes the setting in one line. */
   public String description() {
     return description;
   }
@@ -196,7 +196,6 @@ public enum Setting {
     };
   }
 
-  /** The setting of this key. */
   public static Optional<Setting> of(String key) {
     for (Setting setting : values()) {
       if (setting.key.equals(key)) {
@@ -228,7 +227,7 @@ public enum Setting {
     return Optional.ofNullable(best);
   }
 
-  /** Levenshtein distance. */
+  /** Computes the Levenshtein distance. */
   static int distance(String a, String b) {
     int[] row = new int[b.length() + 1];
     for (int j = 0; j <= b.length(); j++) {

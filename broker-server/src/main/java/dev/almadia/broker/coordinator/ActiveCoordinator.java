@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.GroupReconciler;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
@@ -47,7 +47,7 @@ final class ActiveCoordinator {
   /** Clients repeat refused joins at once, so the log names only one refusal in this time. */
   private static final long WARNING_INTERVAL_MS = 60_000;
 
-  private final long groupId;
+  private final long raftGroupId;
   private final long term;
   private final GroupReconciler reconciler = new GroupReconciler();
 
@@ -65,14 +65,14 @@ final class ActiveCoordinator {
   private long wakeUpMs;
   private long nextWarningMs = Long.MIN_VALUE;
 
-  ActiveCoordinator(long groupId, long term, LongSupplier clockMs) {
+  ActiveCoordinator(long raftGroupId, long term, LongSupplier clockMs) {
     this.clockMs = clockMs;
-    this.groupId = groupId;
+    this.raftGroupId = raftGroupId;
     this.term = term;
   }
 
-  long groupId() {
-    return groupId;
+  long raftGroupId() {
+    return raftGroupId;
   }
 
   long term() {
@@ -83,7 +83,7 @@ final class ActiveCoordinator {
    * The Kafka groups. The first call resumes them, so it must come from a proposal or a read, which
    * see all entries of earlier leaders.
    */
-  KafkaCoordinator kafka(GroupMachine machine) {
+  KafkaCoordinator kafka(CoordinatorMachine machine) {
     if (kafka == null) {
       kafka = new KafkaCoordinator(machine, clockMs);
     }
@@ -91,7 +91,7 @@ final class ActiveCoordinator {
   }
 
   /** Logs a refusal for lack of room, because Kafka's responses carry no explanation. */
-  void warnIfFull(GroupMachine machine, String group, KafkaGroupResponse response) {
+  void warnIfFull(CoordinatorMachine machine, String group, KafkaGroupResponse response) {
     boolean isCommit = response.getError() == GroupCode.INVALID_COMMIT_OFFSET_SIZE.number();
     boolean isMember = response.getError() == GroupCode.COORDINATOR_NOT_AVAILABLE.number();
     if ((!isCommit && !isMember) || clockMs.getAsLong() < nextWarningMs) {
@@ -100,7 +100,7 @@ final class ActiveCoordinator {
     nextWarningMs = clockMs.getAsLong() + WARNING_INTERVAL_MS;
     LOG.warn(
         "Coordinator {} has no room for more {} of Kafka group '{}'. Its {} groups take {} KiB. The limits are {} KiB and {}. Delete unused groups or offsets, or shorten their metadata",
-        groupId - MetadataImage.FIRST_COORDINATOR_GROUP,
+        raftGroupId - MetadataImage.FIRST_COORDINATOR_RAFT_GROUP,
         isCommit ? "offsets" : "members",
         SafeText.of(group),
         machine.groupCount(),
@@ -133,7 +133,7 @@ final class ActiveCoordinator {
   }
 
   /** Answers the group's waiting watches. */
-  void groupChanged(GroupMachine machine, String group) {
+  void groupChanged(CoordinatorMachine machine, String group) {
     reconciler.groupChanged(group);
     List<Watch> waiting = watches.remove(group);
     if (waiting != null) {
@@ -148,7 +148,8 @@ final class ActiveCoordinator {
     }
   }
 
-  List<GroupCommand> turn(GroupMachine machine, MetadataImage image, GroupReconciler.Now now) {
+  List<GroupCommand> turn(
+      CoordinatorMachine machine, MetadataImage image, GroupReconciler.Now now) {
     isReconcileDue = false;
     List<GroupCommand> commands = reconciler.turn(machine, image, now);
     reconciler
@@ -164,7 +165,8 @@ final class ActiveCoordinator {
   }
 
   /** Renews a member's lease, stores its report, and returns its partitions. */
-  WatchMemberResponse renewLease(GroupMachine machine, WatchMemberRequest request, long nowMs) {
+  WatchMemberResponse renewLease(
+      CoordinatorMachine machine, WatchMemberRequest request, long nowMs) {
     String group = request.getGroup();
     String memberId = request.getMemberId();
     WatchMemberResponse now = machine.memberView(group, memberId, request.getMemberEpoch());
@@ -200,7 +202,7 @@ final class ActiveCoordinator {
   }
 
   ReadGroupsResponse describe(
-      GroupMachine machine, ReadGroupsRequest request, MetadataImage image) {
+      CoordinatorMachine machine, ReadGroupsRequest request, MetadataImage image) {
     ReadGroupsResponse.Builder answer =
         ReadGroupsResponse.newBuilder()
             .setFull(machine.groupCount() >= FrozenLimits.GROUPS_OF_COORDINATOR_MAX);

@@ -10,8 +10,8 @@ import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.Murmur2;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.core.Route;
@@ -93,7 +93,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
       GroupCommand command, @Nullable Deadline deadline) {
     if (!hasTopic()) {
       // The group's coordinator is not known here yet, and a wrong one would accept the call.
-      return Later.refused(noCoordinator(0));
+      return Async.refused(noCoordinator(0));
     }
     int number = numberOf(command.getGroup());
     ChangeGroupRequest request =
@@ -110,7 +110,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
   @Override
   public CompletableFuture<WatchMemberResponse> watch(WatchMemberRequest request) {
     if (!hasTopic()) {
-      return Later.refused(noCoordinator(0));
+      return Async.refused(noCoordinator(0));
     }
     int number = numberOf(request.getGroup());
     WatchMemberRequest complete = request.toBuilder().setCoordinator(number).build();
@@ -126,7 +126,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
           Forwarder.Effect.READ,
           broker.deadlineAfter(request.getMaxWaitMs() + WATCH_MARGIN_MS));
     }
-    return Later.refused(noCoordinator(number));
+    return Async.refused(noCoordinator(number));
   }
 
   @Override
@@ -145,7 +145,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
         ? read(
             ReadGroupsRequest.newBuilder().setCoordinator(numberOf(group)).addGroups(group).build(),
             deadline)
-        : Later.refused(noCoordinator(0));
+        : Async.refused(noCoordinator(0));
   }
 
   @Override
@@ -163,7 +163,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
       long topicId, @Nullable Deadline deadline) {
     TopicImage known = broker.image().topic(TopicNames.GROUPS);
     if (known == null) {
-      return Later.refused(noCoordinator(0));
+      return Async.refused(noCoordinator(0));
     }
     int count = known.partitions().size();
     List<CompletableFuture<ReadGroupsResponse>> calls = new ArrayList<>(count);
@@ -174,7 +174,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
                   deadline)
               .exceptionallyCompose(this::skipIfLedElsewhere));
     }
-    return Later.all(calls);
+    return Async.all(calls);
   }
 
   private CompletableFuture<ReadGroupsResponse> read(
@@ -189,7 +189,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
   }
 
   private CompletableFuture<ReadGroupsResponse> skipIfLedElsewhere(Throwable thrown) {
-    return hop == Hop.DIRECT && isLedElsewhere(Later.errorOf(thrown))
+    return hop == Hop.DIRECT && isLedElsewhere(Async.errorOf(thrown))
         ? CompletableFuture.completedFuture(ReadGroupsResponse.getDefaultInstance())
         : CompletableFuture.failedFuture(thrown);
   }
@@ -211,20 +211,20 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
     }
     long pauseMs = budget.nextPauseMs();
     return pauseMs < 0
-        ? Later.refused(noCoordinator(numberOf(group)))
-        : Later.pause(broker, pauseMs).thenCompose(over -> awaitCoordinator(group, budget));
+        ? Async.refused(noCoordinator(numberOf(group)))
+        : Async.pause(broker, pauseMs).thenCompose(over -> awaitCoordinator(group, budget));
   }
 
   @Override
   public CompletableFuture<KafkaGroupResponse> send(KafkaGroupRequest request) {
-    return Later.ifAccepted(
+    return Async.ifAccepted(
         Features.check(Feature.KAFKA, broker.image()),
         enabled -> ensureTopic().thenCompose(there -> sendKafka(request)));
   }
 
   private CompletableFuture<KafkaGroupResponse> sendKafka(KafkaGroupRequest request) {
     if (!hasTopic()) {
-      return Later.refused(noCoordinator(0));
+      return Async.refused(noCoordinator(0));
     }
     int number = numberOf(request.getGroup());
     return call(
@@ -282,7 +282,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
     TopicImage topic = broker.image().topic(TopicNames.GROUPS);
     return topic == null
         ? 0
-        : router.leaderOf(topic.partitions().get(numberOf(group)).groupId()).brokerId();
+        : router.leaderOf(topic.partitions().get(numberOf(group)).raftGroupId()).brokerId();
   }
 
   /** Partition of the internal topic that keeps a group. */
@@ -310,7 +310,6 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
     return Errors.noLeader(TopicNames.GROUPS, number);
   }
 
-  /** A call to the leader of one coordinator. */
   private final class Call<Q, R> implements LeaderCall.Steps<R> {
     private final int number;
     private final MethodDescriptor<Q, R> method;
@@ -344,12 +343,12 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
     }
 
     @Override
-    public CompletableFuture<R> here(Route.Local leader) {
+    public CompletableFuture<R> runLocally(Route.Local leader) {
       return local.apply(request);
     }
 
     @Override
-    public CompletableFuture<R> there(int brokerId) {
+    public CompletableFuture<R> forward(int brokerId) {
       return forwarder.unary(Forwarder.Destination.of(brokerId), method, request, effect, deadline);
     }
   }

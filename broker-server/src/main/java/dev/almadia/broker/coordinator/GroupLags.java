@@ -64,20 +64,20 @@ final class GroupLags {
   }
 
   /** The lag of a partition, as its leader tells it. */
-  static GroupLag lag(PartitionRecord partition, FoundPlace place) {
-    if (place.hasFailure()) {
-      return GroupLag.newBuilder().setFailure(place.getFailure()).build();
+  static GroupLag lag(PartitionRecord partition, FoundPlace resolved) {
+    if (resolved.hasFailure()) {
+      return GroupLag.newBuilder().setFailure(resolved.getFailure()).build();
     }
-    long start = place.getLogStartOffset();
-    long end = place.getHighWatermark();
-    long from = Math.max(start, place.getOffset());
+    long start = resolved.getLogStartOffset();
+    long end = resolved.getHighWatermark();
+    long from = Math.max(start, resolved.getOffset());
     return GroupLag.newBuilder()
         .setLogStartOffset(start)
         .setHighWatermark(end)
         .setRecords(Math.max(0, end - from))
-        .setBytes(place.getBytes())
-        .setTimeMs(place.getAgeMs())
-        .setLostRecords(partition.hasCommittedOffset() ? from - place.getOffset() : 0)
+        .setBytes(resolved.getBytes())
+        .setTimeMs(resolved.getAgeMs())
+        .setLostRecords(partition.hasCommittedOffset() ? from - resolved.getOffset() : 0)
         .build();
   }
 

@@ -3,7 +3,7 @@ package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.topics.PageRules;
-import dev.almadia.broker.metadata.core.topics.PartitionPlace;
+import dev.almadia.broker.metadata.core.topics.PartitionCursor;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.v1.GetGroupRequest;
 import dev.almadia.v1.GetGroupResponse;
@@ -27,9 +27,9 @@ final class GroupPaging {
   /** Last member of the page before, empty if there was none; null if all members were told. */
   private final @Nullable String afterMember;
 
-  private final PartitionPlace afterPartition;
+  private final PartitionCursor afterPartition;
 
-  private GroupPaging(int pageSize, @Nullable String afterMember, PartitionPlace afterPartition) {
+  private GroupPaging(int pageSize, @Nullable String afterMember, PartitionCursor afterPartition) {
     this.pageSize = pageSize;
     this.afterMember = afterMember;
     this.afterPartition = afterPartition;
@@ -40,20 +40,20 @@ final class GroupPaging {
     PageBytes.checkSize(request.getPageSize());
     String token = request.getPageToken();
     if (token.isEmpty()) {
-      return new GroupPaging(request.getPageSize(), "", PartitionPlace.START);
+      return new GroupPaging(request.getPageSize(), "", PartitionCursor.START);
     }
     if (token.startsWith(MEMBER)) {
       String member = token.substring(MEMBER.length());
-      return new GroupPaging(request.getPageSize(), member, PartitionPlace.START);
+      return new GroupPaging(request.getPageSize(), member, PartitionCursor.START);
     }
-    PartitionPlace place =
+    PartitionCursor cursor =
         token.startsWith(PARTITION)
-            ? PartitionPlace.parse(token.substring(PARTITION.length()))
+            ? PartitionCursor.parse(token.substring(PARTITION.length()))
             : null;
-    if (place == null) {
+    if (cursor == null) {
       throw new BrokerException(PageRules.badToken(token));
     }
-    return new GroupPaging(request.getPageSize(), null, place);
+    return new GroupPaging(request.getPageSize(), null, cursor);
   }
 
   /**
@@ -64,12 +64,11 @@ final class GroupPaging {
    * @param isRest whether this is the last part
    */
   record Part(Group group, int firstPartition, boolean isRest) {
-    /** The same partitions in another form. */
+    /** Selects this part from a list with one item for each partition. */
     <T> List<T> of(List<T> all) {
       return all.subList(firstPartition, firstPartition + group.getPartitionsCount());
     }
 
-    /** The same with the lag of each partition. */
     Part with(List<GroupLag> lags) {
       Group.Builder told = group.toBuilder();
       for (int i = 0; i < lags.size(); i++) {
@@ -88,7 +87,7 @@ final class GroupPaging {
             .toList();
     int first = 0;
     while (first < whole.getPartitionsCount()
-        && placeOf(whole.getPartitions(first)).compareTo(afterPartition) <= 0) {
+        && cursorOf(whole.getPartitions(first)).compareTo(afterPartition) <= 0) {
       first++;
     }
     int membersHere = Math.min(most, members.size());
@@ -105,7 +104,7 @@ final class GroupPaging {
     return new Part(part, first, isRest);
   }
 
-  /** As much of the part as fits on the page. */
+  /** Returns as much of the part as fits on the page. */
   GetGroupResponse page(Part part, int bytesMax) {
     Group group = part.group();
     PageBytes bytes = PageBytes.of(pageSize, bytesMax);
@@ -118,7 +117,7 @@ final class GroupPaging {
     }
     String token =
         partitions > 0
-            ? PARTITION + placeOf(group.getPartitions(partitions - 1)).token()
+            ? PARTITION + cursorOf(group.getPartitions(partitions - 1)).token()
             : MEMBER + group.getMembers(members - 1).getMemberId();
     return GetGroupResponse.newBuilder()
         .setGroup(
@@ -131,8 +130,8 @@ final class GroupPaging {
         .build();
   }
 
-  private static PartitionPlace placeOf(GroupPartition partition) {
-    return new PartitionPlace(
+  private static PartitionCursor cursorOf(GroupPartition partition) {
+    return new PartitionCursor(
         partition.getSource().getTopic(), partition.getSource().getPartition());
   }
 }

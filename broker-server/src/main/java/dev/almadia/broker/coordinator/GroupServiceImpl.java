@@ -68,7 +68,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
   private final GroupLags lags;
 
   /**
-   * The service.
+   * Creates the service.
    *
    * @param imageWaits completes when this broker's metadata are as wanted, or after a bounded wait
    */

@@ -27,7 +27,10 @@ public final class GroupServices {
 
   /** Begins to look after the groups whose coordinators this broker will lead. */
   public GroupServices(
-      ControlParts parts, GroupMachines machines, CoordinatorTopic topic, PositionLookup offsets) {
+      ControlParts parts,
+      CoordinatorMachines machines,
+      CoordinatorTopic topic,
+      PositionLookup offsets) {
     local = new LocalCoordinators(parts.context(), machines);
     lagWatch = new LagWatch(parts.context(), local, new GroupLags(offsets), parts.load());
     calls = new Coordinators(parts, local, lagWatch, topic, Hop.PROXY);

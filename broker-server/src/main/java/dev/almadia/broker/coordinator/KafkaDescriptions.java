@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.core.SafeText;
@@ -58,7 +58,7 @@ final class KafkaDescriptions {
 
   /** The current summaries of all groups, or of those of a topic, by name. Shard thread only. */
   static List<GroupRecord> summaries(
-      GroupMachine machine, KafkaCoordinator kafka, long topicId, MetadataImage image) {
+      CoordinatorMachine machine, KafkaCoordinator kafka, long topicId, MetadataImage image) {
     Map<String, GroupRecord> found = new TreeMap<>();
     for (GroupRecord stored : topicId == 0 ? machine.summaries() : machine.summariesOf(topicId)) {
       found.put(stored.getGroup(), stored);

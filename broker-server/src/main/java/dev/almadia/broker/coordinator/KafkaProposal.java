@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.routing.BrokerContext;
@@ -29,7 +29,7 @@ final class KafkaProposal implements Proposal {
   private final KafkaGroupRequest request;
   private final CompletableFuture<KafkaGroupResponse> answer = new CompletableFuture<>();
 
-  private @Nullable GroupMachine machine;
+  private @Nullable CoordinatorMachine machine;
   private KafkaCoordinator.@Nullable Step step;
 
   private KafkaProposal(
@@ -43,7 +43,7 @@ final class KafkaProposal implements Proposal {
   static CompletableFuture<KafkaGroupResponse> submit(
       BrokerContext broker, ActiveCoordinator coordinator, KafkaGroupRequest request) {
     KafkaProposal proposal = new KafkaProposal(broker, coordinator, request);
-    broker.groups().propose(coordinator.groupId(), proposal);
+    broker.raft().propose(coordinator.raftGroupId(), proposal);
     return proposal.answer;
   }
 
@@ -57,7 +57,7 @@ final class KafkaProposal implements Proposal {
     if (place.term() != coordinator.term()) {
       return null;
     }
-    machine = (GroupMachine) state;
+    machine = (CoordinatorMachine) state;
     step = coordinator.kafka(machine).handle(withJoinTime(place.nowMs()), this::reply);
     KafkaGroupChange change = step.change();
     if (change == null) {

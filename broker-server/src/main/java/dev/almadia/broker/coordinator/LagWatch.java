@@ -4,8 +4,8 @@ package dev.almadia.broker.coordinator;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metrics.GroupLagMeters;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.ReadGroupsResponse;
@@ -82,7 +82,7 @@ final class LagWatch {
   }
 
   private void turnLater(long turn) {
-    Later.run(broker, () -> turn(turn), TURN_MS);
+    Async.schedule(broker, () -> turn(turn), TURN_MS);
   }
 
   private void turn(long turn) {
@@ -94,10 +94,10 @@ final class LagWatch {
     hasNewGroups = false;
     Round round = new Round(isFull ? Map.of() : latest);
     // The timer thread publishes, because a round may end on a shard's thread.
-    Later.whenDone(
+    Async.whenDone(
         round.run(),
         (done, thrown) ->
-            Later.run(
+            Async.schedule(
                 broker,
                 () -> {
                   turnLater(turn + 1);
@@ -124,7 +124,7 @@ final class LagWatch {
           done.thenCompose(before -> step.apply(item))
               .exceptionally(
                   thrown -> {
-                    LOG.debug("some groups were not measured: {}", Later.errorOf(thrown).message());
+                    LOG.debug("some groups were not measured: {}", Async.errorOf(thrown).message());
                     return null;
                   });
     }

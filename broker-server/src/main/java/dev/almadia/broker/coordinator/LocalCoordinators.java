@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.GroupErrors;
-import dev.almadia.broker.coordinator.core.GroupMachine;
 import dev.almadia.broker.coordinator.core.GroupReconciler;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.core.BrokerException;
@@ -10,8 +10,8 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.internal.v1.ChangeGroupRequest;
 import dev.almadia.internal.v1.ChangeGroupResponse;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * Serves the coordinators that this broker leads, and runs their reconcilers. Calls may arrive on
  * any thread; a coordinator's state is used only on its shard thread.
  */
-final class LocalCoordinators implements GroupMachines.Events {
+final class LocalCoordinators implements CoordinatorMachines.Events {
   /** Interval between reconciliations while nothing changes. */
   private static final long RECONCILE_MS = 200;
 
@@ -65,39 +65,39 @@ final class LocalCoordinators implements GroupMachines.Events {
   static final int OVERHEAD_BYTES = 64;
 
   private final BrokerContext broker;
-  private final GroupMachines machines;
-  private final ReplicatedCommands<GroupMachine, GroupResult> commands;
+  private final CoordinatorMachines machines;
+  private final ReplicatedCommands<CoordinatorMachine, GroupResult> commands;
 
   /** The coordinators with a confirmed leader on this broker, by Raft group. */
   private final Map<Long, ActiveCoordinator> active = new ConcurrentHashMap<>();
 
-  LocalCoordinators(BrokerContext broker, GroupMachines machines) {
+  LocalCoordinators(BrokerContext broker, CoordinatorMachines machines) {
     this.broker = broker;
     this.machines = machines;
-    this.commands = GroupMachines.commands(broker);
+    this.commands = CoordinatorMachines.commands(broker);
   }
 
   /** Starts reconciling, until the broker's timers stop. */
   void start() {
     machines.listen(this);
-    Later.run(broker, this::reconcileAll, RECONCILE_MS);
+    Async.schedule(broker, this::reconcileAll, RECONCILE_MS);
   }
 
   private void reconcileAll() {
     active.values().forEach(this::reconcile);
-    Later.run(broker, this::reconcileAll, RECONCILE_MS);
+    Async.schedule(broker, this::reconcileAll, RECONCILE_MS);
   }
 
   @Override
   public void groupChanged(long coordinator, String group) {
     ActiveCoordinator present = active.get(coordinator);
-    GroupMachine machine = machines.machineOf(coordinator);
+    CoordinatorMachine machine = machines.machineOf(coordinator);
     if (present == null || machine == null) {
       return;
     }
     present.groupChanged(machine, group);
     if (present.requestReconcile()) {
-      Later.run(broker, () -> reconcile(present), RECONCILE_SOON_MS);
+      Async.schedule(broker, () -> reconcile(present), RECONCILE_SOON_MS);
     }
   }
 
@@ -118,11 +118,11 @@ final class LocalCoordinators implements GroupMachines.Events {
   /** Runs the reconciler on the shard thread, through a proposal that appends nothing. */
   private void reconcile(ActiveCoordinator coordinator) {
     broker
-        .groups()
+        .raft()
         .propose(
-            coordinator.groupId(),
+            coordinator.raftGroupId(),
             new Proposal() {
-              private @Nullable GroupMachine machine;
+              private @Nullable CoordinatorMachine machine;
               private long sinceEpochMs;
 
               @Override
@@ -132,15 +132,15 @@ final class LocalCoordinators implements GroupMachines.Events {
 
               @Override
               public @Nullable EntryDraft draft(Place place, StateMachine state) {
-                machine = (GroupMachine) state;
+                machine = (CoordinatorMachine) state;
                 sinceEpochMs = place.nowMs();
                 return null;
               }
 
               @Override
               public void onSettled() {
-                GroupMachine seen = machine;
-                if (seen != null && active.get(coordinator.groupId()) == coordinator) {
+                CoordinatorMachine seen = machine;
+                if (seen != null && active.get(coordinator.raftGroupId()) == coordinator) {
                   act(coordinator, seen, new GroupReconciler.Now(nowMs(), sinceEpochMs));
                 }
               }
@@ -160,15 +160,16 @@ final class LocalCoordinators implements GroupMachines.Events {
             });
   }
 
-  private void act(ActiveCoordinator coordinator, GroupMachine machine, GroupReconciler.Now now) {
+  private void act(
+      ActiveCoordinator coordinator, CoordinatorMachine machine, GroupReconciler.Now now) {
     for (GroupCommand command : coordinator.turn(machine, broker.image(), now)) {
       // A refused command lost to another change, which triggers a new reconciliation.
-      var unused = append(coordinator.groupId(), command);
+      var unused = append(coordinator.raftGroupId(), command);
     }
     expireKafkaMembers(coordinator, coordinator.kafka(machine));
-    GroupView view = broker.groups().view(coordinator.groupId());
+    GroupView view = broker.raft().view(coordinator.raftGroupId());
     if (view != null && view.appliedIndex() - view.firstIndex() > LOG_ENTRIES_MAX) {
-      broker.groups().advanceLogStart(view.groupId(), view.appliedIndex() - LOG_ENTRIES_KEPT);
+      broker.raft().advanceLogStart(view.groupId(), view.appliedIndex() - LOG_ENTRIES_KEPT);
     }
   }
 
@@ -182,7 +183,7 @@ final class LocalCoordinators implements GroupMachines.Events {
     }
     long dueMs = kafka.dueMs();
     if (dueMs > nowMs && dueMs < nowMs + RECONCILE_MS && coordinator.requestWakeUp(dueMs)) {
-      Later.run(broker, () -> reconcile(coordinator), dueMs - nowMs);
+      Async.schedule(broker, () -> reconcile(coordinator), dueMs - nowMs);
     }
     if (broker.isShuttingDown()) {
       coordinator.dismissKafkaMembers();
@@ -191,7 +192,7 @@ final class LocalCoordinators implements GroupMachines.Events {
 
   /** Proposes a command, and answers with its result once it is applied. */
   CompletableFuture<ChangeGroupResponse> change(ChangeGroupRequest request) {
-    return append(groupIdOf(request.getCoordinator()), request.getCommand())
+    return append(raftGroupIdOf(request.getCoordinator()), request.getCommand())
         .thenCompose(
             result ->
                 request.getCommand().hasRemove() && isOfKafkaGroup(result)
@@ -221,7 +222,7 @@ final class LocalCoordinators implements GroupMachines.Events {
         .thenApply(
             left -> {
               if (left.getError() != 0) {
-                throw noLeader(groupIdOf(request.getCoordinator()));
+                throw noLeader(raftGroupIdOf(request.getCoordinator()));
               }
               if (left.getItemErrors(0) != 0) {
                 throw new BrokerException(GroupErrors.memberNotFound(group, memberId));
@@ -232,10 +233,10 @@ final class LocalCoordinators implements GroupMachines.Events {
 
   /** Serves a Kafka client's request. */
   CompletableFuture<KafkaGroupResponse> kafka(KafkaGroupRequest request) {
-    long groupId = groupIdOf(request.getCoordinator());
-    ActiveCoordinator present = active.get(groupId);
+    long raftGroupId = raftGroupIdOf(request.getCoordinator());
+    ActiveCoordinator present = active.get(raftGroupId);
     if (present == null) {
-      return CompletableFuture.failedFuture(noLeader(groupId));
+      return CompletableFuture.failedFuture(noLeader(raftGroupId));
     }
     if (request.hasDeleteGroup()) {
       // Members whose sessions have just expired must not keep the group.
@@ -255,7 +256,7 @@ final class LocalCoordinators implements GroupMachines.Events {
   CompletableFuture<WatchMemberResponse> watch(WatchMemberRequest request) {
     CompletableFuture<WatchMemberResponse> answer = new CompletableFuture<>();
     read(
-        groupIdOf(request.getCoordinator()),
+        raftGroupIdOf(request.getCoordinator()),
         answer,
         (present, machine) -> {
           WatchMemberResponse now = present.renewLease(machine, request, nowMs());
@@ -267,7 +268,7 @@ final class LocalCoordinators implements GroupMachines.Events {
           WatchMemberResponse unchanged = now.toBuilder().clearPartitions().build();
           present.await(request, answer);
           // Whatever changes the group in between answers first.
-          Later.run(broker, () -> answer.complete(unchanged), waitMs);
+          Async.schedule(broker, () -> answer.complete(unchanged), waitMs);
         });
     return answer;
   }
@@ -275,16 +276,15 @@ final class LocalCoordinators implements GroupMachines.Events {
   /** The numbers of the coordinators that this broker leads. */
   List<Integer> led() {
     return active.keySet().stream()
-        .map(id -> (int) (id - MetadataImage.FIRST_COORDINATOR_GROUP))
+        .map(id -> (int) (id - MetadataImage.FIRST_COORDINATOR_RAFT_GROUP))
         .sorted()
         .toList();
   }
 
-  /** Describes groups. */
   CompletableFuture<ReadGroupsResponse> read(ReadGroupsRequest request) {
     CompletableFuture<ReadGroupsResponse> answer = new CompletableFuture<>();
     read(
-        groupIdOf(request.getCoordinator()),
+        raftGroupIdOf(request.getCoordinator()),
         answer,
         (present, machine) -> answer.complete(present.describe(machine, request, broker.image())));
     return answer;
@@ -294,16 +294,16 @@ final class LocalCoordinators implements GroupMachines.Events {
   private void read(
       long coordinator,
       CompletableFuture<?> answer,
-      BiConsumer<ActiveCoordinator, GroupMachine> step) {
+      BiConsumer<ActiveCoordinator, CoordinatorMachine> step) {
     broker
-        .groups()
+        .raft()
         .read(
             coordinator,
             new ReadCallback() {
               @Override
               public void onReady(GroupView view) {
                 ActiveCoordinator present = active.get(coordinator);
-                GroupMachine machine = machines.machineOf(coordinator);
+                CoordinatorMachine machine = machines.machineOf(coordinator);
                 if (present == null || machine == null) {
                   answer.completeExceptionally(noLeader(coordinator));
                 } else {
@@ -319,8 +319,8 @@ final class LocalCoordinators implements GroupMachines.Events {
   }
 
   /** An invalid number maps to a Raft group that does not exist, and so has no leader. */
-  private static long groupIdOf(int coordinator) {
-    return MetadataImage.FIRST_COORDINATOR_GROUP + coordinator;
+  private static long raftGroupIdOf(int coordinator) {
+    return MetadataImage.FIRST_COORDINATOR_RAFT_GROUP + coordinator;
   }
 
   private long nowMs() {
@@ -330,6 +330,6 @@ final class LocalCoordinators implements GroupMachines.Events {
   private static BrokerException noLeader(long coordinator) {
     return new BrokerException(
         Errors.noLeader(
-            TopicNames.GROUPS, (int) (coordinator - MetadataImage.FIRST_COORDINATOR_GROUP)));
+            TopicNames.GROUPS, (int) (coordinator - MetadataImage.FIRST_COORDINATOR_RAFT_GROUP)));
   }
 }

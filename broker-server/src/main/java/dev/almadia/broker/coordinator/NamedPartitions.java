@@ -9,7 +9,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.read.PositionLookup;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.v1.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,10 +24,10 @@ public final class NamedPartitions {
   /** Most that one request may name. */
   static final int PARTITIONS_MAX = 10_000;
 
-  private final PositionLookup places;
+  private final PositionLookup positions;
 
-  public NamedPartitions(PositionLookup places) {
-    this.places = places;
+  public NamedPartitions(PositionLookup positions) {
+    this.positions = positions;
   }
 
   /**
@@ -64,7 +64,7 @@ public final class NamedPartitions {
               .computeIfAbsent(one.getTopic(), name -> topic(name, highest.getOrDefault(name, 0)))
               .thenApply(lookup -> lookup.then(topic -> partition(topic, one.getPartition()))));
     }
-    return Later.all(found);
+    return Async.all(found);
   }
 
   /** Finds a topic. Internal topics do not exist for clients. */
@@ -73,7 +73,7 @@ public final class NamedPartitions {
     if (nameCheck.isRefused()) {
       return CompletableFuture.completedFuture(Decision.refuse(nameCheck.error()));
     }
-    return places.topic(name, partition);
+    return positions.topic(name, partition);
   }
 
   private static Decision<PartitionOfTopic> partition(TopicImage topic, int partition) {

@@ -59,16 +59,16 @@ final class OffsetChanges {
    * Computes the change. A shift is clamped to the log's start and end. An offset copied from
    * another group is kept even if its records were trimmed, so that consumers learn of the loss.
    *
-   * @param place the target as the leader resolved it
+   * @param resolved the target as the leader resolved it
    */
   static Decision<OffsetChange> of(
       ResetOffsetsRequest request,
       PartitionOfTopic partition,
       @Nullable Long committed,
-      FoundPlace place) {
-    long start = place.getLogStartOffset();
-    long end = place.getHighWatermark();
-    long to = place.getOffset();
+      FoundPlace resolved) {
+    long start = resolved.getLogStartOffset();
+    long end = resolved.getHighWatermark();
+    long to = resolved.getOffset();
     if (request.hasShift()) {
       to = Math.max(start, Math.min(end, to));
     }

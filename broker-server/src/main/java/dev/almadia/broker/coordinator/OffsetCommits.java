@@ -105,12 +105,12 @@ final class OffsetCommits {
         List<Decision<PartitionOfTopic>> partitions) {
       List<Integer> known = new ArrayList<>();
       List<PositionLookup.Query> ends = new ArrayList<>();
-      for (int place = 0; place < partitions.size(); place++) {
-        Decision<PartitionOfTopic> partition = partitions.get(place);
+      for (int item = 0; item < partitions.size(); item++) {
+        Decision<PartitionOfTopic> partition = partitions.get(item);
         if (partition.isRefused()) {
-          refused.put(place, partition.error());
+          refused.put(item, partition.error());
         } else {
-          known.add(place);
+          known.add(item);
           ends.add(new PositionLookup.Query(partition.value(), END, false));
         }
       }
@@ -126,7 +126,7 @@ final class OffsetCommits {
       List<FoundPlace> found = new ArrayList<>();
       List<Integer> open = new ArrayList<>();
       for (int i = 0; i < known.size(); i++) {
-        GroupView view = broker.groups().view(ends.get(i).partition().partition().groupId());
+        GroupView view = broker.raft().view(ends.get(i).partition().partition().raftGroupId());
         long endHere = view == null ? 0 : view.highWatermark();
         found.add(FoundPlace.newBuilder().setHighWatermark(endHere).build());
         if (request.getOffsets(known.get(i)).getOffset() > endHere) {
@@ -192,11 +192,11 @@ final class OffsetCommits {
         results.put(committed.get(i), result.getOffsets(i));
       }
       CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
-      for (int place = 0; place < request.getOffsetsCount(); place++) {
-        PartitionOffset asked = request.getOffsets(place);
+      for (int item = 0; item < request.getOffsetsCount(); item++) {
+        PartitionOffset asked = request.getOffsets(item);
         CommittedOffset.Builder one = CommittedOffset.newBuilder().setSource(asked.getSource());
-        BrokerError error = refused.get(place);
-        OffsetResult done = results.getOrDefault(place, OffsetResult.getDefaultInstance());
+        BrokerError error = refused.get(item);
+        OffsetResult done = results.getOrDefault(item, OffsetResult.getDefaultInstance());
         if (error != null) {
           one.setFailure(Statuses.toFailure(error));
         } else if (done.hasFailure()) {
@@ -253,9 +253,9 @@ final class OffsetCommits {
     Map<GroupSource, PartitionRecord> records = new HashMap<>();
     group.getPartitionsList().forEach(one -> records.put(one.getSource(), one));
     List<CommittedOffset> offsets = new ArrayList<>();
-    for (int place = 0; place < found.size(); place++) {
-      TopicPartition source = request.getSources(place);
-      Decision<PartitionOfTopic> partition = found.get(place);
+    for (int item = 0; item < found.size(); item++) {
+      TopicPartition source = request.getSources(item);
+      Decision<PartitionOfTopic> partition = found.get(item);
       if (partition.isRefused()) {
         offsets.add(
             CommittedOffset.newBuilder()

@@ -8,8 +8,8 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.GroupCommand;
@@ -46,7 +46,7 @@ record OffsetDeletes(BrokerContext broker, CheckedGroupCalls groups) {
             .toList();
     if (mayRead(group, topic.name())
         || partitions.stream().anyMatch(one -> !one.getMemberId().isEmpty())) {
-      return Later.refused(isRead);
+      return Async.refused(isRead);
     }
     DeleteOffsetsResponse done =
         DeleteOffsetsResponse.newBuilder().setPartitions(partitions.size()).build();
@@ -69,7 +69,7 @@ record OffsetDeletes(BrokerContext broker, CheckedGroupCalls groups) {
         .thenCompose(
             result ->
                 isRefused(result.getKafka())
-                    ? Later.refused(isRead)
+                    ? Async.refused(isRead)
                     : CompletableFuture.completedFuture(done));
   }
 

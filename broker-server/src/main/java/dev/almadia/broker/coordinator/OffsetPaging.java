@@ -3,7 +3,7 @@ package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.topics.PageRules;
-import dev.almadia.broker.metadata.core.topics.PartitionPlace;
+import dev.almadia.broker.metadata.core.topics.PartitionCursor;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.v1.CommittedOffset;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
@@ -21,9 +21,9 @@ final class OffsetPaging {
   private final int pageSize;
   private final boolean isNamed;
   private final int namedBefore;
-  private final PartitionPlace after;
+  private final PartitionCursor after;
 
-  private OffsetPaging(int pageSize, boolean isNamed, int namedBefore, PartitionPlace after) {
+  private OffsetPaging(int pageSize, boolean isNamed, int namedBefore, PartitionCursor after) {
     this.pageSize = pageSize;
     this.isNamed = isNamed;
     this.namedBefore = namedBefore;
@@ -35,7 +35,7 @@ final class OffsetPaging {
     PageBytes.checkSize(request.getPageSize());
     String token = request.getPageToken();
     if (request.getSourcesCount() == 0) {
-      PartitionPlace after = PartitionPlace.parse(token);
+      PartitionCursor after = PartitionCursor.parse(token);
       if (after == null) {
         throw new BrokerException(PageRules.badToken(token));
       }
@@ -47,7 +47,7 @@ final class OffsetPaging {
     if (!isNumber || before > request.getSourcesCount()) {
       throw new BrokerException(PageRules.badToken(token));
     }
-    return new OffsetPaging(request.getPageSize(), true, before, PartitionPlace.START);
+    return new OffsetPaging(request.getPageSize(), true, before, PartitionCursor.START);
   }
 
   /** The page, of all offsets that are asked for. */
@@ -60,21 +60,21 @@ final class OffsetPaging {
         GetCommittedOffsetsResponse.newBuilder().addAllOffsets(rest.subList(0, count));
     if (count < rest.size()) {
       page.setNextPageToken(
-          isNamed ? String.valueOf(from + count) : placeOf(rest.get(count - 1)).token());
+          isNamed ? String.valueOf(from + count) : cursorOf(rest.get(count - 1)).token());
     }
     return page.build();
   }
 
   private int firstBehind(List<CommittedOffset> all) {
     int first = 0;
-    while (first < all.size() && placeOf(all.get(first)).compareTo(after) <= 0) {
+    while (first < all.size() && cursorOf(all.get(first)).compareTo(after) <= 0) {
       first++;
     }
     return first;
   }
 
-  private static PartitionPlace placeOf(CommittedOffset offset) {
+  private static PartitionCursor cursorOf(CommittedOffset offset) {
     TopicPartition source = offset.getSource();
-    return new PartitionPlace(source.getTopic(), source.getPartition());
+    return new PartitionCursor(source.getTopic(), source.getPartition());
   }
 }

@@ -52,18 +52,18 @@ final class OffsetResets {
 
   private final BrokerContext broker;
   private final CheckedGroupCalls groups;
-  private final PositionLookup places;
+  private final PositionLookup lookup;
 
-  OffsetResets(BrokerContext broker, CheckedGroupCalls groups, PositionLookup places) {
+  OffsetResets(BrokerContext broker, CheckedGroupCalls groups, PositionLookup lookup) {
     this.broker = broker;
     this.groups = groups;
-    this.places = places;
+    this.lookup = lookup;
   }
 
   /** A partition whose offset is to be reset. */
   private record Move(PartitionOfTopic partition, @Nullable Long committed, Position target) {}
 
-  /** Does it, or only says what it would do. */
+  /** Resets the offsets, or only reports the changes in a dry run. */
   CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request, Context call) {
     check(request);
     OffsetChanges.checkRequestId(request, broker.image()).require();
@@ -133,7 +133,7 @@ final class OffsetResets {
         Decision<Ok> nameCheck = TopicNames.check("topics", name);
         named.add(
             !nameCheck.isRefused()
-                ? places.topic(name)
+                ? lookup.topic(name)
                 : CompletableFuture.completedFuture(Decision.refuse(nameCheck.error())));
       } else if (!addMatches(name, found)) {
         throw refused("topics", name, "matches no topic");
@@ -180,9 +180,9 @@ final class OffsetResets {
                 : topicsOf(request.hasFromGroup() ? other : group));
     List<Move> moves = new ArrayList<>();
     for (PartitionOfTopic partition : partitions) {
-      long groupId = partition.partition().groupId();
-      Long at = offsetOf(committed.get(groupId));
-      Position target = OffsetChanges.target(request, at, offsetOf(followed.get(groupId)));
+      long raftGroupId = partition.partition().raftGroupId();
+      Long at = offsetOf(committed.get(raftGroupId));
+      Position target = OffsetChanges.target(request, at, offsetOf(followed.get(raftGroupId)));
       if (target != null) {
         moves.add(new Move(partition, at, target));
       }
@@ -236,17 +236,15 @@ final class OffsetResets {
     return committed == null ? null : committed.offset();
   }
 
-  /**
-   * What is committed, by topic and number. Keys are the partitions' Raft groups, which are never
-   * another partition's.
-   */
+  /** Returns the committed offsets by their partitions' Raft group ids, which are never reused. */
   private Map<Long, Committed> committed(GroupRecord group) {
     Map<Long, Committed> offsets = new LinkedHashMap<>();
     for (PartitionRecord one : GroupDescriptions.partitionsOf(group, broker.image())) {
       PartitionOfTopic partition = GroupDescriptions.partitionOf(one.getSource(), broker.image());
       if (one.hasCommittedOffset() && partition != null) {
         offsets.put(
-            partition.partition().groupId(), new Committed(partition, one.getCommittedOffset()));
+            partition.partition().raftGroupId(),
+            new Committed(partition, one.getCommittedOffset()));
       }
     }
     return offsets;
@@ -277,7 +275,7 @@ final class OffsetResets {
         moves.stream()
             .map(move -> new PositionLookup.Query(move.partition(), move.target(), false))
             .toList();
-    return places
+    return lookup
         .find(wanted, call, BUDGET_MS)
         .thenCompose(
             found -> {
@@ -293,11 +291,11 @@ final class OffsetResets {
             });
   }
 
-  private static OffsetChange change(ResetOffsetsRequest request, Move move, FoundPlace place) {
-    if (place.hasFailure()) {
-      throw new BrokerException(Statuses.errorOf(place.getFailure()));
+  private static OffsetChange change(ResetOffsetsRequest request, Move move, FoundPlace resolved) {
+    if (resolved.hasFailure()) {
+      throw new BrokerException(Statuses.errorOf(resolved.getFailure()));
     }
-    return OffsetChanges.of(request, move.partition(), move.committed(), place).value();
+    return OffsetChanges.of(request, move.partition(), move.committed(), resolved).value();
   }
 
   private GroupCommand command(

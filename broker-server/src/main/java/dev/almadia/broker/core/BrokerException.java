@@ -13,7 +13,6 @@ public final class BrokerException extends RuntimeException {
     this.error = error;
   }
 
-  /** The error. */
   public BrokerError error() {
     return error;
   }

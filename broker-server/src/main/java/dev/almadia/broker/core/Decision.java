@@ -23,7 +23,6 @@ public sealed interface Decision<T> {
     private static final Decision<Ok> ACCEPTED = new Accepted<>(OK);
   }
 
-  /** Accepts with a value. */
   static <T> Decision<T> accept(T value) {
     return new Accepted<>(value);
   }
@@ -33,7 +32,6 @@ public sealed interface Decision<T> {
     return Ok.ACCEPTED;
   }
 
-  /** Refuses with an error. */
   static <T> Decision<T> refuse(BrokerError error) {
     return new Refused<>(error);
   }
@@ -44,7 +42,7 @@ public sealed interface Decision<T> {
   }
 
   /**
-   * The value.
+   * Returns the accepted value.
    *
    * @throws BrokerException with the error, if the check failed
    */

@@ -60,7 +60,6 @@ public final class Errors {
         partition);
   }
 
-  /** The broker is stopping. */
   public static BrokerError stopping(int brokerId) {
     return BrokerError.of(
             ErrorReason.ERROR_REASON_BROKER_STOPPING,

@@ -95,7 +95,7 @@ public final class Failures {
     return infoOf(reason).getGrpcCode();
   }
 
-  /** What is declared of a reason in errors.proto. */
+  /** Returns the options that errors.proto declares for a reason. */
   public static ReasonInfo infoOf(ErrorReason reason) {
     ReasonInfo info = INFOS.get(reason);
     return info == null ? ReasonInfo.newBuilder().setGrpcCode(GRPC_CODE_INTERNAL).build() : info;

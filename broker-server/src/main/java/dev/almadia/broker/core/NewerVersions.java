@@ -9,7 +9,7 @@ public final class NewerVersions {
   private NewerVersions() {}
 
   /**
-   * What to do.
+   * Tells an operator which version to install.
    *
    * @param needed the first version that knows all that the cluster uses, as far as known; else
    *     empty

@@ -478,7 +478,6 @@ public enum Metric {
   RETENTION_BYTES(
       Kind.COUNTER, "almadia.retention.bytes", "bytes", "Bytes of records removed by retention");
 
-  /** What a metric measures. */
   public enum Kind {
     /** Only rises; begins at 0 with the process. */
     COUNTER,
@@ -506,7 +505,6 @@ public enum Metric {
     this.labels = List.of(labels);
   }
 
-  /** What it measures. */
   public Kind kind() {
     return kind;
   }
@@ -516,7 +514,7 @@ public enum Metric {
     return meterName;
   }
 
-  /** What is counted or measured; empty for a state. */
+  /** Returns the unit; it is empty for a state. */
   public String unit() {
     return unit;
   }

@@ -26,7 +26,6 @@ public final class TopicTraffic {
 
   /** Totals since the start of the broker or the creation of the topic. */
   public record Counts(long recordsIn, long bytesIn, long recordsOut, long bytesOut) {
-    /** No traffic. */
     public static final Counts ZERO = new Counts(0, 0, 0, 0);
   }
 

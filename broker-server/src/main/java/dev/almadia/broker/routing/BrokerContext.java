@@ -14,11 +14,9 @@ import java.util.function.Consumer;
 
 /** The parts of a running broker that its services share. Any thread may call. */
 public interface BrokerContext {
-  /** This broker's id. */
   int brokerId();
 
-  /** The Raft groups of this broker. */
-  RaftGroups groups();
+  RaftGroups raft();
 
   /** Newest metadata applied here. */
   MetadataImage image();
@@ -85,7 +83,7 @@ public interface BrokerContext {
    * Calls the listener after each change of the Raft group's view, to wake long polls. It runs on
    * the shard thread and must not block. Close the result to unregister it.
    */
-  AutoCloseable onViewChange(long groupId, Consumer<GroupView> listener);
+  AutoCloseable onViewChange(long raftGroupId, Consumer<GroupView> listener);
 
   /**
    * Whether a shutdown has begun. Streams send going_away and long polls end. Calls are still

@@ -58,7 +58,7 @@ public final class ImageWaits {
     }
   }
 
-  /** Shard thread of group 0. */
+  /** Shard thread of Raft group 0. */
   public void changed(MetadataImage image) {
     for (Wait wait : waits) {
       if (wait.wanted().test(image)) {

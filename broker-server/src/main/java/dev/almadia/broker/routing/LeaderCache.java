@@ -19,17 +19,17 @@ public final class LeaderCache implements LeaderTable {
   private final AtomicLong revision = new AtomicLong();
 
   @Override
-  public Leader leaderOf(long groupId) {
-    return leaders.getOrDefault(groupId, NONE);
+  public Leader leaderOf(long raftGroupId) {
+    return leaders.getOrDefault(raftGroupId, NONE);
   }
 
-  /** A broker won or lost a group. */
+  /** A broker won or lost a Raft group. */
   public void learn(int fromBroker, Leadership news) {
     Leader before = leaders.get(news.groupId());
     Leader after =
         leaders.compute(
             news.groupId(),
-            (group, known) -> {
+            (raftGroup, known) -> {
               Leader told = new Leader(news.leaderBrokerId(), news.term());
               if (known == null) {
                 return told;
@@ -65,7 +65,7 @@ public final class LeaderCache implements LeaderTable {
     return revision.get();
   }
 
-  public void forget(long groupId) {
-    leaders.remove(groupId);
+  public void forget(long raftGroupId) {
+    leaders.remove(raftGroupId);
   }
 }

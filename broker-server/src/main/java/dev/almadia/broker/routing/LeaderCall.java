@@ -34,18 +34,18 @@ public final class LeaderCall<R> {
     Route route();
 
     /** Runs the call on this broker, which leads. */
-    CompletableFuture<R> here(Route.Local leader);
+    CompletableFuture<R> runLocally(Route.Local leader);
 
     /** Forwards the call to the presumed leader. */
-    CompletableFuture<R> there(int brokerId);
+    CompletableFuture<R> forward(int brokerId);
 
     /** Whether a retry is safe and may succeed. */
-    default boolean isRetryable(BrokerError error, boolean isOfOther) {
-      return isOfOther ? Retryable.isAtOther(error) : Retryable.is(error);
+    default boolean isRetryable(BrokerError error, boolean wasForwarded) {
+      return wasForwarded ? Retryable.isAtOther(error) : Retryable.is(error);
     }
 
     /** The Raft group whose local replica signals a new leader; -1 for none. */
-    default long groupId() {
+    default long raftGroupId() {
       return -1;
     }
   }
@@ -87,10 +87,10 @@ public final class LeaderCall<R> {
     try {
       Route route = steps.route();
       if (route instanceof Route.Local local) {
-        Later.whenDone(steps.here(local), (answer, thrown) -> ended(answer, thrown, false));
+        Async.whenDone(steps.runLocally(local), (answer, thrown) -> ended(answer, thrown, false));
       } else if (route instanceof Route.Forward forward) {
-        Later.whenDone(
-            steps.there(forward.brokerId()), (answer, thrown) -> ended(answer, thrown, true));
+        Async.whenDone(
+            steps.forward(forward.brokerId()), (answer, thrown) -> ended(answer, thrown, true));
       } else if (route instanceof Route.NoLeader none) {
         retry(none.error());
       } else {
@@ -103,7 +103,7 @@ public final class LeaderCall<R> {
     }
   }
 
-  private void ended(@Nullable R answer, @Nullable Throwable thrown, boolean isOfOther) {
+  private void ended(@Nullable R answer, @Nullable Throwable thrown, boolean wasForwarded) {
     if (answer != null) {
       done.complete(answer);
       return;
@@ -112,7 +112,7 @@ public final class LeaderCall<R> {
     if (error == null) {
       done.completeExceptionally(
           thrown == null ? new IllegalStateException("no answer") : Statuses.unwrap(thrown));
-    } else if (steps.isRetryable(error, isOfOther)) {
+    } else if (steps.isRetryable(error, wasForwarded)) {
       retry(error);
     } else {
       fail(error);
@@ -120,8 +120,8 @@ public final class LeaderCall<R> {
   }
 
   private void retry(BrokerError error) {
-    long groupId = steps.groupId();
-    GroupView seen = groupId < 0 ? null : broker.groups().view(groupId);
+    long raftGroupId = steps.raftGroupId();
+    GroupView seen = raftGroupId < 0 ? null : broker.raft().view(raftGroupId);
     boolean isForwarded = hop == Hop.FORWARDED;
     if (isForwarded && seen != null && isNewLeader(seen) && !waitedForConfirmation) {
       // The leader is about to serve. A refused call would be retried much later.
@@ -133,7 +133,7 @@ public final class LeaderCall<R> {
     if (pauseMs < 0) {
       fail(error);
     } else if (seen == null) {
-      Later.run(broker, this::run, pauseMs);
+      Async.schedule(broker, this::run, pauseMs);
     } else {
       resumeWithNextLeader(seen, pauseMs);
     }
@@ -148,7 +148,7 @@ public final class LeaderCall<R> {
         broker.deadlineAfter(pauseMs),
         context,
         // Not on the shard's thread, which tells of the change.
-        () -> Later.run(broker, this::run, 0));
+        () -> Async.schedule(broker, this::run, 0));
   }
 
   private static boolean isNewLeader(GroupView view) {

@@ -32,20 +32,20 @@ public final class LeaderFanOut<R> {
    */
   public interface Steps<R> {
     /** Where the leader of a partition is. */
-    Route route(int place);
+    Route route(int item);
 
     /** Asks this broker, which leads them; answers are in the same order. */
-    CompletableFuture<List<Decision<R>>> here(List<Integer> places);
+    CompletableFuture<List<Decision<R>>> runLocally(List<Integer> items);
 
     /** Asks another broker; answers are in the same order. */
-    CompletableFuture<List<Decision<R>>> there(int brokerId, List<Integer> places);
+    CompletableFuture<List<Decision<R>>> forward(int brokerId, List<Integer> items);
 
     /** The error for a partition whose broker sent no answer or an incomplete one. */
-    BrokerError noAnswer(int place);
+    BrokerError noAnswer(int item);
 
     /** Whether a retry is safe and may succeed. */
-    default boolean isRetryable(BrokerError error, boolean isOfOther) {
-      return isOfOther ? Retryable.isAtOther(error) : Retryable.is(error);
+    default boolean isRetryable(BrokerError error, boolean wasForwarded) {
+      return wasForwarded ? Retryable.isAtOther(error) : Retryable.is(error);
     }
   }
 
@@ -98,7 +98,7 @@ public final class LeaderFanOut<R> {
   public static <R> CompletableFuture<List<Decision<R>>> start(
       Asker asker, int count, Steps<R> steps) {
     List<@Nullable Decision<R>> none = new ArrayList<>(count);
-    for (int place = 0; place < count; place++) {
+    for (int item = 0; item < count; item++) {
       none.add(null);
     }
     LeaderFanOut<R> fanOut =
@@ -113,28 +113,27 @@ public final class LeaderFanOut<R> {
     try {
       List<Integer> local = new ArrayList<>();
       Map<Integer, List<Integer>> remote = new TreeMap<>();
-      for (int place = 0; place < answers.size(); place++) {
-        if (open[place]) {
-          Route route = steps.route(place);
+      for (int item = 0; item < answers.size(); item++) {
+        if (open[item]) {
+          Route route = steps.route(item);
           if (route instanceof Route.Local) {
-            local.add(place);
+            local.add(item);
           } else if (route instanceof Route.Forward forward) {
-            remote.computeIfAbsent(forward.brokerId(), id -> new ArrayList<>()).add(place);
+            remote.computeIfAbsent(forward.brokerId(), id -> new ArrayList<>()).add(item);
           } else if (route instanceof Route.NoLeader none) {
-            answers.set(place, Decision.refuse(none.error()));
+            answers.set(item, Decision.refuse(none.error()));
           } else {
-            answers.set(place, Decision.refuse(((Route.Refused) route).error()));
-            open[place] = false;
+            answers.set(item, Decision.refuse(((Route.Refused) route).error()));
+            open[item] = false;
           }
         }
       }
       List<CompletableFuture<?>> calls = new ArrayList<>();
       if (!local.isEmpty()) {
-        calls.add(storeAnswers(local, steps.here(local), false));
+        calls.add(storeAnswers(local, steps.runLocally(local), false));
       }
-      remote.forEach(
-          (id, places) -> calls.add(storeAnswers(places, steps.there(id, places), true)));
-      Later.whenDone(
+      remote.forEach((id, items) -> calls.add(storeAnswers(items, steps.forward(id, items), true)));
+      Async.whenDone(
           CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)),
           (unused, thrown) -> ended());
     } catch (RuntimeException e) {
@@ -146,18 +145,18 @@ public final class LeaderFanOut<R> {
 
   /** Ends when the answers are written down; never fails. */
   private CompletableFuture<?> storeAnswers(
-      List<Integer> places, CompletableFuture<List<Decision<R>>> call, boolean isOfOther) {
+      List<Integer> items, CompletableFuture<List<Decision<R>>> call, boolean wasForwarded) {
     return call.handle(
         (told, thrown) -> {
           BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
-          for (int i = 0; i < places.size(); i++) {
-            int place = places.get(i);
+          for (int i = 0; i < items.size(); i++) {
+            int item = items.get(i);
             Decision<R> answer =
-                told != null && told.size() == places.size()
+                told != null && told.size() == items.size()
                     ? told.get(i)
-                    : Decision.refuse(error == null ? steps.noAnswer(place) : error);
-            answers.set(place, answer);
-            open[place] = answer.isRefused() && steps.isRetryable(answer.error(), isOfOther);
+                    : Decision.refuse(error == null ? steps.noAnswer(item) : error);
+            answers.set(item, answer);
+            open[item] = answer.isRefused() && steps.isRetryable(answer.error(), wasForwarded);
           }
           return null;
         });
@@ -170,7 +169,7 @@ public final class LeaderFanOut<R> {
     }
     long pauseMs = isOpen && !context.isCancelled() ? budget.nextPauseMs() : -1;
     if (pauseMs >= 0) {
-      Later.run(broker, this::run, pauseMs);
+      Async.schedule(broker, this::run, pauseMs);
       return;
     }
     List<Decision<R>> all = new ArrayList<>(answers.size());

@@ -20,14 +20,14 @@ public final class LeaderReads {
 
   /** Runs a step on the shard's thread, when everything that was acknowledged before is applied. */
   public static <R> CompletableFuture<R> read(
-      BrokerContext broker, long groupId, Function<GroupView, R> step) {
+      BrokerContext broker, long raftGroupId, Function<GroupView, R> step) {
     CompletableFuture<GroupView> ready = new CompletableFuture<>();
     // Chained before the read is asked for, or the step might run on this thread.
     CompletableFuture<R> answer = ready.thenApply(step);
     broker
-        .groups()
+        .raft()
         .read(
-            groupId,
+            raftGroupId,
             new ReadCallback() {
               @Override
               public void onReady(GroupView view) {
@@ -36,21 +36,22 @@ public final class LeaderReads {
 
               @Override
               public void onFailed(ProposalFailure failure) {
-                ready.completeExceptionally(new BrokerException(noLeader(broker, groupId)));
+                ready.completeExceptionally(new BrokerException(noLeader(broker, raftGroupId)));
               }
             });
     return answer;
   }
 
   /** The error for a Raft group that has no leader at the moment. */
-  public static BrokerError noLeader(BrokerContext broker, long groupId) {
-    return errorOf(broker, groupId, ProposalFailure.NOT_LEADER);
+  public static BrokerError noLeader(BrokerContext broker, long raftGroupId) {
+    return errorOf(broker, raftGroupId, ProposalFailure.NOT_LEADER);
   }
 
   /** The error for a proposal to a partition or a coordinator that failed. */
-  public static BrokerError errorOf(BrokerContext broker, long groupId, ProposalFailure failure) {
-    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(groupId);
-    String unnamed = groupId == MetadataImage.METADATA_GROUP ? Router.METADATA : "(unknown)";
+  public static BrokerError errorOf(
+      BrokerContext broker, long raftGroupId, ProposalFailure failure) {
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(raftGroupId);
+    String unnamed = raftGroupId == MetadataImage.METADATA_GROUP ? Router.METADATA : "(unknown)";
     String topic = known == null ? unnamed : known.topic().name();
     int partition = known == null ? 0 : known.partition().partition();
     return failure == ProposalFailure.FULL
@@ -59,8 +60,8 @@ public final class LeaderReads {
   }
 
   /** The Raft groups that this broker leads and may serve. */
-  public static List<Long> ledGroups(BrokerContext broker) {
-    return broker.groups().views().stream()
+  public static List<Long> ledRaftGroups(BrokerContext broker) {
+    return broker.raft().views().stream()
         .filter(view -> view.role() == Role.LEADER && view.confirmed())
         .map(GroupView::groupId)
         .toList();

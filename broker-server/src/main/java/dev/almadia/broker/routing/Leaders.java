@@ -41,10 +41,10 @@ public record Leaders(BrokerContext broker, Router router, Forwarder forwarder, 
   }
 
   /** Where a call about the partition with this Raft group is done. */
-  public Route route(long groupId, Hop hop) {
-    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(groupId);
+  public Route route(long raftGroupId, Hop hop) {
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(raftGroupId);
     return known == null
-        ? new Route.Refused(LeaderReads.noLeader(broker, groupId))
+        ? new Route.Refused(LeaderReads.noLeader(broker, raftGroupId))
         : route(known.topic(), known.partition().partition(), hop);
   }
 

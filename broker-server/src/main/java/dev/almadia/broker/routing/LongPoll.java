@@ -42,12 +42,12 @@ public final class LongPoll {
   /** Starts a wait. The callback runs on any thread, including the shard's, and must not block. */
   public static void await(
       BrokerContext broker,
-      long groupId,
+      long raftGroupId,
       Predicate<GroupView> wanted,
       Deadline until,
       Context context,
       Runnable next) {
-    awaitAny(broker, Map.of(groupId, wanted), until, context, next);
+    awaitAny(broker, Map.of(raftGroupId, wanted), until, context, next);
   }
 
   /** Starts one wait for several Raft groups. It ends when any of them meets its condition. */
@@ -60,10 +60,10 @@ public final class LongPoll {
     LongPoll poll = new LongPoll(context, next);
     List<AutoCloseable> listeners = new ArrayList<>(conditions.size());
     conditions.forEach(
-        (groupId, wanted) ->
+        (raftGroupId, wanted) ->
             listeners.add(
                 broker.onViewChange(
-                    groupId,
+                    raftGroupId,
                     view -> {
                       if (wanted.test(view)) {
                         poll.end();
@@ -84,8 +84,8 @@ public final class LongPoll {
     }
     // Catches a change between the caller's view and the listener's registration.
     conditions.forEach(
-        (groupId, wanted) -> {
-          GroupView now = broker.groups().view(groupId);
+        (raftGroupId, wanted) -> {
+          GroupView now = broker.raft().view(raftGroupId);
           if (now == null || wanted.test(now)) {
             poll.end();
           }

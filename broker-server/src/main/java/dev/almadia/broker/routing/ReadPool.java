@@ -33,7 +33,7 @@ public record ReadPool(int brokerId, Executor executor) {
     CompletableFuture<T> result = new CompletableFuture<>();
     return maybeRun(() -> complete(result, work))
         ? result
-        : Later.refused(Errors.throttled("read pool", 0));
+        : Async.refused(Errors.throttled("read pool", 0));
   }
 
   /** A lane of this pool. Its tasks run one at a time, and wait in the lane's own queue. */

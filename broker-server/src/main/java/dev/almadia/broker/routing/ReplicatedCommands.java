@@ -27,17 +27,17 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
   private static final int OVERHEAD_BYTES = 64;
 
   private final int self;
-  private final RaftGroups groups;
+  private final RaftGroups raft;
   private final Target<M, R> target;
 
   /**
-   * Commands of one kind of groups.
+   * Commands of one kind of Raft groups.
    *
    * @param self this broker's id
    */
-  public ReplicatedCommands(int self, RaftGroups groups, Target<M, R> target) {
+  public ReplicatedCommands(int self, RaftGroups raft, Target<M, R> target) {
     this.self = self;
-    this.groups = groups;
+    this.raft = raft;
     this.target = target;
   }
 
@@ -46,14 +46,18 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
    *
    * @param machine type of their state machine
    * @param kind of their entries
-   * @param topic whose partitions the groups are, for errors
-   * @param firstGroupId group of its partition 0
+   * @param topic whose partitions the Raft groups are, for errors
+   * @param firstRaftGroupId Raft group of its partition 0
    * @param results what the command of an index gave
    * @param <M> the state machine
    * @param <R> what a command gives
    */
   public record Target<M, R>(
-      Class<M> machine, EntryKind kind, String topic, long firstGroupId, Results<M, R> results) {}
+      Class<M> machine,
+      EntryKind kind,
+      String topic,
+      long firstRaftGroupId,
+      Results<M, R> results) {}
 
   /**
    * Finds what a command gave.
@@ -68,24 +72,24 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
   }
 
   /**
-   * Appends a command, if this broker leads the group.
+   * Appends a command, if this broker leads the Raft group.
    *
    * @param bytes its size, about
    * @param command encodes it, given the log's time in milliseconds since 1970
    * @return completed on the shard thread; fails with a {@link BrokerException}
    */
-  public CompletableFuture<R> propose(long groupId, int bytes, LongFunction<byte[]> command) {
-    return propose(groupId, bytes, (machine, nowMs) -> command.apply(nowMs));
+  public CompletableFuture<R> propose(long raftGroupId, int bytes, LongFunction<byte[]> command) {
+    return propose(raftGroupId, bytes, (machine, nowMs) -> command.apply(nowMs));
   }
 
   /**
    * Appends a command that is encoded on the shard's thread, from the state machine and the time.
    */
   public CompletableFuture<R> propose(
-      long groupId, int bytes, BiFunction<M, Long, byte[]> command) {
+      long raftGroupId, int bytes, BiFunction<M, Long, byte[]> command) {
     CompletableFuture<R> result = new CompletableFuture<>();
-    groups.propose(
-        groupId,
+    raft.propose(
+        raftGroupId,
         new Proposal() {
           private @Nullable M machine;
 
@@ -115,14 +119,14 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
 
           @Override
           public void onFailed(ProposalFailure failure) {
-            result.completeExceptionally(new BrokerException(errorOf(groupId, failure)));
+            result.completeExceptionally(new BrokerException(errorOf(raftGroupId, failure)));
           }
         });
     return result;
   }
 
-  private BrokerError errorOf(long groupId, ProposalFailure failure) {
-    return errorOf(self, target.topic(), (int) (groupId - target.firstGroupId()), failure);
+  private BrokerError errorOf(long raftGroupId, ProposalFailure failure) {
+    return errorOf(self, target.topic(), (int) (raftGroupId - target.firstRaftGroupId()), failure);
   }
 
   static BrokerError errorOf(int self, String topic, int partition, ProposalFailure failure) {

@@ -17,14 +17,16 @@ public final class Retryable {
     };
   }
 
-  /** Like {@link #is}, for a forwarded call. The other broker may not know a new topic yet. */
+  /**
+   * Tells whether a forwarded call may be retried. The other broker may not know a new topic yet.
+   */
   public static boolean isAtOther(BrokerError error) {
     return is(error)
         || error.reason() == ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND
         || error.reason() == ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND;
   }
 
-  /** Like {@link #isAtOther}, for an idempotent call. An unknown outcome is retried too. */
+  /** Tells whether an idempotent call may be retried, which includes an unknown outcome. */
   public static boolean isForRepeatable(BrokerError error) {
     return isAtOther(error) || error.reason() == ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
   }

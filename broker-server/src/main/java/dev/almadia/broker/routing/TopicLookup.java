@@ -34,23 +34,23 @@ public final class TopicLookup {
   /** Gives the topic, at once if it is known here. */
   public CompletableFuture<TopicImage> find(String name, CallContext call) {
     if (TopicNames.isInternal(name)) {
-      return Later.refused(
+      return Async.refused(
           Errors.invalid("topic", name, "is an internal topic; clients cannot use it"));
     }
     TopicImage topic = broker.image().topic(name);
     if (topic != null && call.topicId() != 0 && topic.topicId() != call.topicId()) {
       // One of the two brokers does not know yet that the topic was recreated.
-      return Later.refused(TopicNames.notFound(broker.image(), name));
+      return Async.refused(TopicNames.notFound(broker.image(), name));
     }
     if (topic != null) {
       return CompletableFuture.completedFuture(topic);
     }
     Decision<Ok> nameCheck = TopicNames.check("topic", name);
     if (nameCheck.isRefused()) {
-      return Later.refused(nameCheck.error());
+      return Async.refused(nameCheck.error());
     }
     if (call.hop() == Hop.FORWARDED || leadsMetadata()) {
-      return Later.refused(TopicNames.notFound(broker.image(), name));
+      return Async.refused(TopicNames.notFound(broker.image(), name));
     }
     CompletableFuture<TopicImage> found = new CompletableFuture<>();
     findLater(name, RetryBudget.of(broker, call.deadline(), WAIT_MS), found);
@@ -58,14 +58,14 @@ public final class TopicLookup {
   }
 
   /**
-   * Like {@link #find(String, CallContext)}, but also waits briefly for a partition that may just
-   * have been added. The topic that it returns may still lack the partition.
+   * Finds a topic, and also waits briefly for a partition that may just have been added. The result
+   * may still lack the partition.
    */
   public CompletableFuture<TopicImage> find(String name, int partition, CallContext call) {
     return find(name, call).thenCompose(topic -> withPartition(topic, partition, call));
   }
 
-  /** The same for several partitions. */
+  /** Finds a topic, and waits briefly for the highest of these partitions. */
   public CompletableFuture<TopicImage> find(
       String name, List<Integer> partitions, CallContext call) {
     return find(name, partitions.isEmpty() ? 0 : Collections.max(partitions), call);
@@ -87,11 +87,11 @@ public final class TopicLookup {
     }
     long pauseMs = budget.nextPauseMs();
     if (pauseMs >= 0) {
-      return Later.pause(broker, pauseMs)
+      return Async.pause(broker, pauseMs)
           .thenCompose(unused -> awaitPartition(now, partition, budget));
     }
     return broker.isCutOff()
-        ? Later.refused(Errors.noLeader(Router.METADATA, 0))
+        ? Async.refused(Errors.noLeader(Router.METADATA, 0))
         : CompletableFuture.completedFuture(now);
   }
 
@@ -106,7 +106,7 @@ public final class TopicLookup {
                   : TopicNames.notFound(broker.image(), name)));
       return;
     }
-    Later.run(
+    Async.schedule(
         broker,
         () -> {
           TopicImage topic = broker.image().topic(name);
@@ -120,7 +120,7 @@ public final class TopicLookup {
   }
 
   private boolean leadsMetadata() {
-    GroupView view = broker.groups().view(MetadataImage.METADATA_GROUP);
+    GroupView view = broker.raft().view(MetadataImage.METADATA_GROUP);
     return view != null && view.role() == Role.LEADER && view.confirmed();
   }
 }

@@ -28,27 +28,27 @@ public final class ViewHub {
         listener.accept(view);
       } catch (RuntimeException e) {
         // One reader's defect must not stop the shard, which is everybody's.
-        LOG.error("a listener of group {} failed", view.groupId(), e);
+        LOG.error("a listener of Raft group {} failed", view.groupId(), e);
       }
     }
   }
 
-  public AutoCloseable listen(long groupId, Consumer<GroupView> listener) {
+  public AutoCloseable listen(long raftGroupId, Consumer<GroupView> listener) {
     listeners.compute(
-        groupId,
-        (group, list) -> {
+        raftGroupId,
+        (raftGroup, list) -> {
           CopyOnWriteArrayList<Consumer<GroupView>> some =
               list == null ? new CopyOnWriteArrayList<>() : list;
           some.add(listener);
           return some;
         });
-    return () -> forget(groupId, listener);
+    return () -> forget(raftGroupId, listener);
   }
 
-  private void forget(long groupId, Consumer<GroupView> listener) {
+  private void forget(long raftGroupId, Consumer<GroupView> listener) {
     listeners.computeIfPresent(
-        groupId,
-        (group, list) -> {
+        raftGroupId,
+        (raftGroup, list) -> {
           list.remove(listener);
           return list.isEmpty() ? null : list;
         });

@@ -155,7 +155,6 @@ public final class AccessControl {
     return new Visibility(this, caller);
   }
 
-  /** Checks a permission. */
   public Decision<Ok> check(Caller caller, Permission permission, String resource, Origin origin) {
     return isOff() ? Decision.ok() : enforce(verify(caller, permission, resource), caller, origin);
   }

@@ -442,12 +442,13 @@ public final class Broker {
       if (kafka != null) {
         kafka.drain();
       }
-      // Before the groups end: what was appended before a leader was handed over is answered when
+      // Before the Raft groups end: what was appended before a leader was handed over is answered
+      // when
       // this replica hears that it is committed.
       awaitCalls(forClients, CALLS_END_MS);
       running.beginStop();
-      running.beginStopGroups();
-      boolean unused = pollUntil(running::groupsStopped, config.timing().stopMs());
+      running.beginStopRaft();
+      boolean unused = pollUntil(running::isRaftStopped, config.timing().stopMs());
       awaitCalls(forClients, ANSWERS_MS);
       // The last calls that others forwarded: cut off, a write would have an unknown outcome.
       forBrokers.shutdown();

@@ -80,7 +80,6 @@ final class BrokerMeters {
     metric.read(meters, shard, s -> value.applyAsDouble(s.stats()), shard.name());
   }
 
-  /** Registers the store's counters. */
   static void register(MeterRegistry meters, StoreCounters counters) {
     Metric.STORE_WRITTEN_BYTES.read(meters, counters, StoreCounters::writtenBytes);
     Metric.STORE_MOVED_BYTES.read(meters, counters, StoreCounters::movedBytes);

@@ -60,12 +60,13 @@ public final class BrokerServices implements AutoCloseable {
     catchUp = new CatchUpCheck(parts, config.timing().electionTimeoutMs());
     kafkaAdmin = new KafkaAdminCalls(parts);
     CoordinatorTopic coordinators = new CoordinatorTopic(parts);
-    groups = new GroupServices(parts, running.groupMachines(), coordinators, data.offsetLookup());
+    groups =
+        new GroupServices(parts, running.coordinatorMachines(), coordinators, data.offsetLookup());
     TransactionServices transactions =
         new TransactionServices(
             leaders,
             data,
-            running.groupMachines(),
+            running.coordinatorMachines(),
             coordinators,
             config.limits().transactionTimeoutMaxMs());
     consuming = new ConsumeSessions(running, data.reads(), groups.calls(), transactions.calls());

@@ -11,13 +11,13 @@ import dev.almadia.raft.shard.RaftGroups;
  * thread of the metadata group.
  */
 final class CatchUpThrottle implements MetadataListener {
-  private final RaftGroups groups;
+  private final RaftGroups raft;
   private final long settingBytesPerSecond;
   private long bytesPerSecond;
 
   /** Applies the configured rate at once. */
-  CatchUpThrottle(RaftGroups groups, long settingBytesPerSecond) {
-    this.groups = groups;
+  CatchUpThrottle(RaftGroups raft, long settingBytesPerSecond) {
+    this.raft = raft;
     this.settingBytesPerSecond = settingBytesPerSecond;
     follow(MetadataImage.EMPTY);
   }
@@ -33,7 +33,7 @@ final class CatchUpThrottle implements MetadataListener {
     long wanted = CatchUpThrottles.bytesPerSecond(image, settingBytesPerSecond);
     if (wanted != bytesPerSecond) {
       bytesPerSecond = wanted;
-      groups.setCatchUpRate(wanted);
+      raft.setCatchUpRate(wanted);
     }
   }
 }

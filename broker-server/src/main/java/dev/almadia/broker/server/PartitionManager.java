@@ -2,7 +2,7 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.broker.cluster.ControlContext;
-import dev.almadia.broker.coordinator.GroupMachines;
+import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -49,9 +49,9 @@ final class PartitionManager implements MetadataListener {
 
   private final int self;
   private final String incarnation;
-  private final RaftGroups groups;
+  private final RaftGroups raft;
   private final LocalPartitions partitions;
-  private final GroupMachines coordinators;
+  private final CoordinatorMachines coordinators;
   private final LeaderCache leaders;
 
   /** The id of the local replica, by Raft group. */
@@ -80,11 +80,11 @@ final class PartitionManager implements MetadataListener {
   PartitionManager(
       ControlContext broker,
       LocalPartitions partitions,
-      GroupMachines coordinators,
+      CoordinatorMachines coordinators,
       LeaderCache leaders) {
     this.incarnation = broker.identity().incarnation();
     this.self = broker.brokerId();
-    this.groups = broker.groups();
+    this.raft = broker.raft();
     this.partitions = partitions;
     this.coordinators = coordinators;
     this.leaders = leaders;
@@ -97,26 +97,26 @@ final class PartitionManager implements MetadataListener {
    */
   void openRestored(List<RestoredGroup> found, boolean isNewBroker) {
     replayed = isNewBroker;
-    for (RestoredGroup group : found) {
-      if (group.groupId() == MetadataImage.METADATA_GROUP) {
+    for (RestoredGroup raftGroup : found) {
+      if (raftGroup.groupId() == MetadataImage.METADATA_GROUP) {
         continue;
       }
-      RestoredLog log = group.log();
+      RestoredLog log = raftGroup.log();
       if (log == null) {
-        unreadable.add(group.groupId());
+        unreadable.add(raftGroup.groupId());
       }
       int selfId = log == null ? DAMAGED : log.selfId();
-      running.put(group.groupId(), selfId);
-      // A restored group has its own configuration; the one given here is not looked at.
-      groups.open(
+      running.put(raftGroup.groupId(), selfId);
+      // A restored Raft group has its own configuration; the one given here is not looked at.
+      raft.open(
           new GroupSpec(
-              group.groupId(),
+              raftGroup.groupId(),
               log == null ? self : selfId,
               GroupConfig.UNKNOWN,
               true,
               false,
-              newMachine(group.groupId())),
-          group);
+              newMachine(raftGroup.groupId())),
+          raftGroup);
     }
   }
 
@@ -136,7 +136,7 @@ final class PartitionManager implements MetadataListener {
     for (TopicImage topic : before.topics().values()) {
       TopicImage now = after.topics().get(topic.name());
       if (now == null || now.topicId() != topic.topicId()) {
-        topic.partitions().forEach(partition -> forget(partition.groupId()));
+        topic.partitions().forEach(partition -> forget(partition.raftGroupId()));
       }
     }
     for (TopicImage topic : after.topics().values()) {
@@ -161,9 +161,10 @@ final class PartitionManager implements MetadataListener {
     }
     caughtUp = true;
     image.topics().values().forEach(this::follow);
-    for (long groupId : List.copyOf(running.keySet())) {
-      if (groupId < image.nextGroupId() && !image.partitionsByGroup().containsKey(groupId)) {
-        forget(groupId);
+    for (long raftGroupId : List.copyOf(running.keySet())) {
+      if (raftGroupId < image.nextRaftGroupId()
+          && !image.partitionsByRaftGroup().containsKey(raftGroupId)) {
+        forget(raftGroupId);
       }
     }
   }
@@ -181,42 +182,44 @@ final class PartitionManager implements MetadataListener {
   }
 
   private void followMetadataGroup() {
-    MetadataGroupImage group = image.metadataGroup();
-    if (group.isManaged()) {
-      groups.setTarget(
+    MetadataGroupImage raftGroup = image.metadataGroup();
+    if (raftGroup.isManaged()) {
+      raft.setTarget(
           MetadataImage.METADATA_GROUP,
-          new MemberTarget(group.targetRevision(), group.voters(), group.learners()));
+          new MemberTarget(raftGroup.targetRevision(), raftGroup.voters(), raftGroup.learners()));
     }
   }
 
   private void follow(TopicImage topic) {
     boolean synced = TopicConfigs.isSynced(topic.config());
     for (PartitionImage partition : topic.partitions()) {
-      long groupId = partition.groupId();
+      long raftGroupId = partition.raftGroupId();
       int wanted = partition.replicaOn(self);
-      int present = running.getOrDefault(groupId, 0);
+      int present = running.getOrDefault(raftGroupId, 0);
       if (present == DAMAGED) {
-        if (!isGivenUp(groupId, wanted)) {
+        if (!isGivenUp(raftGroupId, wanted)) {
           continue;
         }
-        // The store begins a damaged group anew as a later life, in one write.
-        running.remove(groupId);
-        unreadable.remove(groupId);
+        // The store begins a damaged Raft group anew as a later life, in one write.
+        running.remove(raftGroupId);
+        unreadable.remove(raftGroupId);
         present = 0;
       }
-      // Another one than the one that is here: that one has left its group, or never counts again.
+      // Another one than the one that is here: that one has left its Raft group, or never counts
+      // again.
       if (present != 0 && present != wanted && caughtUp) {
-        destroy(groupId);
+        destroy(raftGroupId);
         present = 0;
       }
       if (present == 0 && wanted != 0 && caughtUp) {
         open(topic, partition, wanted);
       } else if (present != 0) {
-        groups.setSynced(groupId, synced);
+        raft.setSynced(raftGroupId, synced);
       }
-      if (running.containsKey(groupId)) {
-        groups.setTarget(
-            groupId, new MemberTarget(partition.targetRevision(), partition.target(), List.of()));
+      if (running.containsKey(raftGroupId)) {
+        raft.setTarget(
+            raftGroupId,
+            new MemberTarget(partition.targetRevision(), partition.target(), List.of()));
       }
     }
   }
@@ -225,11 +228,11 @@ final class PartitionManager implements MetadataListener {
    * Whether the metadata has replaced the damaged replica. Its life is often unreadable, but is at
    * most the life in the metadata when the damage was first seen.
    */
-  private boolean isGivenUp(long groupId, int wanted) {
+  private boolean isGivenUp(long raftGroupId, int wanted) {
     if (!caughtUp || wanted == 0) {
       return false;
     }
-    Integer met = damaged.putIfAbsent(groupId, wanted);
+    Integer met = damaged.putIfAbsent(raftGroupId, wanted);
     return met != null && ReplicaId.life(wanted) > ReplicaId.life(met);
   }
 
@@ -245,9 +248,9 @@ final class PartitionManager implements MetadataListener {
 
   private List<Long> withProblem(boolean isNewer) {
     List<Long> found = new ArrayList<>();
-    for (long groupId : image.partitionsByGroup().keySet()) {
-      if (groups.problem(groupId) != null && groups.isNewer(groupId) == isNewer) {
-        found.add(groupId);
+    for (long raftGroupId : image.partitionsByRaftGroup().keySet()) {
+      if (raft.problem(raftGroupId) != null && raft.isNewer(raftGroupId) == isNewer) {
+        found.add(raftGroupId);
       }
     }
     return found;
@@ -258,8 +261,8 @@ final class PartitionManager implements MetadataListener {
    * copy of entries that it acknowledged. It must stay until its Raft group has removed it. Any
    * thread.
    */
-  boolean isVoting(long groupId) {
-    return !unreadable.contains(groupId);
+  boolean isVoting(long raftGroupId) {
+    return !unreadable.contains(raftGroupId);
   }
 
   /**
@@ -271,35 +274,35 @@ final class PartitionManager implements MetadataListener {
     MemberTarget first =
         new MemberTarget(
             topic.createdRevision(partition.partition()), partition.createdWith(), List.of());
-    running.put(partition.groupId(), replicaId);
-    groups.open(
+    running.put(partition.raftGroupId(), replicaId);
+    raft.open(
         new GroupSpec(
-            partition.groupId(),
+            partition.raftGroupId(),
             replicaId,
             isFirst ? GroupConfig.of(first) : GroupConfig.UNKNOWN,
             TopicConfigs.isSynced(topic.config()),
             isFirst && partition.createdWith().get(0) == replicaId,
-            newMachine(partition.groupId())),
+            newMachine(partition.raftGroupId())),
         null);
   }
 
-  private StateMachine newMachine(long groupId) {
-    return MetadataImage.isCoordinator(groupId)
-        ? coordinators.open(groupId)
-        : partitions.open(groupId);
+  private StateMachine newMachine(long raftGroupId) {
+    return MetadataImage.isCoordinator(raftGroupId)
+        ? coordinators.open(raftGroupId)
+        : partitions.open(raftGroupId);
   }
 
-  private void forget(long groupId) {
-    leaders.forget(groupId);
-    destroy(groupId);
+  private void forget(long raftGroupId) {
+    leaders.forget(raftGroupId);
+    destroy(raftGroupId);
   }
 
-  private void destroy(long groupId) {
-    Integer replicaId = running.remove(groupId);
-    partitions.closed(groupId);
-    coordinators.closed(groupId);
+  private void destroy(long raftGroupId) {
+    Integer replicaId = running.remove(raftGroupId);
+    partitions.closed(raftGroupId);
+    coordinators.closed(raftGroupId);
     if (replicaId != null && replicaId != DAMAGED) {
-      groups.close(groupId, true);
+      raft.close(raftGroupId, true);
     }
   }
 }

@@ -29,7 +29,7 @@ public interface Platform extends AutoCloseable {
   /** Unpredictable bytes, for secrets; any thread. */
   byte[] secureRandom(int bytes);
 
-  /** The same monotonic clock, for deadlines of calls. */
+  /** Returns the monotonic clock in the form that gRPC's deadlines need. */
   Deadline.Ticker ticker();
 
   /** Runs reads that may block; bounded, refuses by {@code RejectedExecutionException}. */

@@ -9,7 +9,7 @@ import dev.almadia.broker.cluster.membership.LeaderHandover;
 import dev.almadia.broker.cluster.membership.Readiness;
 import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.config.BrokerConfig;
-import dev.almadia.broker.coordinator.GroupMachines;
+import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -77,7 +77,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RunningBroker implements ControlContext {
   private static final Logger LOG = LoggerFactory.getLogger(RunningBroker.class);
-  // 3.5 MiB, api.md rule 7
 
   private final BrokerConfig config;
   private final BrokerIdentity identity;
@@ -93,7 +92,7 @@ public final class RunningBroker implements ControlContext {
   private final PeerConnections peers;
   private final RaftNode node;
   private final Router router;
-  private final GroupMachines groupMachines = new GroupMachines(this::onView);
+  private final CoordinatorMachines coordinatorMachines = new CoordinatorMachines(this::onView);
   private final ReadPool readPool;
   private final LocalPartitions partitions;
   private final PartitionManager manager;
@@ -157,7 +156,7 @@ public final class RunningBroker implements ControlContext {
             new LocalPartitions.Limits(
                 config.limits().maxProducersPerPartition(),
                 config.limits().maxRecordIdsPerPartition()));
-    manager = new PartitionManager(this, partitions, groupMachines, leaders);
+    manager = new PartitionManager(this, partitions, coordinatorMachines, leaders);
     securityState = new SecurityState(config, identity, platform.tls(), this::replayedImage);
     SecurityRuntime runtime =
         new SecurityRuntime(this::wallMillis, this::nanoTime, platform.timers(), meters);
@@ -211,8 +210,8 @@ public final class RunningBroker implements ControlContext {
         addresses.toBuilder().setFeatureLevel(FeatureLevels.NEWEST).build();
     List<RestoredGroup> restored = store.restore();
     RestoredGroup own = null;
-    for (RestoredGroup group : restored) {
-      own = group.groupId() == MetadataImage.METADATA_GROUP ? group : own;
+    for (RestoredGroup raftGroup : restored) {
+      own = raftGroup.groupId() == MetadataImage.METADATA_GROUP ? raftGroup : own;
     }
     LOG.info("found {} Raft groups on disk", restored.size());
     manager.openRestored(restored, own == null);
@@ -232,7 +231,7 @@ public final class RunningBroker implements ControlContext {
     return clocks.isSteady() && Features.isUsed(Feature.LOG_TIME_CORRECTION, image());
   }
 
-  /** Shard threads. */
+  /** Runs on shard threads. */
   private void onView(GroupView view) {
     leaders.learn(view);
     hub.publish(view);
@@ -299,12 +298,12 @@ public final class RunningBroker implements ControlContext {
   }
 
   /** Starts to stop the Raft groups, which fails their pending proposals. Does not block. */
-  public void beginStopGroups() {
+  public void beginStopRaft() {
     node.stop();
   }
 
   /** Whether all Raft groups have stopped. */
-  public boolean groupsStopped() {
+  public boolean isRaftStopped() {
     return !membership.isRaftStarted() || node.shards().stream().allMatch(RaftShard::isStopped);
   }
 
@@ -334,7 +333,6 @@ public final class RunningBroker implements ControlContext {
     return lines;
   }
 
-  /** The Raft node. */
   public RaftNode node() {
     return node;
   }
@@ -345,8 +343,8 @@ public final class RunningBroker implements ControlContext {
   }
 
   /** The state machines of the local coordinator replicas. */
-  public GroupMachines groupMachines() {
-    return groupMachines;
+  public CoordinatorMachines coordinatorMachines() {
+    return coordinatorMachines;
   }
 
   /** The local replicas of partitions. */
@@ -384,7 +382,6 @@ public final class RunningBroker implements ControlContext {
     return platform.tls();
   }
 
-  /** Identifies callers. */
   public Authenticator authenticator() {
     return authenticator;
   }
@@ -424,7 +421,7 @@ public final class RunningBroker implements ControlContext {
   }
 
   @Override
-  public RaftGroups groups() {
+  public RaftGroups raft() {
     return node;
   }
 
@@ -518,8 +515,8 @@ public final class RunningBroker implements ControlContext {
   }
 
   @Override
-  public AutoCloseable onViewChange(long groupId, Consumer<GroupView> listener) {
-    return hub.listen(groupId, listener);
+  public AutoCloseable onViewChange(long raftGroupId, Consumer<GroupView> listener) {
+    return hub.listen(raftGroupId, listener);
   }
 
   @Override

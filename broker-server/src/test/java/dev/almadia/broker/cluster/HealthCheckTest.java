@@ -38,7 +38,7 @@ class HealthCheckTest {
   }
 
   private static List<Finding> findings(RunningBroker broker, int unsentBytes) {
-    long groupId = broker.image().topic("orders").partitions().get(0).groupId();
+    long groupId = broker.image().topic("orders").partitions().get(0).raftGroupId();
     ReplicaReport leader =
         ReplicaReport.newBuilder()
             .setGroupId(groupId)

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
-import dev.almadia.broker.coordinator.core.GroupListener;
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.CoordinatorListener;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.metadata.core.MetadataStateMachine;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.internal.v1.GroupCommand;
@@ -37,9 +37,9 @@ class NewerVersionTest {
 
   private final MetadataStateMachine metadata = new MetadataStateMachine();
   private final PartitionMachine partition = new PartitionMachine(view -> {}, () -> true);
-  private final GroupMachine groups =
-      new GroupMachine(
-          new GroupListener() {
+  private final CoordinatorMachine groups =
+      new CoordinatorMachine(
+          new CoordinatorListener() {
             @Override
             public void groupChanged(String group) {}
 

@@ -85,7 +85,7 @@ class ControlEntriesTest {
     CompletableFuture<Long> committed = new CompletableFuture<>();
     cluster
         .leaderOf("control", 0)
-        .groups()
+        .raft()
         .propose(cluster.groupOf("control", 0), new ControlProposal(committed));
     assertThat(committed.get(HANG_MS, TimeUnit.MILLISECONDS)).isPositive();
   }

@@ -148,16 +148,16 @@ class CutLogTest {
       cluster.kill(others.get(1));
       assertThat(cluster.leaderOf("cut", 0).brokerId()).isIn(leader, late);
       for (int broker : List.of(late, leader)) {
-        cluster.broker(broker).groups().transferLeadership(group, broker);
+        cluster.broker(broker).raft().transferLeadership(group, broker);
         assertDuplicate(cluster, broker, 10);
         assertDuplicate(cluster, broker, 11);
       }
       assertThat(send(cluster, late, 12).getFirstOffset()).isEqualTo(11);
-      cluster.leaderOf("cut", 0).groups().transferLeadership(group, late);
+      cluster.leaderOf("cut", 0).raft().transferLeadership(group, late);
       await()
           .until(
               () -> {
-                cluster.leaderOf("cut", 0).groups().transferLeadership(group, late);
+                cluster.leaderOf("cut", 0).raft().transferLeadership(group, late);
                 return cluster.leaderOf("cut", 0).brokerId() == late;
               });
       assertDuplicate(cluster, leader, 1);

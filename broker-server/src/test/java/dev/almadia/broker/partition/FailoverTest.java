@@ -84,7 +84,7 @@ class FailoverTest {
       }
       for (int round = 0; round < 6; round++) {
         LiveBroker leader = cluster.leaderOf("move", 0);
-        leader.groups().transferLeadership(cluster.groupOf("move", 0), 1 + leader.brokerId() % 3);
+        leader.raft().transferLeadership(cluster.groupOf("move", 0), 1 + leader.brokerId() % 3);
       }
       Set<String> unknown = new TreeSet<>();
       for (CompletableFuture<Set<String>> one : unknowns) {
@@ -120,7 +120,7 @@ class FailoverTest {
       cluster.kill(6 - leader - via);
       // It may have been elected in between, and then it would take the write.
       long group = cluster.groupOf("lost", 0);
-      await().until(() -> cluster.broker(via).groups().view(group).leaderId() == 0);
+      await().until(() -> cluster.broker(via).raft().view(group).leaderId() == 0);
 
       Set<String> acked = new TreeSet<>();
       Set<String> unknown = new TreeSet<>();

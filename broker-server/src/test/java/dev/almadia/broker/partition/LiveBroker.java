@@ -203,12 +203,12 @@ final class LiveBroker implements BrokerContext {
     if (replicas.contains(brokerId)) {
       node.open(
           new GroupSpec(
-              placed.partition().groupId(),
+              placed.partition().raftGroupId(),
               brokerId,
               GroupConfig.ofVoters(replicas),
               TopicConfigs.isSynced(placed.topic().config()),
               replicas.get(0) == brokerId,
-              partitions.open(placed.partition().groupId())),
+              partitions.open(placed.partition().raftGroupId())),
           null);
     }
   }
@@ -265,7 +265,7 @@ final class LiveBroker implements BrokerContext {
   }
 
   @Override
-  public RaftGroups groups() {
+  public RaftGroups raft() {
     return node;
   }
 

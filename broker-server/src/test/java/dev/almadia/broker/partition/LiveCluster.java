@@ -147,7 +147,7 @@ public final class LiveCluster implements AutoCloseable {
             System.currentTimeMillis());
     apply(decision.value());
     for (var partition : image.topic(name).partitions()) {
-      MetadataImage.PartitionOfTopic placed = image.partitionOf(partition.groupId());
+      MetadataImage.PartitionOfTopic placed = image.partitionOf(partition.raftGroupId());
       brokers.values().forEach(broker -> broker.open(placed));
     }
     for (int partition = 0; partition < partitions; partition++) {
@@ -199,7 +199,7 @@ public final class LiveCluster implements AutoCloseable {
   }
 
   long groupOf(String topic, int partition) {
-    return image.topic(topic).partitions().get(partition).groupId();
+    return image.topic(topic).partitions().get(partition).raftGroupId();
   }
 
   /** The confirmed leader; waits for one. */

@@ -108,7 +108,7 @@ class RecordIdLogTest {
       await()
           .until(
               () -> {
-                cluster.leaderOf("ids", 0).groups().transferLeadership(group, late);
+                cluster.leaderOf("ids", 0).raft().transferLeadership(group, late);
                 return cluster.leaderOf("ids", 0).brokerId() == late;
               });
       assertOne(send(cluster, leader, "i1"), DUPLICATE, 1);
@@ -117,7 +117,7 @@ class RecordIdLogTest {
       await()
           .until(
               () -> {
-                cluster.leaderOf("ids", 0).groups().transferLeadership(group, leader);
+                cluster.leaderOf("ids", 0).raft().transferLeadership(group, leader);
                 return cluster.leaderOf("ids", 0).brokerId() == leader;
               });
       assertOne(send(cluster, late, "i0"), DUPLICATE, 0);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.released;
 
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.internal.v1.AssignPartitions;
 import dev.almadia.internal.v1.CommitGroupOffsets;
@@ -29,7 +29,7 @@ final class GroupCommands {
   private static final int TOPICS = 3;
   private static final int PARTITIONS = 5;
 
-  private final CommandLog log = new CommandLog(MetadataImage.FIRST_COORDINATOR_GROUP);
+  private final CommandLog log = new CommandLog(MetadataImage.FIRST_COORDINATOR_RAFT_GROUP);
   private final TransactionCommands transactions = new TransactionCommands(log);
 
   private GroupCommands() {}
@@ -79,7 +79,7 @@ final class GroupCommands {
   }
 
   private GroupRecord record(String group) {
-    GroupRecord known = ((GroupMachine) log.machine).group(group);
+    GroupRecord known = ((CoordinatorMachine) log.machine).group(group);
     return known == null ? GroupRecord.getDefaultInstance() : known;
   }
 

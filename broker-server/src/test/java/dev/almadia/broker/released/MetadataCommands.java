@@ -192,7 +192,7 @@ final class MetadataCommands {
   }
 
   private GroupTarget.Builder target() {
-    List<PartitionOfTopic> known = new ArrayList<>(image().partitionsByGroup().values());
+    List<PartitionOfTopic> known = new ArrayList<>(image().partitionsByRaftGroup().values());
     if (known.isEmpty() || log.random.nextInt(20) == 0) {
       return GroupTarget.newBuilder()
           .setGroupId(log.random.nextInt(2000))
@@ -206,7 +206,7 @@ final class MetadataCommands {
     }
     GroupTarget.Builder target =
         GroupTarget.newBuilder()
-            .setGroupId(placed.partition().groupId())
+            .setGroupId(placed.partition().raftGroupId())
             .addAllBrokerIds(log.random.nextInt(8) == 0 ? brokers() : ids);
     if (log.random.nextBoolean()) {
       target.addAllExpectedBrokerIds(placed.partition().replicas());
@@ -304,7 +304,7 @@ final class MetadataCommands {
               partition ->
                   operation.addMoves(
                       GroupTarget.newBuilder()
-                          .setGroupId(partition.groupId())
+                          .setGroupId(partition.raftGroupId())
                           .addAllBrokerIds(all.subList(0, factor))));
     }
     return operation;
@@ -320,13 +320,13 @@ final class MetadataCommands {
           .setTargetRevision(group.targetRevision())
           .build();
     }
-    List<PartitionOfTopic> known = new ArrayList<>(image().partitionsByGroup().values());
+    List<PartitionOfTopic> known = new ArrayList<>(image().partitionsByRaftGroup().values());
     if (known.isEmpty()) {
       return SettledGroup.getDefaultInstance();
     }
     PartitionOfTopic placed = log.oneOf(known);
     return SettledGroup.newBuilder()
-        .setGroupId(placed.partition().groupId())
+        .setGroupId(placed.partition().raftGroupId())
         .addAllVoters(placed.partition().target())
         .setTargetRevision(placed.partition().targetRevision() - log.random.nextInt(2))
         .build();
@@ -392,11 +392,11 @@ final class MetadataCommands {
               .addBack(target()));
     }
     LoseReplicas.Builder lost = LoseReplicas.newBuilder();
-    for (PartitionOfTopic placed : image().partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image().partitionsByRaftGroup().values()) {
       if (lost.getReplicasCount() < 2 && log.random.nextInt(9) == 0) {
         lost.addReplicas(
             LostReplica.newBuilder()
-                .setGroupId(placed.partition().groupId())
+                .setGroupId(placed.partition().raftGroupId())
                 .setReplicaId(log.oneOf(placed.partition().target()))
                 .setIsVoting(log.random.nextBoolean()));
       }

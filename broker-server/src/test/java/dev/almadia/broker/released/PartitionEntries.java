@@ -18,7 +18,7 @@ import java.util.Map;
 
 /** Batches and openings of producers of all kinds, some with record ids. */
 final class PartitionEntries {
-  private final CommandLog log = new CommandLog(MetadataImage.FIRST_PARTITION_GROUP);
+  private final CommandLog log = new CommandLog(MetadataImage.FIRST_PARTITION_RAFT_GROUP);
   private final Map<String, Long> sequences = new HashMap<>();
   private final Map<String, Long> epochs = new HashMap<>();
   private DedupSetting setting = DedupSetting.NEVER;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.released;
 
-import dev.almadia.broker.coordinator.core.GroupListener;
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.CoordinatorListener;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.metadata.core.ImageHash;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataStateMachine;
@@ -65,8 +65,8 @@ record ReleasedLog(
       return new MetadataStateMachine();
     }
     if (MetadataImage.isCoordinator(groupId)) {
-      return new GroupMachine(
-          new GroupListener() {
+      return new CoordinatorMachine(
+          new CoordinatorListener() {
             @Override
             public void groupChanged(String group) {}
 

@@ -22,8 +22,8 @@ import java.util.List;
 
 /** A partition's entries of transactions that it or a coordinator decides, and its seals. */
 final class StagedEntries {
-  private static final long PARTITION = MetadataImage.FIRST_PARTITION_GROUP;
-  private static final long COORDINATOR = MetadataImage.FIRST_COORDINATOR_GROUP;
+  private static final long PARTITION = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
+  private static final long COORDINATOR = MetadataImage.FIRST_COORDINATOR_RAFT_GROUP;
 
   private final CommandLog log = new CommandLog(PARTITION);
   private final PartitionMachine machine = (PartitionMachine) log.machine;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.released;
 
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.TransactionTable;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
@@ -25,7 +25,7 @@ final class TransactionCommands {
 
   TransactionCommands(CommandLog log) {
     this.log = log;
-    this.table = ((GroupMachine) log.machine).transactions();
+    this.table = ((CoordinatorMachine) log.machine).transactions();
   }
 
   /** A command. If it is a commit for the group, it has this offset. */
@@ -58,7 +58,7 @@ final class TransactionCommands {
     if (ids.isEmpty() || log.random.nextInt(4) > 0) {
       long deadlineMs = log.timeMs() + log.oneOf(-1L, 5_000L, 60_000L, 900_000L);
       ids.add(
-          TransactionId.of(deadlineMs, MetadataImage.FIRST_COORDINATOR_GROUP, ids.size())
+          TransactionId.of(deadlineMs, MetadataImage.FIRST_COORDINATOR_RAFT_GROUP, ids.size())
               .toString());
       return ids.get(ids.size() - 1);
     }
@@ -80,7 +80,7 @@ final class TransactionCommands {
         .setNote(log.oneOf("", "page " + log.lastIndex()))
         .addParts(
             DecisionPart.newBuilder()
-                .setParticipant(MetadataImage.FIRST_PARTITION_GROUP + log.random.nextInt(3))
+                .setParticipant(MetadataImage.FIRST_PARTITION_RAFT_GROUP + log.random.nextInt(3))
                 .addRanges(
                     StagedRange.newBuilder()
                         .setIndex(log.lastIndex())

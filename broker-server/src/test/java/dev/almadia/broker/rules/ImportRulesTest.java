@@ -156,7 +156,11 @@ class ImportRulesTest {
     String name = file.getFileName().toString();
     return (file.getParent().endsWith(Path.of("metadata", "core")) && name.endsWith(".java"))
         || file.getParent().endsWith("frozen")
-        || Set.of("GroupMachine.java", "GroupTable.java", "KafkaChange.java", "ConsumerGroup.java")
+        || Set.of(
+                "CoordinatorMachine.java",
+                "ConsumerGroupTable.java",
+                "KafkaChange.java",
+                "ConsumerGroup.java")
             .contains(name)
         || Set.of("GroupOffsets.java", "NativeProtocol.java", "ClassicProtocol.java").contains(name)
         || Set.of("TransactionTable.java", "Outcomes.java", "StagedTable.java").contains(name)

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three brokers, from the first leader to the last restart, seen through generated stubs only. */
-class BrokerClusterTest {
+public class BrokerClusterTest {
   @TempDir Path folder;
 
   @Test
@@ -153,7 +153,7 @@ class BrokerClusterTest {
     assertThat(shown.getTopic().getPartitions()).isEqualTo(partitions);
   }
 
-  static List<String> topicNames(Channel channel) {
+  public static List<String> topicNames(Channel channel) {
     return TopicServiceGrpc.newBlockingStub(channel)
         .listTopics(dev.almadia.v1.ListTopicsRequest.getDefaultInstance())
         .getTopicsList()
@@ -162,7 +162,7 @@ class BrokerClusterTest {
         .toList();
   }
 
-  static long produce(Channel channel, String topic, int partition, String value) {
+  public static long produce(Channel channel, String topic, int partition, String value) {
     RecordSet records =
         RecordSet.newBuilder()
             .addRecords(Record.newBuilder().setValue(ByteString.copyFromUtf8(value)))
@@ -179,7 +179,7 @@ class BrokerClusterTest {
         .getFirstOffset();
   }
 
-  static List<String> fetch(Channel channel, String topic, int partition) {
+  public static List<String> fetch(Channel channel, String topic, int partition) {
     List<String> values = new ArrayList<>();
     long offset = 0;
     FetchResponse response;
@@ -204,21 +204,21 @@ class BrokerClusterTest {
     return values;
   }
 
-  static Partition partition(Channel channel, String topic, int partition) {
+  public static Partition partition(Channel channel, String topic, int partition) {
     return TopicServiceGrpc.newBlockingStub(channel)
         .getPartition(
             GetPartitionRequest.newBuilder().setTopic(topic).setPartition(partition).build())
         .getPartition();
   }
 
-  static List<Partition> partitions(Channel channel, String topic) {
+  public static List<Partition> partitions(Channel channel, String topic) {
     return TopicServiceGrpc.newBlockingStub(channel)
         .listPartitions(ListPartitionsRequest.newBuilder().setTopic(topic).build())
         .getPartitionsList();
   }
 
   /** Waits until an operation has ended, in whatever state. */
-  static Operation awaitEnd(Channel channel, Operation begun) {
+  public static Operation awaitEnd(Channel channel, Operation begun) {
     GetOperationRequest request =
         GetOperationRequest.newBuilder().setName(begun.getName()).setWaitMs(60_000).build();
     return await()
@@ -227,7 +227,7 @@ class BrokerClusterTest {
             now -> now.getState() != OperationState.OPERATION_STATE_RUNNING);
   }
 
-  static void awaitHealthy(Channel channel) {
+  public static void awaitHealthy(Channel channel) {
     await()
         .untilAsserted(
             () ->
@@ -238,7 +238,7 @@ class BrokerClusterTest {
                     .isEmpty());
   }
 
-  static void awaitEqual(Channel channel, String topic, int partition, long records) {
+  public static void awaitEqual(Channel channel, String topic, int partition, long records) {
     await()
         .untilAsserted(
             () -> {

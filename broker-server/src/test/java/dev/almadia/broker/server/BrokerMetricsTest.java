@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.coordinator.GroupStream;
+import dev.almadia.broker.coordinator.TransactionCalls;
+import dev.almadia.broker.partition.produce.NamedStream;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ReadConsistency;

@@ -56,7 +56,7 @@ class NewerVersionTest {
       produce(cluster.channel(1), "orders", 0, "before");
       awaitEqual(cluster.channel(1), "orders", 0, 1);
       cluster.stop(3);
-      long group = MetadataImage.FIRST_PARTITION_GROUP;
+      long group = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
       long last = NewerRows.lastIndex(disk, group);
       NewerRows.Content known = NewerRows.replace(disk, group, last, KIND, null);
 

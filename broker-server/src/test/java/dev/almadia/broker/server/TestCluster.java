@@ -186,17 +186,17 @@ public final class TestCluster implements AutoCloseable {
       assertThat(image.revision()).as("revision").isEqualTo(other.running().image().revision());
     }
     assertLed(one, MetadataImage.METADATA_GROUP);
-    for (MetadataImage.PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (MetadataImage.PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       List<Integer> holders = PartitionImage.brokersOf(placed.partition().replicas());
       if (holders.stream().filter(brokers::containsKey).count() > holders.size() / 2) {
-        assertLed(one, placed.partition().groupId());
+        assertLed(one, placed.partition().raftGroupId());
       }
     }
   }
 
   private void assertLed(RunningBroker asked, long groupId) {
     Broker leader = brokers.get(asked.router().leaderOf(groupId).brokerId());
-    GroupView view = leader == null ? null : leader.running().groups().view(groupId);
+    GroupView view = leader == null ? null : leader.running().raft().view(groupId);
     assertThat(view != null && view.role() == Role.LEADER && view.confirmed())
         .as("broker %d knows the leader of group %d", asked.brokerId(), groupId)
         .isTrue();
@@ -225,6 +225,10 @@ public final class TestCluster implements AutoCloseable {
 
   public Broker broker(int id) {
     return brokers.get(id);
+  }
+
+  public void reloadCertificates(int id) {
+    broker(id).reloadCertificates();
   }
 
   public RunningBroker runningBroker(int id) {

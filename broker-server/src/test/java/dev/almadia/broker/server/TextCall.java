@@ -24,21 +24,21 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /** A call of any RPC, whose messages are in protobuf's text format. */
-final class TextCall extends ClientCall.Listener<Message> {
+public final class TextCall extends ClientCall.Listener<Message> {
   private static final List<Descriptors.MethodDescriptor> PUBLIC = Protos.publicRpcs();
 
   private final Descriptors.MethodDescriptor rpc;
   private final ClientCall<Message, Message> call;
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
 
-  TextCall(Channel channel, String rpc, String request) {
+  public TextCall(Channel channel, String rpc, String request) {
     this(
         channel,
         PUBLIC.stream().filter(one -> one.getName().equals(rpc)).findAny().orElseThrow(),
         request);
   }
 
-  TextCall(Channel channel, Descriptors.MethodDescriptor rpc, String request) {
+  public TextCall(Channel channel, Descriptors.MethodDescriptor rpc, String request) {
     this.rpc = rpc;
     call =
         channel.newCall(
@@ -60,17 +60,17 @@ final class TextCall extends ClientCall.Listener<Message> {
     return ProtoUtils.<Message>marshaller(DynamicMessage.getDefaultInstance(type));
   }
 
-  void send(String request) {
+  public void send(String request) {
     call.sendMessage(Protos.parse(DynamicMessage.newBuilder(rpc.getInputType()), request).build());
   }
 
   /** "OK: " and the next response, or the reason, message and metadata of the call's end. */
-  String next() {
+  public String next() {
     return Uninterruptibles.takeUninterruptibly(events);
   }
 
   /** The first event; ends a stream. */
-  String first() {
+  public String first() {
     String first = next();
     if (rpc.isServerStreaming()) {
       call.cancel("done", null);
@@ -79,7 +79,7 @@ final class TextCall extends ClientCall.Listener<Message> {
   }
 
   /** The events up to the first that contains this text, or up to the call's end. */
-  String until(String text) {
+  public String until(String text) {
     String event = next();
     return event.contains(text) || !event.startsWith("OK: ") ? event : event + "\n" + until(text);
   }

@@ -79,8 +79,8 @@ final class DiskFaults {
   }
 
   /**
-   * What a failed sync has not written is shown to the next process, and gone with the power. A
-   * broker that does not start then is not helped: the run has to see it.
+   * The next process still sees the pages of a failed sync, and a power loss then drops them. The
+   * fault does not repair a broker that fails to start, because the run must report that.
    */
   private static Fault failedSyncAndPowerLoss(SplittableRandom random, FaultContext context) {
     Site site = context.site();

@@ -27,7 +27,6 @@ public final class FaultKinds {
     return ALL;
   }
 
-  /** The one with this name. */
   public static Optional<FaultKind> named(String name) {
     return ALL.stream().filter(kind -> kind.name().equals(name)).findFirst();
   }

@@ -12,12 +12,12 @@ record Kind(String name, String text, Need need, Drawing drawing, boolean mayCos
     this(name, text, need, drawing, false);
   }
 
-  /** The same, after which a broker may need an empty disk. */
+  /** Marks a fault after which a broker may need an empty disk. */
   Kind withDiskAtRisk() {
     return new Kind(name, text, need, drawing, true);
   }
 
-  /** What a site must have. */
+  /** Checks that a site supports the fault. */
   interface Need {
     /** Anything will do. */
     Need NONE = site -> Optional.empty();

@@ -94,8 +94,8 @@ public final class Recovery {
   }
 
   /**
-   * Like {@link #revive}, for a disk known to be corrupt. The disk is always replaced: the broker
-   * might otherwise hit the corruption hours later, when other disks are corrupt too.
+   * Restarts a broker whose disk is known to be corrupt, always on a new disk. It might otherwise
+   * hit the corruption hours later, when other disks are corrupt too.
    */
   static String replaceDisk(Site site, int broker, boolean wasDown) {
     String became = revive(site, broker, wasDown);

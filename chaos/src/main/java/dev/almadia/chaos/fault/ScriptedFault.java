@@ -14,10 +14,10 @@ final class ScriptedFault implements Fault {
   private static final RepeatingTask.Step NO_STEP = () -> -1;
   private static final Ending NO_ENDING = down -> "";
 
-  /** What is to be done when all is restored. */
+  /** This step runs after everything was restored. */
   interface Ending {
     /**
-     * Does it.
+     * Runs the step.
      *
      * @param down brokers that had to be started
      * @return what is to be added to the text
@@ -42,7 +42,7 @@ final class ScriptedFault implements Fault {
   }
 
   /**
-   * One act.
+   * Creates a fault with one step.
    *
    * @param text until it has begun
    * @param beginning gives the text from then on
@@ -56,7 +56,6 @@ final class ScriptedFault implements Fault {
     return new ScriptedFault(site, text, () -> text, step, NO_ENDING);
   }
 
-  /** The same, with something to do when all is restored. */
   ScriptedFault then(Ending newEnding) {
     return new ScriptedFault(site, text, beginning, step, newEnding);
   }

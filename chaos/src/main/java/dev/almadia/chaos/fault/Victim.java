@@ -33,7 +33,6 @@ final class Victim {
     return new Victim(context, true, random.nextInt(Integer.MAX_VALUE));
   }
 
-  /** Its id. */
   int find() {
     List<Integer> brokers = context.site().brokers();
     int any = brokers.get(place % brokers.size());

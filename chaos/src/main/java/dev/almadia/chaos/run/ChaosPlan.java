@@ -68,7 +68,6 @@ public record ChaosPlan(
     }
   }
 
-  /** The same on so many brokers. */
   public ChaosPlan withBrokers(int count) {
     return new ChaosPlan(
         name,
@@ -85,7 +84,7 @@ public record ChaosPlan(
         faultsInTurn);
   }
 
-  /** The same for so long, with faults drawn at random. */
+  /** Returns a plan of this length, with faults drawn at random. */
   public ChaosPlan withMinutes(double count) {
     return new ChaosPlan(
         name,
@@ -102,7 +101,6 @@ public record ChaosPlan(
         faultsInTurn);
   }
 
-  /** The same with these faults. */
   public ChaosPlan withFaults(List<String> names) {
     return new ChaosPlan(
         name,
@@ -119,7 +117,6 @@ public record ChaosPlan(
         faultsInTurn);
   }
 
-  /** The same with these workloads. */
   public ChaosPlan withWorkloads(List<String> names) {
     return new ChaosPlan(
         name,

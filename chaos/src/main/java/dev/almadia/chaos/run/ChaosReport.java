@@ -87,7 +87,6 @@ public record ChaosReport(
    * @param broken violations, one line each
    */
   public record Verdict(String workload, Map<String, Long> operations, List<String> broken) {
-    /** All operations. */
     public long count() {
       return operations.values().stream().mapToLong(Long::longValue).sum();
     }
@@ -135,7 +134,6 @@ public record ChaosReport(
         .sum();
   }
 
-  /** As JSON. */
   public String toJson() {
     return new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create().toJson(this) + "\n";
   }

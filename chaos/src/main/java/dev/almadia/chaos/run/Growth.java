@@ -39,7 +39,7 @@ final class Growth {
 
   private Growth() {}
 
-  /** What grew, one line each. */
+  /** Lists the resources that grew, one on each line. */
   static List<String> of(List<ProcessSample> samples, List<ChaosReport.Episode> episodes) {
     List<String> lines = new ArrayList<>();
     Map<Long, List<ProcessSample>> processes = new TreeMap<>();

@@ -10,7 +10,7 @@ final class Named {
   private Named() {}
 
   /**
-   * Those with these names, in that order; all if there are no names.
+   * Selects items by name, in that order, or all if there are no names.
    *
    * @throws IllegalArgumentException naming the one that there is not
    */

@@ -117,12 +117,11 @@ public final class Plans {
 
   private Plans() {}
 
-  /** Those that come with the product, the default first. */
+  /** Returns the built-in plans, the default first. */
   public static List<ChaosPlan> all() {
     return ALL;
   }
 
-  /** The one with this name. */
   public static Optional<ChaosPlan> named(String name) {
     return ALL.stream().filter(plan -> plan.name().equals(name)).findFirst();
   }

@@ -32,7 +32,6 @@ public final class ReportPage {
     this.report = report;
   }
 
-  /** The page. */
   public static String of(ChaosReport report) {
     return new ReportPage(report).write();
   }

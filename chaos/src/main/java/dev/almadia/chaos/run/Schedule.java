@@ -18,7 +18,7 @@ final class Schedule {
   private static final int CERTAIN_FAULTS = 2;
 
   /**
-   * What an episode does.
+   * Describes the next episode.
    *
    * @param number from 1
    * @param seed of all that is drawn in it
@@ -39,7 +39,7 @@ final class Schedule {
   private int number;
 
   /**
-   * A schedule.
+   * Creates a schedule.
    *
    * @param kinds that can be done here; at least one
    */

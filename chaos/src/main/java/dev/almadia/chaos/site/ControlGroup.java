@@ -29,7 +29,7 @@ final class ControlGroup {
     this.unified = unified;
   }
 
-  /** Makes it, if this machine lets us. */
+  /** Creates the control group, if this machine allows it. */
   static Optional<ControlGroup> create(CleanupLog cleanupLog, String name) {
     boolean unified = Files.exists(MOUNT.resolve("cgroup.controllers"));
     try {
@@ -74,7 +74,7 @@ final class ControlGroup {
     return memory.resolve(unified ? "memory.max" : "memory.limit_in_bytes");
   }
 
-  /** What comes before a command, so that it runs in this group from its first moment. */
+  /** Returns the prefix that makes a command run in this control group from its start. */
   List<String> entry() {
     List<String> entry = new ArrayList<>();
     entry.addAll(List.of("sh", "-c"));

@@ -13,7 +13,7 @@ import java.nio.file.StandardOpenOption;
  * immediately. Any thread.
  */
 final class FaultPage {
-  /** What can be told; described in {@code faults.c}. */
+  /** {@code faults.c} describes each of these. */
   enum Harm {
     CLOCK_MILLIS(0),
     STALLED(1),
@@ -37,7 +37,6 @@ final class FaultPage {
     this.numbers = numbers;
   }
 
-  /** Makes its file. */
   static FaultPage create(Path file) throws IOException {
     try (FileChannel channel =
         FileChannel.open(

@@ -16,8 +16,7 @@ final class FreeSubnet {
   private static final int SUBNET_BITS = 24;
 
   /**
-   * What a route leads to: the first address of its line, with the length of the prefix or without
-   * for a single one.
+   * Matches a route's destination: the first address of its line, with or without a prefix length.
    */
   private static final Pattern DESTINATION =
       Pattern.compile("^(?:[a-z]+ )?(\\d+)\\.(\\d+)\\.(\\d+)\\.(\\d+)(?:/(\\d+))?(?: .*)?$");

@@ -27,7 +27,7 @@ interface HostNetwork extends Network, AutoCloseable {
   /** Flags of {@code almadia server} for its addresses. */
   List<String> flags(int broker);
 
-  /** What comes before its command, so that it runs where its address is. */
+  /** Returns the prefix that makes a command run in the broker's network namespace. */
   List<String> entry(int broker);
 
   /** Tells which processes there are, by broker; a killed one may still be among them. */

@@ -21,7 +21,7 @@ final class LoopbackNetwork implements HostNetwork {
   private static final int PORT_MAX = 32_000;
   private static final int ATTEMPTS = 1_000;
 
-  /** What a broker listens on, and what stands before it. */
+  /** Holds a broker's ports and those of its proxies. */
   private record Ports(
       int open,
       int internal,

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 final class LostPages {
   private static final int PAGE_BYTES = 4096;
 
-  /** Of a file, by its inode: it may have got another name. */
+  /** A file is identified by its inode, because it may be renamed. */
   private record Place(long inode, long startByte) {}
 
   private final Map<Place, byte[]> onDisk = new HashMap<>();

@@ -28,7 +28,7 @@ final class NamespaceNetwork implements HostNetwork {
   private static final String HTTP_PORT = "9402";
   private static final String KAFKA_PORT = "9092";
 
-  /** Of this machine, in the brokers' subnet; above those of all brokers. */
+  /** This machine has this address in the brokers' subnet, above those of all brokers. */
   private static final int CLIENTS_ADDRESS = 254;
 
   private static final int NAME_CHARS = 8;

@@ -30,7 +30,7 @@ final class PacketRelay implements AutoCloseable {
   /** Fourth number of the hardware addresses that lead here. */
   static final int KIND = 1;
 
-  /** What is wrong with a way. */
+  /** Describes the faults of one direction of a link. */
   record Trouble(double loss, int delayMillis, int jitterMillis) {}
 
   private static final class Packet implements Delayed {
@@ -64,7 +64,7 @@ final class PacketRelay implements AutoCloseable {
 
   private static final int READ_BYTES = 1 << 17;
 
-  /** Like a queue of a router: what does not fit is lost. */
+  /** Packets beyond this limit are dropped, as a router drops them. */
   private static final long WAITING_BYTES_MAX = 64 << 20;
 
   private final RandomAccessFile device;

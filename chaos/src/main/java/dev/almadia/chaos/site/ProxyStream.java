@@ -17,7 +17,7 @@ final class ProxyStream {
   /** Behind it the sender is no longer read, so that it feels the cut as a full window. */
   private static final int HELD_BYTES_MAX = 1 << 20;
 
-  /** What is wrong with a way: nothing passes, or everything comes later. */
+  /** One direction of a link is either cut or delayed. */
   record Trouble(boolean cut, int delayMillis, int jitterMillis) {}
 
   private record Chunk(ByteBuffer bytes, long dueNanos) {}

@@ -66,7 +66,7 @@ public interface Site extends AutoCloseable {
   /** Whether {@code /health/ready} reports ready within one second. */
   boolean isReady(int broker);
 
-  /** What a broker writes to its standard output and error, over all of its starts. */
+  /** Returns the file with a broker's standard output and error, over all of its starts. */
   Path log(int broker);
 
   /** The network between all brokers and clients. */
@@ -75,7 +75,6 @@ public interface Site extends AutoCloseable {
   /** The certificates; empty if the cluster runs without security. */
   Optional<Certificates> certificates();
 
-  /** The disk of a broker. */
   Disk disk(int broker);
 
   /** The clock, processors and memory of a broker. */

@@ -55,7 +55,7 @@ final class Volume {
     return Optional.empty();
   }
 
-  /** Makes it and mounts it on an empty directory. */
+  /** Creates a volume, and mounts it on an empty directory. */
   static Volume create(CleanupLog cleanupLog, Path image, Path directory) throws IOException {
     try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
       file.setLength(BYTES);

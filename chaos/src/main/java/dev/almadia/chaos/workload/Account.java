@@ -16,7 +16,6 @@ import java.util.TreeMap;
  * @param operations how many there were, by kind and outcome, such as {@code produce applied}
  */
 public record Account(History history, List<Anomaly> broken, SortedMap<String, Long> operations) {
-  /** Copies. */
   public Account {
     broken = List.copyOf(broken);
     operations = Collections.unmodifiableSortedMap(new TreeMap<>(operations));

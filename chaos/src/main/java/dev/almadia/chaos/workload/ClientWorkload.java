@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class ClientWorkload implements Workload {
   private static final long TOPICS_MILLIS_MAX = 30_000;
 
-  /** What clients have under way ends at its deadline; after that reads take their turn. */
+  /** Calls in flight end at their deadlines within this time, and the final reads follow. */
   private static final Duration MORE = Duration.ofSeconds(90);
 
   private static final Duration CLOSE = Duration.ofSeconds(5);

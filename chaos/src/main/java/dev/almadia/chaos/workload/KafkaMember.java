@@ -45,7 +45,7 @@ final class KafkaMember implements ConsumerRebalanceListener {
   private static final Ownership.Terms AT_LEAST_ONCE = new Ownership.Terms(false, true);
 
   /**
-   * What the members of a group share.
+   * The members of a group share this state.
    *
    * @param partitions those of the group's topic, in order
    * @param committed by partition, the highest offset that a member knows to be committed

@@ -34,7 +34,7 @@ final class KafkaWorkload implements Workload {
   private static final int SMALL_BYTES_MAX = 200;
   private static final int LARGE_BYTES_MAX = 256 << 10;
 
-  /** So many records in a second are large, whatever the rate. */
+  /** This many records in a second are large, whatever the rate. */
   private static final double LARGE_PER_SECOND = 0.5;
 
   private static final long IDLE_MILLIS = 100;

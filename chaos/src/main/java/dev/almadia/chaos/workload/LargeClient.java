@@ -40,7 +40,7 @@ final class LargeClient {
   private static final long RETRY_MILLIS = 200;
 
   /**
-   * What a client does.
+   * Describes the behaviour of a client.
    *
    * @param name of its topics, before their numbers
    * @param roundBytes it writes so much between two reads

@@ -27,7 +27,10 @@ final class LargeWorkload implements Workload {
           new LargeClient.Style("trimmed", 8 * MIB, false),
           new LargeClient.Style("deleted", 12 * MIB, true));
 
-  /** Of each client. Brokers use payload files only while large payloads are 80 % of all bytes. */
+  /**
+   * Each client writes at least this much. Brokers use payload files only while large payloads are
+   * 80 % of all bytes.
+   */
   private static final long BYTES_PER_SECOND_MIN = 700 << 10;
 
   private static final long BYTES_PER_OPERATION = 24 << 10;

@@ -36,7 +36,7 @@ final class RealEnvironment implements ClientEnvironment {
   /** A machine that is busy with brokers that start may keep a thread waiting for seconds. */
   private static final long LATE_MILLIS_MAX = 15_000;
 
-  /** Of broken promises the first tell all. */
+  /** Only the first violations are kept, because later ones mostly follow from them. */
   private static final int BROKEN_MAX = 50;
 
   private static final long ASK_MILLIS = 1_000;
@@ -197,7 +197,6 @@ final class RealEnvironment implements ClientEnvironment {
     }
   }
 
-  /** What was broken so far. */
   List<Anomaly> broken() {
     return List.copyOf(broken);
   }

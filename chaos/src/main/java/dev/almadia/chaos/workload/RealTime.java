@@ -21,7 +21,7 @@ final class RealTime implements Executor {
   private final LinkedBlockingQueue<Runnable> answers = new LinkedBlockingQueue<>();
   private final long startNanos = System.nanoTime();
 
-  /** What is going to happen. Only for the thread that runs it. */
+  /** Only the thread that runs the loop may use it. */
   EventLoop loop() {
     return loop;
   }

@@ -32,7 +32,7 @@ public final class SteadyWorkload implements Workload {
   private static final long LOOK_NANOS = 20_000_000;
 
   /**
-   * What it writes.
+   * Describes the load.
    *
    * @param topic a name that is free; the topic is made, and deleted in the end
    * @param partitions of the topic

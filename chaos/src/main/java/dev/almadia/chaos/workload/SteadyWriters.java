@@ -38,7 +38,7 @@ public final class SteadyWriters implements AutoCloseable {
   /** Answers of unary calls that may be missing at one time, for each broker. */
   private static final int PROBES_UNDER_WAY_MAX = 1_000;
 
-  /** Of these failures the report names each; of more only the number. */
+  /** The report lists this many failures, and only counts the rest. */
   private static final int FAILURES_KEPT_MAX = 1_000;
 
   /** Longer than a broker looks for a leader, so that its own answer arrives. */
@@ -49,7 +49,6 @@ public final class SteadyWriters implements AutoCloseable {
     /** One is there. */
     void acknowledged(long dueNanos, long nowNanos);
 
-    /** One failed. */
     default void failed(long dueNanos, long nowNanos) {}
   }
 

@@ -13,7 +13,7 @@ public interface Workload extends AutoCloseable {
    */
   void start();
 
-  /** What the running clients still have to do to prove anything, one line each. */
+  /** Lists what the running clients must still do before the run proves anything. */
   List<String> tooLittle();
 
   /**

@@ -76,7 +76,6 @@ public final class Workloads {
 
   private Workloads() {}
 
-  /** All of them. */
   public static List<WorkloadKind> all() {
     return ALL;
   }

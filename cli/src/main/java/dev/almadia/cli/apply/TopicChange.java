@@ -74,7 +74,7 @@ record TopicChange(Action action, Topic before, Topic after, RetentionImpact los
         .toList();
   }
 
-  /** What an update changes, or what a new topic gets. */
+  /** Lists the changes of an update, or the settings of a new topic. */
   List<Difference> differences() {
     if (action == Action.DELETE) {
       return List.of();

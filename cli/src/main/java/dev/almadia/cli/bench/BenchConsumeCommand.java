@@ -123,7 +123,7 @@ final class BenchConsumeCommand extends ClientCommand {
     return report(threads, figures, watch);
   }
 
-  /** What is to be read; a record that is written from now on is behind all ends. */
+  /** Returns the ranges to read. They end before any record that is written from now on. */
   private List<Stretch> stretches(Admin admin) {
     long wanted = offset();
     Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();

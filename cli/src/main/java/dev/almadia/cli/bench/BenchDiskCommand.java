@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchDiskCommand extends ClientCommand {
-  /** As the files of a broker's journal. */
+  /** A broker's journal files have this size too. */
   private static final long FILE_BYTES = 32 << 20;
 
   private static final long BYTES_MAX = 16 << 20;

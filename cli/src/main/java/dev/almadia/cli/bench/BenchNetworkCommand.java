@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
     })
 @SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchNetworkCommand extends ClientCommand {
-  /** Of the duration, before what is measured: connecting, and the first calls of this process. */
+  /** This share of the duration is added as a warm-up, for connecting and the first calls. */
   private static final double WARM_PART = 0.25;
 
   @Option(

@@ -125,7 +125,7 @@ final class BenchProduceCommand extends ClientCommand {
   private final AtomicLong committed = new AtomicLong();
 
   /**
-   * What each stream does, and when all of them end.
+   * Describes the work of each stream, and when all of them end.
    *
    * @param batch null to send single records
    * @param sends of all streams together
@@ -197,7 +197,6 @@ final class BenchProduceCommand extends ClientCommand {
     }
   }
 
-  /** Those of a batch. */
   private List<Record> records() {
     // Random bytes, so that no compression below flatters the figures; a fixed seed, so that two
     // runs send the same.

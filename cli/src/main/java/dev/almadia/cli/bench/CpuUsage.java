@@ -39,7 +39,7 @@ final class CpuUsage {
   private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(2);
 
   /**
-   * What was used up to some moment.
+   * Holds the usage up to one moment.
    *
    * @param bytes that the load had carried
    * @param brokers processor time by broker id, in nanoseconds
@@ -62,7 +62,7 @@ final class CpuUsage {
     to = from;
   }
 
-  /** Of the brokers that this client knows; what they use from now on counts. */
+  /** Starts to measure the brokers that this client knows. */
   static CpuUsage of(AlmadiaClient client, GlobalOptions global) {
     Map<Integer, String> endpoints = new TreeMap<>();
     try {
@@ -78,7 +78,7 @@ final class CpuUsage {
     return new CpuUsage(endpoints, global.clientOptions(global.timeoutOr(TIMEOUT_DEFAULT)));
   }
 
-  /** What is used from now on counts, not what was before. */
+  /** Discards the usage so far. */
   void begin(long bytes) {
     from = read(bytes);
   }

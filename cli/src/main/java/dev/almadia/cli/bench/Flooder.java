@@ -138,7 +138,7 @@ final class Flooder implements AutoCloseable {
 
     @Override
     public void onCompleted() {
-      // The same.
+      // That stream floods no more.
     }
   }
 }

@@ -38,7 +38,7 @@ final class LightProducers implements AutoCloseable {
     private final AtomicReference<AlmadiaException> firstFailure = new AtomicReference<>();
 
     /**
-     * Nothing yet.
+     * Starts with no samples.
      *
      * @param total what also gets all of it
      */

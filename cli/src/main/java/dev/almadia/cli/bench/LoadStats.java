@@ -122,7 +122,6 @@ final class LoadStats {
     return allRecords.sum();
   }
 
-  /** Their bytes. */
   long allBytes() {
     return allBytes.sum();
   }
@@ -160,7 +159,7 @@ final class LoadStats {
   }
 
   /**
-   * Adds throughput.
+   * Adds the throughput to both forms of the output.
    *
    * @param fromFirst time counts from the first record, not from the beginning of the load: for a
    *     reader that had nothing to read until others wrote
@@ -186,7 +185,6 @@ final class LoadStats {
             .row("MB/s", String.format(Locale.ROOT, "%.1f", megabytes));
   }
 
-  /** Adds the latencies. */
   void addLatencies(JsonObject tree, Table table) {
     tree.add("latencyMs", latencies.json());
     latencies.addTo(table, "latency");

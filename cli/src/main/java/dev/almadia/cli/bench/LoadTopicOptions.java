@@ -33,7 +33,7 @@ final class LoadTopicOptions {
       description = "With --create: replicas of each partition")
   private int replicationFactor;
 
-  /** Makes it if that is wanted. Returns how many partitions it has. */
+  /** Creates the topic if that was asked for, and returns its number of partitions. */
   int prepare(AlmadiaClient client) {
     try {
       return client.admin().getTopic(name).getPartitions();

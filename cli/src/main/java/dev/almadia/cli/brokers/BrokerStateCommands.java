@@ -26,7 +26,6 @@ import picocli.CommandLine.Parameters;
 final class BrokerStateCommands {
   private BrokerStateCommands() {}
 
-  /** Drains one. */
   @Command(
       name = "drain",
       description = {
@@ -71,7 +70,6 @@ final class BrokerStateCommands {
     }
   }
 
-  /** Decommissions one. */
   @Command(
       name = "decommission",
       description = {

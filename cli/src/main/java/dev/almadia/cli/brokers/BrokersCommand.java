@@ -48,7 +48,6 @@ public final class BrokersCommand {
       description = "Show this help")
   private boolean help;
 
-  /** Lists them. */
   @Command(
       name = "list",
       description = "List the brokers: address, zone, state, load.",
@@ -74,7 +73,6 @@ public final class BrokersCommand {
     }
   }
 
-  /** Describes one. */
   @Command(
       name = "describe",
       description = "Describe a broker: addresses, state, load and disk.",

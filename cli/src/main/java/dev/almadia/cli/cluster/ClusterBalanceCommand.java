@@ -89,7 +89,6 @@ final class ClusterBalanceCommand {
     }
   }
 
-  /** Describes it. */
   @Command(
       name = "status",
       description = "Show each broker's load, and whether leaders are balanced.",
@@ -107,7 +106,6 @@ final class ClusterBalanceCommand {
     }
   }
 
-  /** Pauses it. */
   @Command(
       name = "pause",
       description = "Pause leader balancing and automatic moves off full disks, until 'resume'.",
@@ -123,7 +121,6 @@ final class ClusterBalanceCommand {
     }
   }
 
-  /** Resumes it. */
   @Command(
       name = "resume",
       description = "Resume moving leadership to the preferred leaders in the background.",
@@ -139,7 +136,6 @@ final class ClusterBalanceCommand {
     }
   }
 
-  /** Moves replicas. */
   @Command(
       name = "run",
       description = "Balance replicas across brokers and zones with as few moves as possible.",

@@ -51,7 +51,6 @@ public final class ClusterCommand {
       description = "Show this help")
   private boolean help;
 
-  /** Describes it. */
   @Command(
       name = "info",
       description = "Describe the cluster: identity, metadata leader, brokers, size.",

@@ -46,7 +46,7 @@ final class ClusterUpgradeCommand {
     return upgrade.getAvailableLevel() > upgrade.getFeatureLevel();
   }
 
-  /** What there is to do, in one sentence. */
+  /** Returns the operator's next step, in one sentence. */
   private static String next(Upgrade upgrade) {
     if (!isUnderWay(upgrade)) {
       return "no upgrade is under way; brokers need version "
@@ -86,7 +86,6 @@ final class ClusterUpgradeCommand {
     }
   }
 
-  /** Ends it. */
   @Command(
       name = "finish",
       description = {

@@ -33,7 +33,6 @@ public record Console(
   /** No terminal in use is narrower. */
   private static final int SHORT_LINE_CHARS = 60;
 
-  /** The console of this process. */
   public static Console ofProcess() {
     FileOutputStream out = new FileOutputStream(FileDescriptor.out);
     PrintStream err =

@@ -31,7 +31,7 @@ public final class Errors {
           "COUNT_MISMATCH",
           "MALFORMED_RECORDS");
 
-  /** What brokers take whatever their topics allow. */
+  /** No topic can allow a larger record. */
   private static final long RECORD_BYTES_MAX = 10 << 20;
 
   private Errors() {}

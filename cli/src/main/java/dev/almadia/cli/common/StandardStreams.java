@@ -13,15 +13,18 @@ import org.jspecify.annotations.Nullable;
  * that.
  */
 public final class StandardStreams {
-  /** Of the mode that {@code stat} gives; the same numbers on Linux and macOS. */
+  /**
+   * Selects the file type from the mode that {@code stat} gives. Linux and macOS use the same
+   * numbers.
+   */
   private static final int TYPE_MASK = 0xF000;
 
   private static final int TYPE_PIPE = 0x1000;
   private static final int TYPE_SOCKET = 0xC000;
 
   /**
-   * What {@code poll} is asked for. Errors are told whatever is asked for, but macOS tells nothing
-   * if that is nothing; and what has to be asked for is something that a pipe never has.
+   * {@code poll} is asked for an event that a pipe never has. It reports errors anyway, but on
+   * macOS only if some event was asked for.
    */
   private static final int POLLRDBAND = 0x80;
 

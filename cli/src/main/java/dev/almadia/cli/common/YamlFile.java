@@ -39,7 +39,10 @@ public final class YamlFile {
   private static final Set<Tag> TAGS =
       Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.TIMESTAMP, Tag.NULL, Tag.MERGE);
 
-  /** As indentation or after a key. The parser reports the line after it, and another cause. */
+  /**
+   * Matches a no-break space as indentation or after a key. The parser would report the next line,
+   * and another cause.
+   */
   private static final Pattern NO_BREAK_SPACE = Pattern.compile("(?m)^ *+([\\w.-]++:)?\\xA0");
 
   /** A key of a mapping, with the line of the key. */

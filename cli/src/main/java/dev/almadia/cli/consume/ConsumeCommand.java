@@ -151,7 +151,6 @@ public final class ConsumeCommand extends ClientCommand {
     }
   }
 
-  /** Standard output. */
   private final class Lines implements RecordSink {
     @Override
     public boolean write(String topic, ReadRecord record) {
@@ -219,7 +218,7 @@ public final class ConsumeCommand extends ClientCommand {
     }
   }
 
-  /** Whoever wants ten records, the last ten, means those of the topic, not of some partition. */
+  /** A request for the last ten records means those of the whole topic, not of each partition. */
   private boolean isOfWholeTopic(OffsetRange wanted) {
     return count != Long.MAX_VALUE
         && partitions.size() != 1

@@ -184,7 +184,7 @@ final class GroupReader {
         record.transactionId());
   }
 
-  /** What the next poll would commit is committed at once if there is none. */
+  /** Without another poll, the offsets that it would commit must be committed now. */
   private boolean isLast(RecordSink sink) {
     return isEnding || !sink.wantsMore();
   }

@@ -51,7 +51,7 @@ final class NewestRecords {
     return bytes;
   }
 
-  /** Oldest first. */
+  /** Returns the records, oldest first. */
   List<ReadRecord> inOrder() {
     return newest.stream().map(Placed::record).toList();
   }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record OffsetRange(Point from, @Nullable Point to) {
   /**
-   * A place.
+   * One end of a range is a position and a shift from it.
    *
    * @param position as the API has it
    * @param shift records to add to the resolved offset, 0 or more

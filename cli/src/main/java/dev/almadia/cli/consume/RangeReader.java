@@ -22,7 +22,7 @@ final class RangeReader {
 
   private static final long EXPLAIN_NANOS = 2_000_000_000;
 
-  /** Of records that have to be compared before the first can be written. */
+  /** Limits the records that must be compared before the first can be written. */
   private static final long NEWEST_BYTES_MAX = 64 << 20;
 
   private final AlmadiaClient client;
@@ -39,7 +39,7 @@ final class RangeReader {
   private @Nullable IdleHint waiting;
 
   /**
-   * What to read.
+   * Describes the records to read.
    *
    * @param range of each partition
    * @param partitions those that are wanted; empty for all

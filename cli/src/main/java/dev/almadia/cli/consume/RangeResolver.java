@@ -54,7 +54,7 @@ public final class RangeResolver {
   }
 
   /**
-   * What to read of each partition.
+   * Returns the range to read in each partition.
    *
    * @param skipsLost whether a start below the first record that is kept is no error
    * @param latenessMax longest time after which records come; null if that is not known

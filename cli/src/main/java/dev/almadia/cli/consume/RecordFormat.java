@@ -172,7 +172,6 @@ final class RecordFormat {
     return CliException.usage("-f '" + Errors.oneLine(format) + "': " + why);
   }
 
-  /** The record in this format. */
   byte[] format(String topic, ReadRecord read) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     parts.forEach(part -> part.write(topic, read, out));

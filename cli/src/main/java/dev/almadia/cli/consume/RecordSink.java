@@ -8,7 +8,6 @@ interface RecordSink {
   /** Writes a record. False if nothing more is wanted, this record included. */
   boolean write(String topic, ReadRecord record);
 
-  /** Whether more is wanted. */
   boolean wantsMore();
 
   /** Writes out what is buffered; false if nobody reads it any more. */

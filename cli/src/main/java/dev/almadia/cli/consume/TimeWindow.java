@@ -8,7 +8,6 @@ package dev.almadia.cli.consume;
  * @param toMs end, exclusive
  */
 record TimeWindow(long fromMs, long toMs) {
-  /** Every time. */
   static final TimeWindow ALL = new TimeWindow(Long.MIN_VALUE, Long.MAX_VALUE);
 
   boolean contains(long timeMs) {

@@ -245,7 +245,7 @@ public final class DemoCluster {
     }
   }
 
-  /** What ended a broker that nobody killed, if one did. */
+  /** Returns the failure of a broker that ended without being killed, if there was one. */
   @Nullable Throwable fatal() {
     return fatal.get();
   }

@@ -45,7 +45,7 @@ final class DemoLedger {
   }
 
   /**
-   * What the comparison found.
+   * Holds the result of the comparison.
    *
    * @param problems each one line; empty if all is well
    * @param keys different keys seen

@@ -174,7 +174,7 @@ final class DemoRun {
     cluster.consoleUrl(id).ifPresent(url -> say("console: " + url));
   }
 
-  /** What to try next. Lines that can be copied as they are. */
+  /** Prints commands to try next, which can be copied as they are. */
   private void invite() {
     // Set by the launcher of a source checkout, where there is no almadia on the path.
     String command =

@@ -63,7 +63,6 @@ final class GroupTables {
                 + ")");
   }
 
-  /** Who is in the group. */
   static Table members(Group group) {
     Table table =
         new Table("MEMBER", "NAME", "STATE", "BROKER", "ZONE", "PARTITIONS", "READS", "SINCE");
@@ -83,7 +82,7 @@ final class GroupTables {
     return table.withOptional("SINCE", "BROKER", "NAME");
   }
 
-  /** What is behind in a topic, or in all. */
+  /** Sums the lag of one topic, or of all. */
   static final class Sum {
     long partitions;
     long unowned;
@@ -141,7 +140,10 @@ final class GroupTables {
     return records == 0 ? "-" : Units.seconds(ageMs / 1_000);
   }
 
-  /** Those that need a look first: what could not be asked or has lost records, then by lag. */
+  /**
+   * Returns the partitions that need attention: first those that are unreachable or lost records,
+   * then by lag.
+   */
   static List<GroupPartition> worst(Group group, int most) {
     Comparator<GroupPartition> order =
         Comparator.comparing((GroupPartition one) -> !one.getLag().hasFailure())
@@ -217,7 +219,7 @@ final class GroupTables {
     return remarks;
   }
 
-  /** What a reset does: a line for each partition, or for each topic if they are many. */
+  /** Shows a reset with a line for each partition, or for each topic if there are many. */
   static Table changes(List<OffsetChange> changes, boolean each) {
     return each ? changesByPartition(changes) : changesByTopic(changes);
   }

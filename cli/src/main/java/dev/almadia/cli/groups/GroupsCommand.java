@@ -56,7 +56,6 @@ public final class GroupsCommand {
       description = "Show this help")
   private boolean help;
 
-  /** Lists groups. */
   @Command(
       name = "list",
       description = "List consumer groups by name.",
@@ -91,7 +90,6 @@ public final class GroupsCommand {
     }
   }
 
-  /** Describes a group. */
   @Command(
       name = "describe",
       description = "Show a group's state, members, and lag per topic.",
@@ -144,7 +142,6 @@ public final class GroupsCommand {
     }
   }
 
-  /** Lists members. */
   @Command(
       name = "members",
       description = "List the members of a group.",
@@ -173,7 +170,6 @@ public final class GroupsCommand {
     }
   }
 
-  /** Pauses a group. */
   @Command(
       name = "pause",
       description = "Pause all deliveries to a group. Its members stay and keep their partitions.",
@@ -210,7 +206,6 @@ public final class GroupsCommand {
     }
   }
 
-  /** Resumes a group. */
   @Command(
       name = "resume",
       description = "Resume deliveries to a paused group.",
@@ -265,7 +260,6 @@ public final class GroupsCommand {
     }
   }
 
-  /** Deletes a group. */
   @Command(
       name = "delete",
       description = "Delete a group that has no members, with its committed offsets.",

@@ -27,7 +27,6 @@ import picocli.CommandLine.Spec;
     })
 @SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
 public final class CompletionCommand extends ConsoleCommand {
-  /** A shell. */
   enum Shell {
     bash,
     zsh,

@@ -47,7 +47,6 @@ public final class VersionCommand extends ClientCommand {
     return Version.current();
   }
 
-  /** For --version. */
   public static final class Provider implements IVersionProvider {
     @Override
     public String[] getVersion() {

@@ -181,7 +181,7 @@ public record CsvLayout(
     return new CsvLayout(header.lineNumber(), guess.separator(), names, isSpaced);
   }
 
-  /** What is wrong with a line that has more or fewer columns than the header. */
+  /** Explains a line that has more or fewer columns than the header. */
   static BadInputException misfit(
       long lineNumber, List<String> cells, long headerLineNumber, List<String> names) {
     return new BadInputException(

@@ -62,7 +62,7 @@ public final class CsvRecords implements RecordInput {
     this.remarks = new LineWarnings(notes);
   }
 
-  /** What is known once the header is found. */
+  /** Holds the state after the header was found. */
   private record Rows(CsvLayout table, Iterator<CsvRecord> iterator, int key, int value) {}
 
   @Override

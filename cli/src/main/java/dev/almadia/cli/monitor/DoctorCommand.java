@@ -48,7 +48,6 @@ public final class DoctorCommand extends ClientCommand {
     json
   }
 
-  /** What makes the command fail. */
   enum FailOn {
     warning,
     critical
@@ -66,7 +65,7 @@ public final class DoctorCommand extends ClientCommand {
       description = "Lowest severity that gives exit code 10: warning (default) or critical")
   private FailOn failOn = FailOn.warning;
 
-  /** Of the cluster, if something is wrong with it. */
+  /** The partitions are fetched only if the cluster has a problem. */
   private List<Partition> partitions = List.of();
 
   @Override

@@ -44,7 +44,7 @@ record DoctorReport(
   }
 
   /**
-   * A check.
+   * Holds the result of one check.
    *
    * @param name what was looked at
    * @param state ok, warning, critical, or skipped if it could not be told
@@ -67,7 +67,7 @@ record DoctorReport(
         : ExitCode.OK;
   }
 
-  /** What was checked, for a terminal with so many characters a line. */
+  /** Formats the checks for a terminal of this width. */
   String text(int columnsMax) {
     Table table = new Table("CHECK", "STATE", "NOTE");
     checks.forEach(check -> table.row(check.name(), check.state(), check.note()));

@@ -35,7 +35,7 @@ public final class FindingsView {
   private static final int RESOURCES_MAX = 5;
   private static final int INDENT = 2;
 
-  /** What is appended between the reports of two brokers is not lag. */
+  /** A replica may lack this many entries, because brokers do not report at the same moment. */
   private static final long LACKED_ENTRIES_MAX = 1_000;
 
   private static final Pattern PARTITION = Pattern.compile("topics/(.+)/partitions/([0-9]+)");
@@ -161,7 +161,10 @@ public final class FindingsView {
     return Units.count(count, "partition");
   }
 
-  /** As the brokers count: it votes, runs and lacks next to nothing. */
+  /**
+   * A replica is in sync if it votes, runs and lacks almost nothing. The brokers count in this way
+   * too.
+   */
   private static boolean isFull(ReplicaState replica, Partition partition) {
     boolean votes =
         replica.getRole() == ReplicaRole.REPLICA_ROLE_LEADER
@@ -172,7 +175,7 @@ public final class FindingsView {
         && replica.getLastIndex() + LACKED_ENTRIES_MAX >= partition.getCommitIndex();
   }
 
-  /** What it is about; of many partitions the first that people know. */
+  /** Names the subject of the findings; for many partitions it names the first that users know. */
   private static String where(List<Finding> same) {
     if (same.size() == 1) {
       return same.get(0).getResource();
@@ -188,7 +191,6 @@ public final class FindingsView {
     return String.join(", ", names.subList(0, shown)) + (shown < names.size() ? ", …" : "");
   }
 
-  /** All of it in one line. */
   public String line() {
     return String.join("; ", problems.stream().map(Problem::text).toList());
   }

@@ -23,7 +23,6 @@ import java.util.function.ToDoubleFunction;
 
 /** Formats a sample as tables or JSON, with rates since the previous sample. */
 final class TopView {
-  /** What partitions are ordered by. */
   enum Order {
     rate,
     lag,
@@ -78,7 +77,7 @@ final class TopView {
     return text(linesMax, Integer.MAX_VALUE);
   }
 
-  /** The same for a terminal with so many characters a line. */
+  /** Formats the view for a terminal of this size. */
   String text(int linesMax, int columnsMax) {
     StringBuilder out = new StringBuilder(heading()).append("\n\n");
     out.append(brokers().render(columnsMax)).append('\n');

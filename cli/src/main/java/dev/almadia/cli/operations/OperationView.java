@@ -135,7 +135,7 @@ public final class OperationView {
     return table;
   }
 
-  /** What each broker has before and after a plan. */
+  /** Shows each broker's share before and after a plan. */
   static Table shares(List<BrokerChange> changes) {
     Table table = new Table("BROKER", "REPLICAS", "LEADERS", "BYTES BEFORE", "BYTES AFTER");
     for (BrokerChange one : changes) {
@@ -213,7 +213,6 @@ public final class OperationView {
     return byCode;
   }
 
-  /** One line for all blockers of a code. */
   static String line(String code, List<Blocker> blockers) {
     Blocker first = blockers.get(0);
     String more =

@@ -20,7 +20,7 @@ import java.util.Set;
  * kind of blocker. Ctrl-C leaves the operation running and prints how to follow it. One thread.
  */
 public final class OperationWait {
-  /** What goes away by itself is told only if it stays so long. */
+  /** A reason that may pass by itself is shown only after this time. */
   private static final long PATIENCE_NANOS = 10_000_000_000L;
 
   private final Console console;

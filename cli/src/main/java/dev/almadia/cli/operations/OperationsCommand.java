@@ -53,7 +53,6 @@ public final class OperationsCommand {
     return text.matches("[0-9]{1,19}") ? "operations/" + text : text;
   }
 
-  /** Lists them. */
   @Command(
       name = "list",
       description = "List operations with their blockers, newest first.",
@@ -79,7 +78,6 @@ public final class OperationsCommand {
     }
   }
 
-  /** Describes one. */
   @Command(
       name = "describe",
       description = "Show an operation's progress and all its blockers.",
@@ -101,7 +99,6 @@ public final class OperationsCommand {
     }
   }
 
-  /** Waits for one. */
   @Command(
       name = "wait",
       description = {
@@ -140,7 +137,6 @@ public final class OperationsCommand {
     }
   }
 
-  /** Ends one. */
   @Command(
       name = "cancel",
       description = {

@@ -36,7 +36,6 @@ public final class WaitOptions {
       description = "Bytes per second that each broker may copy for this operation, such as 20MiB")
   public long throttleBytesPerSecond;
 
-  /** Whether to wait. */
   public boolean isWanted(Console console) {
     boolean isAsked = wait || waitAtMost != null;
     if (isAsked && noWait) {

@@ -59,7 +59,6 @@ public final class PartitionsCommand {
       description = "Show this help")
   private boolean help;
 
-  /** Lists partitions. */
   @Command(
       name = "list",
       description = {
@@ -88,7 +87,6 @@ public final class PartitionsCommand {
     }
   }
 
-  /** Describes a partition. */
   @Command(
       name = "describe",
       description = "Describe a partition, its replicas, and the transactions staged in it.",
@@ -156,7 +154,6 @@ public final class PartitionsCommand {
     }
   }
 
-  /** Compares replicas. */
   @Command(
       name = "verify",
       description = {
@@ -269,7 +266,7 @@ public final class PartitionsCommand {
     return answer.getFirstDifferenceIndex() > 0 || digests > 1 ? "NO" : "unknown";
   }
 
-  /** What is wrong with a partition; empty if nothing. */
+  /** Describes a partition's problem; it is empty if there is none. */
   public static String note(VerifyPartitionResponse answer) {
     if (answer.getEqual()) {
       return "";

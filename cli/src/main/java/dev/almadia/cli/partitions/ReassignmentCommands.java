@@ -35,7 +35,6 @@ import picocli.CommandLine.Parameters;
 final class ReassignmentCommands {
   private ReassignmentCommands() {}
 
-  /** Moves replicas. */
   @Command(
       name = "move",
       description = {
@@ -134,7 +133,6 @@ final class ReassignmentCommands {
     }
   }
 
-  /** Moves leaders. */
   @Command(
       name = "transfer-leader",
       description = {

@@ -60,7 +60,6 @@ final class AtomicInput {
         "--atomic needs one batch of one partition: " + why + "; nothing was sent");
   }
 
-  /** All of them, in order. */
   List<Record> records() {
     return records;
   }

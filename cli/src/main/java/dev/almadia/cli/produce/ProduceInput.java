@@ -135,7 +135,7 @@ final class ProduceInput {
     return stream == null ? 0 : stream.bytes;
   }
 
-  /** What is read, for messages. */
+  /** Names the input in messages. */
   String name() {
     return file == null ? "standard input" : "'" + file + "'";
   }
@@ -269,7 +269,7 @@ final class ProduceInput {
     return ByteString.copyFromUtf8(text.replace(LINE, String.valueOf(lineNumber)));
   }
 
-  /** What the user should know in the end, a sentence each. */
+  /** Returns remarks for the user, one sentence each. */
   List<String> remarks() {
     return moved == 0
         ? List.of()

@@ -43,7 +43,6 @@ public final class ProducersCommand {
       description = "Show this help")
   private boolean help;
 
-  /** Lists producers. */
   @Command(
       name = "list",
       description = {
@@ -94,7 +93,6 @@ public final class ProducersCommand {
     return table;
   }
 
-  /** Describes one producer. */
   @Command(
       name = "describe",
       description = "Show a producer's state in each partition that knows it.",

@@ -78,7 +78,7 @@ public final class TopicConfigs {
   }
 
   /**
-   * Reads settings.
+   * Parses the settings of a topic.
    *
    * @throws CliException with one line that names the key, and a near one if there is
    */

@@ -14,7 +14,7 @@ import java.util.List;
 final class TopicStatsView {
   private TopicStatsView() {}
 
-  /** As JSON lines, each line has the form of the whole list, with one topic. */
+  /** Each JSON line has the form of the whole list, with one topic. */
   static void print(ListTopicsResponse listed, Output output) {
     Table table = new Table("TOPIC", "PARTITIONS", "RECORDS", "SIZE", "IN/S", "OUT/S", "PROBLEM");
     List<ListTopicsResponse> lines = new ArrayList<>();

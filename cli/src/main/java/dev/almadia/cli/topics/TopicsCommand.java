@@ -58,7 +58,6 @@ public final class TopicsCommand {
       description = "Show this help")
   private boolean help;
 
-  /** Lists topics. */
   @Command(
       name = "list",
       description = "List topics by name.",
@@ -101,7 +100,6 @@ public final class TopicsCommand {
     }
   }
 
-  /** Creates a topic. */
   @Command(
       name = "create",
       description = "Create a topic.",
@@ -170,7 +168,6 @@ public final class TopicsCommand {
     }
   }
 
-  /** Describes a topic. */
   @Command(
       name = "describe",
       description = "Describe a topic with its settings.",
@@ -206,7 +203,7 @@ public final class TopicsCommand {
       }
     }
 
-    /** Of one replica of each partition. */
+    /** Counts one replica of each partition. */
     private static String size(List<Partition> partitions) {
       long bytes = partitions.stream().mapToLong(Partition::getLogBytes).sum();
       long records =
@@ -346,7 +343,6 @@ public final class TopicsCommand {
     }
   }
 
-  /** Deletes a topic. */
   @Command(
       name = "delete",
       description = "Delete a topic and all its records.",

@@ -48,7 +48,6 @@ public final class TransactionsCommand {
       description = "Show this help")
   private boolean help;
 
-  /** Lists transactions. */
   @Command(
       name = "list",
       description = {
@@ -75,7 +74,6 @@ public final class TransactionsCommand {
     }
   }
 
-  /** Describes one transaction. */
   @Command(
       name = "describe",
       description = {
@@ -100,7 +98,6 @@ public final class TransactionsCommand {
     }
   }
 
-  /** Aborts one transaction. */
   @Command(
       name = "abort",
       description = {

@@ -140,7 +140,7 @@ public enum ClientMetric {
 
   /** The type of a meter. */
   public enum Kind {
-    /** Only rises. */
+    /** A counter only rises. */
     COUNTER,
     /** A current value. */
     GAUGE,

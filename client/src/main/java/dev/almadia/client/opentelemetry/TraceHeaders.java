@@ -17,7 +17,7 @@ enum TraceHeaders implements TextMapGetter<Record>, TextMapSetter<Record.Builder
     return record.getHeadersList().stream().map(Header::getKey).toList();
   }
 
-  /** Of repeated headers the last one counts. */
+  /** If a header is repeated, the last one counts. */
   @Override
   public @Nullable String get(@Nullable Record record, String key) {
     if (record == null) {

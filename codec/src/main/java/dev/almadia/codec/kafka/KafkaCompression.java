@@ -37,7 +37,7 @@ public enum KafkaCompression {
     return id;
   }
 
-  /** The same codec in the gRPC API, which has no snappy: UNRECOGNIZED stands for it. */
+  /** Returns this codec in the gRPC API. That has no snappy, so UNRECOGNIZED stands for it. */
   public Codec codec() {
     return switch (this) {
       case NONE -> Codec.CODEC_UNSPECIFIED;

@@ -39,7 +39,7 @@ public final class BadInputException extends IOException {
     return isCutOff;
   }
 
-  /** What was found and what to do. */
+  /** Describes the problem and its remedy. */
   public String problem() {
     return String.valueOf(getMessage());
   }

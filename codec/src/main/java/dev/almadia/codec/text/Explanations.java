@@ -20,7 +20,7 @@ public final class Explanations {
   private Explanations() {}
 
   /**
-   * One code.
+   * Explains one code.
    *
    * @param what what happened
    * @param why how it comes about

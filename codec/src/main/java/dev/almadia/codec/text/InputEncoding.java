@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * caller validates the rest, because plain lines may contain any bytes.
  */
 public final class InputEncoding extends InputStream {
-  /** What files that are no text begin with, in hexadecimal digits, and what to do with them. */
+  /** Lists the first bytes of binary formats, in hexadecimal digits, each with advice. */
   private static final List<String[]> STRANGERS =
       List.of(
           new String[] {
@@ -47,7 +47,7 @@ public final class InputEncoding extends InputStream {
 
   private final InputStream in;
 
-  /** What is read after the first bytes were looked at; null before. */
+  /** The converted stream is null until the first bytes were examined. */
   private @Nullable InputStream text;
 
   /**
@@ -155,7 +155,7 @@ public final class InputEncoding extends InputStream {
         && Arrays.equals(bytes, 0, with.length, with, 0, with.length);
   }
 
-  /** What is wrong with a byte that is no UTF-8, and the command that helps. */
+  /** Explains a byte that is not UTF-8, and names the command that converts the file. */
   public static String notUtf8(int wrongByte, long column) {
     return String.format(
         Locale.ROOT,

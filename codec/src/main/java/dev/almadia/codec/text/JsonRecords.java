@@ -173,7 +173,7 @@ public final class JsonRecords implements RecordInput {
             what.startsWith("use ") ? "" : " (" + what + ")"));
   }
 
-  /** What an object has said so far. */
+  /** Collects the fields of one object. */
   private final class Fields {
     private final Record.Builder record = Record.newBuilder();
     private final Set<String> seen = new HashSet<>();

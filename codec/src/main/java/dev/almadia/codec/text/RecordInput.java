@@ -40,7 +40,7 @@ public interface RecordInput {
   /** Whether more is there without waiting for whoever writes it. */
   boolean hasBuffered();
 
-  /** What the user should know in the end, a sentence each. */
+  /** Returns remarks for the user, one sentence each. */
   default List<String> remarks() {
     return List.of();
   }

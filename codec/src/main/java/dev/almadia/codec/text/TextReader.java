@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
  * records too large for any broker, so that an unclosed quote cannot fill the memory. One thread.
  */
 public final class TextReader extends Reader {
-  /** Of one record: a broker takes 10 MiB, and base64 or escapes make it longer. */
+  /** A broker takes records of 10 MiB, and base64 or escapes make their text longer. */
   public static final int RECORD_CHARS_MAX = 16 << 20;
 
   private static final int BUFFER_CHARS = 64 << 10;
@@ -74,13 +74,12 @@ public final class TextReader extends Reader {
     return chars.hasRemaining() || bytes.hasRemaining();
   }
 
-  /** What is read from now on belongs to another record. */
   public void beginRecord() {
     recordChars = 0;
     recordLineNumber = nextLineNumber();
   }
 
-  /** What comes next, as far as it is known, without reading it. */
+  /** Returns the buffered text that comes next, without consuming it. */
   public String ahead() {
     return chars.toString();
   }

@@ -37,7 +37,7 @@ public final class TimestampParser {
       Pattern.compile("(\\d{1,2})[- ]([a-z]+)\\.?[- ](\\d+)");
   private static final Pattern NAME_AND_DAY = Pattern.compile("([a-z]+)\\.? (\\d{1,2}),? (\\d+)");
 
-  /** 9999-12-31T23:59:59.999Z. */
+  /** This is 9999-12-31T23:59:59.999Z. */
   private static final long MILLIS_MAX = 253_402_300_799_999L;
 
   /** From here on a number of seconds is a moment after September 2001. */

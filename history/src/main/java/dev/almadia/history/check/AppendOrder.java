@@ -43,7 +43,7 @@ final class AppendOrder implements Checker {
     }
   }
 
-  /** What was sent again with its id is where it was before. */
+  /** A record that was resent with its id keeps its earlier offset. */
   private static boolean mayBeOlder(Produce ack, Evidence evidence) {
     Sent sent = evidence.sent(ack.values().get(0));
     return sent != null && sent.identified() && sent.first().id() != ack.id();

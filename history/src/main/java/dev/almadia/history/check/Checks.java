@@ -34,7 +34,6 @@ public final class Checks {
     this.checkers = checkers;
   }
 
-  /** Every rule. */
   public static Checks all() {
     return ALL;
   }

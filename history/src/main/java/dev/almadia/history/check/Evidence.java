@@ -156,7 +156,7 @@ final class Evidence {
     return windowsMillis.getOrDefault(topicId, 0L);
   }
 
-  /** Who made this incarnation of a topic, if that is in the history. */
+  /** Returns the operation that created this incarnation of a topic, if the history has it. */
   @Nullable Call creation(long topicId) {
     return creations.get(topicId);
   }

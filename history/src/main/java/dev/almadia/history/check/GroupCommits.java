@@ -47,9 +47,7 @@ final class GroupCommits implements Checker {
     }
   }
 
-  /**
-   * Who was told that it has the partition has it for good: whoever had it before commits no more.
-   */
+  /** Once a member was told that it owns a partition, no earlier owner may commit. */
   private static void oneOwner(GroupEvidence group, Findings findings) {
     List<Ownership> told = new ArrayList<>(group.ownerships);
     told.sort(Comparator.comparingLong(ownership -> ownership.call().completedNanos()));

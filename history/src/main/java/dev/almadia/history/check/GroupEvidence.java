@@ -13,7 +13,6 @@ import java.util.List;
 
 /** All operations of one group on one partition. Filled by {@link Evidence}, then read-only. */
 final class GroupEvidence {
-  /** A group in a partition. */
   record Key(String group, PartitionId partition) implements Comparable<Key> {
     private static final Comparator<Key> ORDER =
         Comparator.comparing(Key::group).thenComparing(Key::partition);
@@ -90,7 +89,6 @@ final class GroupEvidence {
     return !resets.isEmpty() || commits.stream().anyMatch(commit -> !commit.tenure().isOwned());
   }
 
-  /** By tenure. */
   List<Ownership> byTenure() {
     return ownerships.stream().sorted(Comparator.comparing(Ownership::tenure)).toList();
   }

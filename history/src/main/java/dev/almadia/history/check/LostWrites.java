@@ -47,7 +47,7 @@ final class LostWrites implements Checker {
     }
   }
 
-  /** What is wrong; empty if nothing is. */
+  /** Describes the anomaly; it is empty if there is none. */
   private static String problem(
       long offset, Value value, PartitionEvidence partition, FinalRead last) {
     if (offset < last.logStartOffset()) {

@@ -36,7 +36,7 @@ final class PartitionEvidence {
   final List<ReplicaLog> replicas = new ArrayList<>();
   final OffsetTable<OffsetEvidence> cells = new OffsetTable<>();
 
-  /** What was seen, without mere repetitions. */
+  /** Repeated observations are left out. */
   final List<Observation> sightings = new ArrayList<>();
 
   /** Acknowledgements and reads that contradict an earlier one of their kind. */

@@ -33,7 +33,6 @@ import org.apache.kafka.common.message.UnregisterBrokerRequestData;
 public final class AdminApis {
   private AdminApis() {}
 
-  /** The APIs of one broker. */
   public static List<Api> of(ClusterView cluster, BrokerConfig settings, KafkaAdminCalls gate) {
     List<Api> apis = new ArrayList<>(basic(cluster, settings, gate));
     // The clients of a proxy know no real broker.

@@ -121,7 +121,7 @@ final class ClusterHandlers {
       TopicImage topic, BiPredicate<String, Integer> isAsked, Map<Long, Long> sizes) {
     List<DescribeLogDirsPartition> replicas = new ArrayList<>();
     for (PartitionImage partition : topic.partitions()) {
-      Long bytes = sizes.get(partition.groupId());
+      Long bytes = sizes.get(partition.raftGroupId());
       if (bytes != null && isAsked.test(topic.name(), partition.partition())) {
         replicas.add(
             new DescribeLogDirsPartition()

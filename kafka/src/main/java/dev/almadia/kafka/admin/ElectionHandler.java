@@ -5,7 +5,7 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.kafka.api.ApiHandler;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.RequestContext;
@@ -62,7 +62,7 @@ final class ElectionHandler
           AdminRequests.eachPart(
               context, lane, name -> elect(context, name, isUnclean, deadline), Outcome::new));
     }
-    return Later.all(lanes)
+    return Async.all(lanes)
         .thenApply(
             outcomes -> responseOf(Iterables.concat(outcomes), request.topicPartitions() == null));
   }
@@ -90,7 +90,7 @@ final class ElectionHandler
   private CompletableFuture<Outcome> elect(
       RequestContext context, TopicPartition name, boolean isUnclean, Deadline deadline) {
     PartitionImage partition = AdminRequests.requirePartition(cluster.image(), name).partition();
-    int leader = cluster.leaderBrokerOf(partition.groupId());
+    int leader = cluster.leaderBrokerOf(partition.raftGroupId());
     int preferred = partition.preferredLeader();
     if (isUnclean ? leader != 0 : leader == preferred) {
       throw Errors.ELECTION_NOT_NEEDED.exception();

@@ -32,7 +32,7 @@ record Reassignment(
     for (OperationImage operation : running) {
       int place =
           Collections.binarySearch(
-              Lists.transform(operation.moves(), Move::groupId), partition.groupId());
+              Lists.transform(operation.moves(), Move::raftGroupId), partition.raftGroupId());
       if (place >= 0) {
         Move move = operation.moves().get(place);
         boolean isUnfinished =

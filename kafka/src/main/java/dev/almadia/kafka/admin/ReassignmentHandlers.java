@@ -152,13 +152,13 @@ final class ReassignmentHandlers {
         ReassignablePartitionResponse result) {
       PartitionOfTopic placed = AdminRequests.requirePartition(image, name);
       PartitionImage partition = placed.partition();
-      if (!namedGroups.add(partition.groupId())) {
+      if (!namedGroups.add(partition.raftGroupId())) {
         throw new InvalidRequestException("Duplicate partition.");
       }
       Reassignment present = Reassignment.of(running, partition);
       if (nodeIds == null) {
         cancellationOf(present).results.add(result);
-        cancelledGroups.add(partition.groupId());
+        cancelledGroups.add(partition.raftGroupId());
         return;
       }
       List<Integer> target = cluster.brokerIdsOf(nodeIds);
@@ -208,10 +208,12 @@ final class ReassignmentHandlers {
     /** An operation ends as a whole, so the request must name all its unfinished moves. */
     private CompletableFuture<?> cancel(OperationImage operation) {
       for (OperationImage.Move move : operation.moves()) {
-        PartitionOfTopic placed = image.partitionOf(move.groupId());
+        PartitionOfTopic placed = image.partitionOf(move.raftGroupId());
         Reassignment other =
             placed == null ? null : Reassignment.of(List.of(operation), placed.partition());
-        if (other != null && other.isUnfinished() && !cancelledGroups.contains(move.groupId())) {
+        if (other != null
+            && other.isUnfinished()
+            && !cancelledGroups.contains(move.raftGroupId())) {
           throw new InvalidRequestException(
               "Cancel all unfinished moves of " + operation.name() + " in one request.");
         }

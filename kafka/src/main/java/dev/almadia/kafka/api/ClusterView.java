@@ -40,7 +40,6 @@ public final class ClusterView {
 
   /** The broker's knowledge of the cluster. */
   public interface Source {
-    /** This broker's id. */
     int brokerId();
 
     /** The newest metadata. */
@@ -175,7 +174,7 @@ public final class ClusterView {
    * The leader of an existing partition. It is never a guess, because clients stay at a wrong one.
    */
   public Leader leader(TopicImage topic, int partition) {
-    LeaderTable.Leader known = source.leaderOf(topic.partitions().get(partition).groupId());
+    LeaderTable.Leader known = source.leaderOf(topic.partitions().get(partition).raftGroupId());
     Node node = node(known.brokerId());
     if (node != null) {
       return new Leader(node, epoch(topic, known.term()), Errors.NONE);
@@ -194,7 +193,6 @@ public final class ClusterView {
     return isProxy() ? UNKNOWN : KafkaBatches.leaderEpoch(topic.topicId(), term);
   }
 
-  /** The UUID of a topic id. */
   public static Uuid uuidOf(long topicId) {
     return new Uuid(UUID_PREFIX, topicId);
   }

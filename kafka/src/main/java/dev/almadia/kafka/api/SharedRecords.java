@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param pieces must not change until the request has finished
  */
 public record SharedRecords(List<ByteBuffer> pieces) implements BaseRecords {
-  /** No records. */
   public static final SharedRecords EMPTY = new SharedRecords(List.of());
 
   /** The bytes of a request's records; empty for null. */

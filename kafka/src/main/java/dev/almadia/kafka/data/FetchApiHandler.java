@@ -6,7 +6,7 @@ import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.partition.kafka.KafkaFetches;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.internal.v1.FetchKafkaRequest;
@@ -88,7 +88,6 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
   /** One partition of a request; it is read if its error is NONE. */
   private record Part(FetchSession.Key key, RequestedTopic topic, Errors error) {}
 
-  /** One request. */
   private final class Fetch {
     private final RequestContext context;
     private final FetchSession session;
@@ -153,7 +152,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
       if (!account.tryHold(KafkaFetches.bytesOf(results))) {
         List<KafkaReadResult> empty =
             results.stream().map(result -> result.toBuilder().clearPieces().build()).toList();
-        return Later.pause(data.broker(), EXHAUSTED_PAUSE_MS).thenApply(unused -> empty);
+        return Async.pause(data.broker(), EXHAUSTED_PAUSE_MS).thenApply(unused -> empty);
       }
 
       return CompletableFuture.completedFuture(results);

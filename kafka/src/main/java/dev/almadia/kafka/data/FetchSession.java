@@ -32,7 +32,6 @@ final class FetchSession {
   /** A topic by name or id; the other one is empty. */
   record TopicKey(String name, Uuid id) {}
 
-  /** A partition. */
   record Key(TopicKey topic, int partition) {}
 
   /** The client's last request for a partition. */

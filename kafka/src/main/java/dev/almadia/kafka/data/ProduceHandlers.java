@@ -77,7 +77,6 @@ final class ProduceHandlers {
         : code;
   }
 
-  /** One request. */
   private final class Produce {
     private final RequestContext context;
     private final KafkaProduceSession session;
@@ -132,7 +131,7 @@ final class ProduceHandlers {
               .append(topic.image(), sent.index(), batch, context.call())
               .thenAccept(
                   result -> {
-                    GroupView view = data.broker().groups().view(topic.groupId(answer.index()));
+                    GroupView view = data.broker().raft().view(topic.groupId(answer.index()));
                     answer.setLogStartOffset(view == null ? -1 : view.logStartOffset());
                     if (result.isRefused()) {
                       refuse(topic, answer, result.error());

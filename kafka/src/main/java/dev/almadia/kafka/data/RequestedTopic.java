@@ -52,7 +52,10 @@ final class RequestedTopic {
         : Errors.UNKNOWN_TOPIC_OR_PARTITION;
   }
 
-  /** Also compares the client's leader epoch with the current one, if both are known. */
+  /**
+   * Checks the partition, and compares the client's leader epoch with the current one if both are
+   * known.
+   */
   Errors check(int partition, int leaderEpoch) {
     Errors error = check(partition);
     if (error != Errors.NONE || leaderEpoch == ClusterView.UNKNOWN || cluster.isProxy()) {
@@ -70,7 +73,7 @@ final class RequestedTopic {
   }
 
   long groupId(int partition) {
-    return image().partitions().get(partition).groupId();
+    return image().partitions().get(partition).raftGroupId();
   }
 
   /** Passes on the leader and its epoch if this error sends the client there (KIP-951). */

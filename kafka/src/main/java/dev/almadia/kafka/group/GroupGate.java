@@ -7,7 +7,7 @@ import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.KafkaGroupRequest;
@@ -122,7 +122,7 @@ final class GroupGate {
       done =
           done.thenComposeAsync(
                   before ->
-                      Later.all(
+                      Async.all(
                           some.stream()
                               .filter(name -> !context.call().context().isCancelled())
                               .map(answer)

@@ -11,10 +11,8 @@ public interface Charge {
     return 0;
   }
 
-  /** Charges the request. */
   default void onRequest(int bytes) {}
 
-  /** Charges the response. */
   default void onResponse(int bytes) {}
 
   /** Ends the request. */

@@ -3,8 +3,8 @@ package dev.almadia.kafka.group;
 
 import static dev.almadia.kafka.group.PublishedCoordinator.GROUP;
 
-import dev.almadia.broker.coordinator.core.GroupListener;
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.CoordinatorListener;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.internal.v1.GroupCommand;
@@ -21,8 +21,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /** Runs our coordinator and state machine, with a virtual clock and a log that commits at once. */
-final class OwnCoordinator implements GroupListener {
-  private final GroupMachine machine = new GroupMachine(this);
+final class OwnCoordinator implements CoordinatorListener {
+  private final CoordinatorMachine machine = new CoordinatorMachine(this);
   private long index;
   private long nowMs;
   private KafkaCoordinator leader = new KafkaCoordinator(machine, () -> nowMs);

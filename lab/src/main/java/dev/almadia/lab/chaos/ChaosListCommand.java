@@ -69,7 +69,7 @@ final class ChaosListCommand extends ConsoleCommand {
     return ExitCode.OK;
   }
 
-  /** What is missing can only be told by a site; none of its brokers runs. */
+  /** Only a site can tell which faults it lacks, so one is made without starting brokers. */
   private static JsonArray faults(Table table) throws IOException {
     JsonArray faults = new JsonArray();
     Path directory = Files.createTempDirectory("almadia-chaos-");

@@ -185,7 +185,7 @@ final class ChaosRunCommand extends ConsoleCommand {
     }
   }
 
-  /** What was found counts more than the data that show how it came about. */
+  /** A failure to keep the data must not hide the findings. */
   private void keepEvidence(Site site, Path place) {
     try {
       Evidence.keep(site, place);

@@ -32,7 +32,6 @@ final class SimulateJson {
     return tree;
   }
 
-  /** A search. */
   static JsonObject of(SearchResult result, Map<Failure, Shrunk> shrunk) {
     Totals totals = result.totals();
     JsonObject tree = new JsonObject();

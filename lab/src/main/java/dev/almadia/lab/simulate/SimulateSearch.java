@@ -137,7 +137,7 @@ final class SimulateSearch {
         Units.count(totals.faultCount()));
   }
 
-  /** Of each rule that was broken only the first: the others mostly have the same cause. */
+  /** Shrinks only the first failure of each rule, because the others mostly have the same cause. */
   private Map<Failure, Shrunk> shrink(List<Failure> failures) {
     Map<Failure, Shrunk> shrunk = new LinkedHashMap<>();
     List<Violation> known = new ArrayList<>();

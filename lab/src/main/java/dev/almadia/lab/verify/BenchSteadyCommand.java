@@ -168,7 +168,7 @@ final class BenchSteadyCommand extends ClientCommand {
     }
   }
 
-  /** What others wrote could not be told from what this run did not. */
+  /** The topic must be empty, because older records would look like records that nobody sent. */
   private void demandEmpty(AlmadiaClient client) {
     Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
     for (ResolvedOffset end : client.admin().resolveOffsets(topic, List.of(), latest)) {

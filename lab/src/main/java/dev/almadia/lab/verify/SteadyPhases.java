@@ -11,7 +11,7 @@ import java.util.List;
  */
 final class SteadyPhases implements SteadyWriters.Listener {
   /**
-   * A phase.
+   * Holds the figures of one phase.
    *
    * @param name what went on, as given
    * @param startMillis wall clock, since 1970
@@ -30,7 +30,6 @@ final class SteadyPhases implements SteadyWriters.Listener {
       double longestLatencyMs,
       long slow) {}
 
-  /** What counts as slow. */
   static final long SLOW_MS = 100;
 
   private static final double NANOS_PER_MS = 1e6;

@@ -5,6 +5,6 @@ package dev.almadia.raft.link;
 public enum Lane {
   /** Votes, heartbeats, all answers, leaderships. */
   CONTROL,
-  /** Append requests. */
+  /** This lane carries append requests. */
   DATA
 }

@@ -12,7 +12,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * ahead, and advances it in proportion to its size. Unused rate does not accumulate.
  */
 final class CatchUpRate {
-  /** No bound. */
   static final long UNLIMITED = Long.MAX_VALUE;
 
   /** Answer of {@link #take}: not now. */

@@ -30,14 +30,14 @@ final class EntryLoader {
   }
 
   /**
-   * What to read.
+   * Describes the entries to load.
    *
    * @param anchor the place before the first entry; null if it has to be looked up
    */
   record Page(long groupId, long fromIndex, long toIndex, long maxBytes, @Nullable Anchor anchor) {}
 
   /**
-   * What was read; whoever gets it calls {@link #release} with its page.
+   * Holds loaded entries. The receiver must call {@link #release} with its page.
    *
    * @param anchor place before the first entry, null if the load failed
    * @param entries empty if the load failed

@@ -335,7 +335,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
   }
 
-  /** What could not be applied is tried again with each tick. */
+  /** An entry that could not be applied is tried again with each tick. */
   private int spareTicks() {
     return isApplied ? steady.spareTicks() : 0;
   }

@@ -81,13 +81,13 @@ public final class LogWriter implements RaftAgent {
     return IDLE_NANOS;
   }
 
-  /** Shard threads. */
+  /** Shard threads call it. */
   void submit(ShardRound round) {
     submitted.add(round);
     signal.raise();
   }
 
-  /** What the writer has done so far. Any thread. */
+  /** Any thread may call it. */
   public WriterStats stats() {
     return stats;
   }

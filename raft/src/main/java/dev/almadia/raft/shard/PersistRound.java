@@ -236,7 +236,7 @@ final class PersistRound {
     return large;
   }
 
-  /** Seals it. */
+  /** Seals the round, and returns its writes. */
   List<GroupWrite> writes() {
     List<GroupWrite> writes = new ArrayList<>(parts.size());
     for (Part part : parts.values()) {

@@ -62,7 +62,6 @@ public final class RaftNode implements RaftGroups, PeerInbox {
     return shards;
   }
 
-  /** The log writer. */
   public LogWriter writer() {
     return writer;
   }

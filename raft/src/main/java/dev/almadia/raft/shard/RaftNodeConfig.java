@@ -14,7 +14,6 @@ import dev.almadia.raft.core.CoreConfig;
  */
 public record RaftNodeConfig(
     int selfId, int shards, RaftTimings timings, GroupLimits groupLimits, ShardLimits shardLimits) {
-  /** Checks. */
   public RaftNodeConfig {
     if (selfId < 1 || shards < 1) {
       throw new IllegalArgumentException("selfId " + selfId + ", shards " + shards);

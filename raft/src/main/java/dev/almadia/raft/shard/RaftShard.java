@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * and counters.
  */
 public final class RaftShard implements RaftAgent {
-  /** What a turn takes from the mailbox: enough for good batches, little enough to stay prompt. */
+  /** A turn takes this many messages: enough for good batches, and few enough to stay prompt. */
   private static final int MESSAGES_PER_TURN_MAX = 8192;
 
   private static final long BYTES_PER_TURN_MAX = 16 * 1024 * 1024;

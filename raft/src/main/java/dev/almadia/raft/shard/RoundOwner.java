@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 interface RoundOwner {
   long groupId();
 
-  /** What is noted as committed when the round is sealed: {@code RaftCore.notedCommitIndex}. */
+  /** Returns the commit index that is stored with the round: {@code RaftCore.notedCommitIndex}. */
   long commitIndex();
 
   /**

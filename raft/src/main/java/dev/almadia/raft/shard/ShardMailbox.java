@@ -23,7 +23,7 @@ final class ShardMailbox {
   /** Messages of one frame of a peer for groups of this shard. */
   record PeerMail(List<GroupMessage> messages) {}
 
-  /** What a client wants of a group; one of the two is there. */
+  /** A request has either a proposal or a read. */
   record Request(long groupId, @Nullable Proposal proposal, @Nullable ReadCallback read) {
     long costBytes() {
       return proposal == null ? READ_COST_BYTES : proposal.costBytes();

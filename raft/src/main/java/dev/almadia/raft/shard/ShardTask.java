@@ -4,6 +4,6 @@ package dev.almadia.raft.shard;
 /** A task that runs on the shard thread and is never dropped. */
 @FunctionalInterface
 interface ShardTask {
-  /** Shard thread. */
+  /** Runs on the shard's thread. */
   void run(RaftShard shard);
 }

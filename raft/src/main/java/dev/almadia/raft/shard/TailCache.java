@@ -126,7 +126,7 @@ final class TailCache {
   final class GroupTail {
     private final ConcurrentSkipListMap<Long, Cached> entries = new ConcurrentSkipListMap<>();
 
-    /** Shard thread. */
+    /** Only the shard's thread may call it. */
     void append(Entry entry) {
       Cached cached = new Cached(this, entry);
       bytes.addAndGet(entry.costBytes());

@@ -43,7 +43,6 @@ final class TickWheel {
     buckets.get((int) (tick & AHEAD_MAX)).add(sleeper);
   }
 
-  /** So many ticks are due. */
   void advance(int ticks) {
     for (int i = 0; i < ticks; i++) {
       now++;

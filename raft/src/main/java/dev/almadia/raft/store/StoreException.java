@@ -9,7 +9,6 @@ package dev.almadia.raft.store;
 public final class StoreException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** What went wrong. */
   public enum Reason {
     /** The device or file system refused. */
     IO,
@@ -17,7 +16,7 @@ public final class StoreException extends RuntimeException {
     EXHAUSTED,
     /** Stored bytes are not what was written. Never to be taken for absence (A17). */
     CORRUPT,
-    /** Whole, but written by a newer version; no damage. Nothing may be deleted for it. */
+    /** The data is intact, but a newer version wrote it. Nothing may be deleted because of it. */
     NEWER_VERSION,
     /** The Raft group does not exist, or the index is before the log's start or after its end. */
     NOT_FOUND,
@@ -41,7 +40,6 @@ public final class StoreException extends RuntimeException {
     this.reason = reason;
   }
 
-  /** What went wrong. */
   public Reason reason() {
     return reason;
   }

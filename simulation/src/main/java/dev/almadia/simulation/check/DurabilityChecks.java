@@ -122,7 +122,7 @@ final class DurabilityChecks {
     }
   }
 
-  /** What a replica promised that is not on the disk any more, its own disk cannot show. */
+  /** A disk that lost or replaced a replica cannot be checked against that replica's promises. */
   private static boolean isAnother(BrokerWatch broker, long groupId, int replicaId) {
     return broker.diskReplica(groupId) != replicaId && broker.diskHardState(groupId) != null;
   }

@@ -44,7 +44,6 @@ final class GroupLedger {
   final Map<Long, Integer> leaders = new HashMap<>();
   final Map<Ballot, Integer> votes = new HashMap<>();
 
-  /** A replica in a term. */
   record Ballot(long term, int replicaId) {}
 
   private static final int REPLICAS_MAX = 63;
@@ -84,7 +83,6 @@ final class GroupLedger {
     return (term << TERM_SHIFT) | index;
   }
 
-  /** The replica's bit. */
   long bit(int replicaId) {
     Long bit = bits.get(replicaId);
     if (bit == null) {
@@ -97,7 +95,7 @@ final class GroupLedger {
     return bit;
   }
 
-  /** Who is in a mask, for people. */
+  /** Names the replicas of a mask, for messages. */
   List<String> replicasIn(long mask) {
     TreeSet<Integer> in = new TreeSet<>();
     bits.forEach(
@@ -142,12 +140,11 @@ final class GroupLedger {
     return met;
   }
 
-  /** The leader of this term sent that it has an entry of this term at the index. */
   void sent(long leaderTerm, long index, long entryTerm) {
     sent.put(new LeaderIndex(leaderTerm, index), entryTerm);
   }
 
-  /** What it sent, null if nothing. */
+  /** Returns what a leader sent at this index; null if it sent nothing. */
   @Nullable Long sentBy(long leaderTerm, long index) {
     return sent.get(new LeaderIndex(leaderTerm, index));
   }

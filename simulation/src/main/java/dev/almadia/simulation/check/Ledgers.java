@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The ledgers of all Raft groups. */
 final class Ledgers {
-  /** What the checks have to know of a group. */
   record GroupFacts(boolean isPartition, boolean synced) {}
 
   private final Map<Long, GroupFacts> facts = new TreeMap<>();

@@ -43,7 +43,10 @@ final class MemberChecks {
     }
   }
 
-  /** Else two leaders in turn may change members in ways whose quorums do not meet (class 12). */
+  /**
+   * A leader must commit in its own term before it changes members. Two leaders in turn could
+   * otherwise make changes whose quorums do not meet (class 12).
+   */
   private void checkOwnTerm(BrokerWatch broker, GroupView view) {
     Entry appended = broker.entry(view, view.configIndex());
     Entry committed = broker.entry(view, view.commitIndex());
@@ -108,8 +111,8 @@ final class MemberChecks {
   }
 
   /**
-   * What is not in the target is destroyed then, so the group must have been brought to this very
-   * target: with an earlier one that looks the same, a change to the one between may yet come.
+   * Replicas outside the target are destroyed next, so the Raft group must have reached this very
+   * target. With an earlier one that looks equal, a change to the one between may still come.
    */
   void settled(GroupLedger ledger, long targetRevision) {
     GroupConfig config = ledger.committedConfig;

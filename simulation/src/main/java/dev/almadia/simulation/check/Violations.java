@@ -15,7 +15,6 @@ public final class Violations {
   private final Trace trace;
   private @Nullable Violation first;
 
-  /** None yet. */
   public Violations(EventLoop loop, Trace trace) {
     this.loop = loop;
     this.trace = trace;

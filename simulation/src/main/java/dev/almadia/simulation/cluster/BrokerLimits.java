@@ -37,12 +37,12 @@ public record BrokerLimits(
 
   private static final long MILLIS_PER_SECOND = 1_000;
 
-  /** Those of production in one seed of three, tiny ones else. */
+  /** One seed in three gets the production limits, and the others get tiny ones. */
   public static BrokerLimits draw(SimRandom random) {
     return random.below(3) == 0 ? usual() : tiny(random);
   }
 
-  /** Those of production. */
+  /** Returns the production limits. */
   public static BrokerLimits usual() {
     GroupLimits group = GroupLimits.defaults();
     ShardLimits shard = ShardLimits.defaults();
@@ -58,7 +58,6 @@ public record BrokerLimits(
         1 << 20);
   }
 
-  /** Tiny ones. */
   public static BrokerLimits tiny(SimRandom random) {
     return new BrokerLimits(
         random.between(1, 4),
@@ -73,8 +72,8 @@ public record BrokerLimits(
   }
 
   /**
-   * The same, but a replica gets entries faster than clients write them: a new one would else never
-   * have all.
+   * Returns limits under which a replica gets entries faster than clients write them. A new one
+   * would otherwise never catch up.
    *
    * @param linkMillis what the network takes for a message
    */

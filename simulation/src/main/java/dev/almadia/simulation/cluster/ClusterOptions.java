@@ -55,7 +55,7 @@ public record ClusterOptions(
         false);
   }
 
-  /** The same with so many machines on which a broker may join later. */
+  /** Adds machines on which a broker may join later. */
   public ClusterOptions withSpares(int count) {
     return new ClusterOptions(
         brokers,
@@ -70,7 +70,6 @@ public record ClusterOptions(
         secure);
   }
 
-  /** The same with certificates. */
   public ClusterOptions secured() {
     return new ClusterOptions(
         brokers,
@@ -85,7 +84,6 @@ public record ClusterOptions(
         true);
   }
 
-  /** Machines in all. */
   public int machines() {
     return brokers + spares;
   }

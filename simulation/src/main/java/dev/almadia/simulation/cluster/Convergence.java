@@ -33,8 +33,8 @@ public final class Convergence {
     this.cluster = cluster;
     this.healthy = List.copyOf(healthy);
     this.clientsRun = clientsRun;
-    for (PartitionOfTopic partition : cluster.image().partitionsByGroup().values()) {
-      long groupId = partition.partition().groupId();
+    for (PartitionOfTopic partition : cluster.image().partitionsByRaftGroup().values()) {
+      long groupId = partition.partition().raftGroupId();
       committed.put(groupId, cluster.world().invariants().committed(groupId));
     }
   }
@@ -74,7 +74,7 @@ public final class Convergence {
       for (PartitionImage partition : topic.partitions()) {
         String group = missing(Members.of(partition), there);
         if (group != null) {
-          return "group " + partition.groupId() + " of topic " + topic.name() + ": " + group;
+          return "group " + partition.raftGroupId() + " of topic " + topic.name() + ": " + group;
         }
       }
     }
@@ -86,7 +86,7 @@ public final class Convergence {
       long groupId, List<Integer> voters, List<Integer> learners, boolean isSettled) {
     static Members of(PartitionImage partition) {
       boolean isSettled = partition.isSettled() && partition.leaving().isEmpty();
-      return new Members(partition.groupId(), partition.target(), List.of(), isSettled);
+      return new Members(partition.raftGroupId(), partition.target(), List.of(), isSettled);
     }
 
     List<Integer> all() {

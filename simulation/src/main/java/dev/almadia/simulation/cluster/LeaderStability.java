@@ -26,7 +26,7 @@ public final class LeaderStability {
     this.before = newest(cluster.deployed());
   }
 
-  /** Of each group the view of one that is in the highest term. */
+  /** Returns for each Raft group a view from its highest term. */
   private Map<Long, GroupView> newest(List<Integer> brokers) {
     Map<Long, GroupView> newest = new TreeMap<>();
     for (int id : brokers) {

@@ -95,12 +95,10 @@ public final class SimBroker implements BrokerWatch {
     return id;
   }
 
-  /** Its disk. */
   public SimDisk disk() {
     return disk;
   }
 
-  /** Its clock. */
   public SimClock clock() {
     return clock;
   }
@@ -398,10 +396,10 @@ public final class SimBroker implements BrokerWatch {
                 CALLS_MILLIS,
                 () -> {
                   running.beginStop();
-                  running.beginStopGroups();
+                  running.beginStopRaft();
                 }),
             new Step(
-                () -> running.groupsStopped() && forClients.isTerminated(),
+                () -> running.isRaftStopped() && forClients.isTerminated(),
                 DRAIN_MILLIS,
                 () -> {
                   var unusedToo = forBrokers.shutdown();
@@ -519,12 +517,12 @@ public final class SimBroker implements BrokerWatch {
         for (PartitionImage partition : topic.partitions()) {
           world
               .invariants()
-              .group(partition.groupId(), true, TopicConfigs.isSynced(topic.config()));
-          noteSettled(before.partitionOf(partition.groupId()), partition);
+              .group(partition.raftGroupId(), true, TopicConfigs.isSynced(topic.config()));
+          noteSettled(before.partitionOf(partition.raftGroupId()), partition);
         }
       }
-      for (long groupId : before.partitionsByGroup().keySet()) {
-        if (!after.partitionsByGroup().containsKey(groupId)) {
+      for (long groupId : before.partitionsByRaftGroup().keySet()) {
+        if (!after.partitionsByRaftGroup().containsKey(groupId)) {
           world.invariants().deleted(groupId);
         }
       }
@@ -533,7 +531,7 @@ public final class SimBroker implements BrokerWatch {
 
     private void noteSettled(@Nullable PartitionOfTopic before, PartitionImage after) {
       if (before != null && after.isSettled() && !before.partition().isSettled()) {
-        world.invariants().settled(after.groupId(), after.targetRevision());
+        world.invariants().settled(after.raftGroupId(), after.targetRevision());
       }
     }
 

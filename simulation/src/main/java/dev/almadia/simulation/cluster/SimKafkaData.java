@@ -4,7 +4,7 @@ package dev.almadia.simulation.cluster;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.partition.kafka.KafkaProduceSession;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.server.BrokerServices;
 import dev.almadia.broker.transport.grpc.Answers;
@@ -61,7 +61,7 @@ final class SimKafkaData {
       AppendKafkaRequest request, CallContext call) {
     MetadataImage.PartitionOfTopic known = data.broker().image().partitionOf(request.getGroupId());
     if (known == null) {
-      return Later.refused(LeaderReads.noLeader(data.broker(), request.getGroupId()));
+      return Async.refused(LeaderReads.noLeader(data.broker(), request.getGroupId()));
     }
     KafkaBatch batch =
         new KafkaBatch(request.getBatches().toByteArray(), 0, request.getBatches().size());

@@ -2,7 +2,7 @@
 package dev.almadia.simulation.cluster;
 
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.server.BrokerServices;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.broker.transport.grpc.Answers;
@@ -41,7 +41,7 @@ public final class SimKafkaGroups {
           public void kafkaGroup(
               KafkaGroupRequest request, StreamObserver<KafkaGroupResponse> out) {
             Answers.sendWhenDone(
-                out, Later.ifAccepted(running.checkServing(), serving -> calls.send(request)));
+                out, Async.ifAccepted(running.checkServing(), serving -> calls.send(request)));
           }
 
           /** Reads one group, as OffsetFetch does. */
@@ -50,7 +50,7 @@ public final class SimKafkaGroups {
               ReadGroupsRequest request, StreamObserver<ReadGroupsResponse> out) {
             Answers.sendWhenDone(
                 out,
-                Later.ifAccepted(
+                Async.ifAccepted(
                         running.checkServing(), serving -> calls.describe(request.getGroups(0)))
                     .thenApply(SimKafkaGroups::responseOf));
           }

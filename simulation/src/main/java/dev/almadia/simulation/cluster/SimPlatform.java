@@ -39,7 +39,6 @@ final class SimPlatform implements Platform {
   /** Frames that really go through the codec; all would cost too much. */
   private static final double CODEC_SHARE = 0.02;
 
-  /** What a platform stands on. */
   record Ground(SimWorld world, SimProcess process, MachineSpeed speed) {}
 
   /** Hears of what the broker does with its machine. */
@@ -152,7 +151,7 @@ final class SimPlatform implements Platform {
     }
   }
 
-  /** What waits for the disk reaches it, and nobody hears of it: the process dies meanwhile. */
+  /** Pending writes reach the disk, and the process dies before it learns that. */
   void writeUnheard() {
     if (writer != null) {
       int unused = writer.doWork();
@@ -192,7 +191,7 @@ final class SimPlatform implements Platform {
         listener::sending);
   }
 
-  /** What the two would say of each other's hello. A peer that is down refuses nothing. */
+  /** Checks the hellos of both brokers. A peer that is down refuses nothing. */
   private boolean mayLink(PeerContext own, int other) {
     PeerContext peer = ground.world().peers().get(other);
     if (peer == null) {

@@ -13,7 +13,6 @@ import dev.almadia.raft.core.log.LogStart;
  * @param configIndex index of its entry, 0 if the group was created with it, or it is not known
  */
 public record LogOrigin(LogStart start, GroupConfig config, long configIndex) {
-  /** Of a group that was just created. */
   static LogOrigin created(GroupConfig config) {
     return new LogOrigin(new LogStart(EntryId.ZERO, 0, 0), config, 0);
   }

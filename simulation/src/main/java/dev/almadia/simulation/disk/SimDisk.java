@@ -74,7 +74,6 @@ public final class SimDisk {
 
   private boolean unsettledSync;
 
-  /** What a backup of a disk holds. */
   public record Backup(
       String incarnation,
       SortedMap<Long, StoredGroup> groups,

@@ -84,7 +84,7 @@ public final class SimLogStore implements LogStore {
     }
   }
 
-  /** What the real store reads of each group when it is opened. */
+  /** Reads what the real store reads of each Raft group when it opens. */
   void loadDamages() {
     for (StoredGroup group : disk.groups()) {
       if (!group.isDestroyed() && group.holds(group.lastIndex())) {

@@ -51,7 +51,6 @@ public final class StoredGroup {
     this.former = former;
   }
 
-  /** As it is now. */
   StoredGroup copy() {
     StoredGroup copy = new StoredGroup(groupId, replica, former == null ? null : former.copy());
     copy.origin = origin;
@@ -67,7 +66,6 @@ public final class StoredGroup {
     return copy;
   }
 
-  /** The group. */
   public long groupId() {
     return groupId;
   }
@@ -125,7 +123,7 @@ public final class StoredGroup {
     return syncedHardState;
   }
 
-  /** What the group's state machine made of its entries; null if that was never kept. */
+  /** Returns the state machine's checkpoint; null if none was stored. */
   public @Nullable Checkpoint checkpoint() {
     return checkpoint;
   }
@@ -197,7 +195,7 @@ public final class StoredGroup {
     return List.copyOf(entries.subList(placeOf(fromIndex), entries.size()));
   }
 
-  /** What the real store checks, and that entries are whole. Nothing is changed. */
+  /** Makes the real store's checks, and also checks that entries are intact. It changes nothing. */
   static void check(@Nullable StoredGroup before, GroupWrite write, boolean isDamaged) {
     long groupId = write.groupId();
     ContractBroken.check(groupId >= 0, groupId, "group ids are not negative");

@@ -31,7 +31,7 @@ public final class ActiveFault {
   enum Down {
     /** It was killed, or its machine lost power. */
     DEAD,
-    /** It is to stop by itself, as on SIGTERM. */
+    /** The broker is asked to stop, as by SIGTERM. */
     STOPPING
   }
 
@@ -313,7 +313,7 @@ public final class ActiveFault {
     }
   }
 
-  /** The same for both directions. */
+  /** Impairs both directions of a link. */
   public void troubleBoth(int one, int other, LinkImpairment trouble) {
     if (!ended) {
       ways.put(new Direction(one, other), trouble);
@@ -322,7 +322,7 @@ public final class ActiveFault {
     }
   }
 
-  /** The same for all directions between brokers. */
+  /** Impairs all links between brokers. */
   public void troubleAll(LinkImpairment trouble) {
     between((from, to) -> true, trouble);
   }

@@ -12,7 +12,6 @@ import dev.almadia.simulation.kernel.SimRandom;
 public record DurationRange(long minMillis, long maxMillis) {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  /** Checks. */
   public DurationRange {
     if (minMillis < 1 || maxMillis < minMillis) {
       throw new IllegalArgumentException("from " + minMillis + " to " + maxMillis + " ms");

@@ -16,10 +16,8 @@ public interface FaultKind {
   /** Name for the command line: small letters and hyphens. */
   String name();
 
-  /** What it is, one line. */
   String text();
 
-  /** The range of durations. */
   DurationRange lasts();
 
   /** Whether the cluster supports this kind. */

@@ -27,7 +27,6 @@ public record FaultPlan(List<PlannedFault> faults, long lengthNanos, boolean atE
 
   private static final long LAST_NANOS_MIN = 1_000_000;
 
-  /** Copies. */
   public FaultPlan {
     faults = List.copyOf(faults);
   }
@@ -54,7 +53,7 @@ public record FaultPlan(List<PlannedFault> faults, long lengthNanos, boolean atE
     return drawAllOf(random, shape, some, intensity, lengthNanos);
   }
 
-  /** The same with all of these kinds that the cluster can have together. */
+  /** Draws a plan with all of these kinds that the cluster can have together. */
   public static FaultPlan drawAllOf(
       SimRandom random,
       FaultShape shape,

@@ -141,7 +141,7 @@ public final class FaultRunner {
     heal(List.of());
   }
 
-  /** Like {@link #healAll}, but gives each victim a permanent failure. */
+  /** Heals all faults, and then gives each victim a permanent failure. */
   public void healAllButVictims() {
     heal(injector.shape().victims());
   }

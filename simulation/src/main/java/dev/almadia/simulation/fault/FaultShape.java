@@ -14,7 +14,6 @@ import java.util.List;
  *     majority without them; may be empty
  */
 public record FaultShape(int brokers, int clients, List<Integer> victims) {
-  /** Copies. */
   public FaultShape {
     victims = List.copyOf(victims);
   }
@@ -54,7 +53,6 @@ public record FaultShape(int brokers, int clients, List<Integer> victims) {
     return brokers / 2 + 1;
   }
 
-  /** One broker. */
   public int one(SimRandom random) {
     return 1 + random.below(brokers);
   }
@@ -69,7 +67,7 @@ public record FaultShape(int brokers, int clients, List<Integer> victims) {
     return order;
   }
 
-  /** So many brokers, ascending. */
+  /** Draws this many brokers, in ascending order. */
   public List<Integer> some(SimRandom random, int count) {
     return shuffled(random).subList(0, count).stream().sorted().toList();
   }

@@ -24,7 +24,7 @@ final class IntactMajorityFilter implements EntryFilter {
     this.victim = victim;
     for (TopicImage topic : cluster.image().topics().values()) {
       for (PartitionImage partition : topic.partitions()) {
-        replicas.put(partition.groupId(), partition.replicas());
+        replicas.put(partition.raftGroupId(), partition.replicas());
       }
     }
   }

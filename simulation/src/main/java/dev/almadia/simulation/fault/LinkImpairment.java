@@ -29,7 +29,6 @@ public record LinkImpairment(
   /** Nothing is wrong. */
   public static final LinkImpairment NONE = new LinkImpairment(false, 0, 0, 0, 0, 0, 0, 0, 0);
 
-  /** Nothing arrives. */
   public static final LinkImpairment CUT = new LinkImpairment(true, 0, 0, 0, 0, 0, 0, 0, 0);
 
   /** It takes longer. */

@@ -28,7 +28,7 @@ final class QuorumGuard {
   private final Set<Integer> harmed;
 
   /**
-   * A guard.
+   * Creates a guard.
    *
    * @param harmed brokers whose data were damaged, which count for nothing; live
    */
@@ -39,10 +39,10 @@ final class QuorumGuard {
 
   /** Whether all groups can do without what this broker holds. */
   boolean canLose(int brokerId) {
-    Set<Long> groups = new TreeSet<>(cluster.image().partitionsByGroup().keySet());
+    Set<Long> groups = new TreeSet<>(cluster.image().partitionsByRaftGroup().keySet());
     groups.add(MetadataImage.METADATA_GROUP);
     for (StoredGroup stored : cluster.broker(brokerId).disk().groups()) {
-      if (!stored.isDestroyed() && stored.groupId() >= cluster.image().nextGroupId()) {
+      if (!stored.isDestroyed() && stored.groupId() >= cluster.image().nextRaftGroupId()) {
         groups.add(stored.groupId());
       }
     }

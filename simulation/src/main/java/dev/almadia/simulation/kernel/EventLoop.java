@@ -63,7 +63,6 @@ public final class EventLoop {
     return done;
   }
 
-  /** Events that wait. */
   public int waiting() {
     return events.size();
   }

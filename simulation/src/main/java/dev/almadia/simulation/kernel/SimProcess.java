@@ -58,7 +58,6 @@ public final class SimProcess {
     return alive;
   }
 
-  /** Whether the process is paused. */
   public boolean isPaused() {
     return paused;
   }
@@ -95,12 +94,10 @@ public final class SimProcess {
     return loop.after(worldNanos, () -> run(task));
   }
 
-  /** The same in milliseconds. */
   public EventLoop.Event afterMillis(long delayMillis, Runnable task) {
     return after(delayMillis * NANOS_PER_MILLI, task);
   }
 
-  /** Pauses the process. */
   public void pause() {
     paused = true;
   }
@@ -113,7 +110,6 @@ public final class SimProcess {
     }
   }
 
-  /** Ends the process. */
   public void end() {
     alive = false;
     held.clear();

@@ -40,7 +40,6 @@ public final class SimRandom {
     return z ^ (z >>> 31);
   }
 
-  /** Any number. */
   public long nextLong() {
     state += GAMMA;
     return mix(state);

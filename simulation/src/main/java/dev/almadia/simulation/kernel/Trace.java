@@ -27,7 +27,7 @@ public final class Trace {
   private long hash = 0xCBF29CE484222325L;
 
   /**
-   * A trace.
+   * Creates a trace.
    *
    * @param kept how many of the last lines are kept
    * @param reader gets each line at once; null for speed
@@ -45,22 +45,18 @@ public final class Trace {
     add(who, template, null, 0, 0, 0, 0);
   }
 
-  /** The same with a number. */
   public void add(int who, String template, long a) {
     add(who, template, null, a, 0, 0, 0);
   }
 
-  /** The same with two numbers. */
   public void add(int who, String template, long a, long b) {
     add(who, template, null, a, b, 0, 0);
   }
 
-  /** The same with three numbers. */
   public void add(int who, String template, long a, long b, long c) {
     add(who, template, null, a, b, c, 0);
   }
 
-  /** The same with four numbers. */
   public void add(int who, String template, long a, long b, long c, long d) {
     add(who, template, null, a, b, c, d);
   }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class Dial {
   private static final long ASK_AGAIN_NANOS = 1_000_000_000;
 
-  /** What becomes of it: one of the two, once, in the process that dials. */
+  /** Exactly one method is called, once, in the process that dials. */
   interface Outcome {
     void connected(SimSocket socket);
 

@@ -46,7 +46,7 @@ record Frame(Lane lane, PeerBatch batch, long bytes) {
     return batches;
   }
 
-  /** The same with one bit flipped; null if that was noticed, as it must be. */
+  /** Flips one bit in a batch. Returns null if the receiver noticed that, as it must. */
   static @Nullable List<PeerBatch> damaged(int from, int to, PeerBatch batch, SimRandom random) {
     List<PeerBatch> batches = new ArrayList<>(1);
     List<PeerFrame> frames = PeerFrameCodec.encode(batch);

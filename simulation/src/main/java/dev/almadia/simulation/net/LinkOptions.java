@@ -9,7 +9,6 @@ package dev.almadia.simulation.net;
  * @param codecShare share of frames that are encoded and decoded as the real ones, 0 to 1
  */
 public record LinkOptions(Mode mode, long laneBytesMax, double codecShare) {
-  /** What a frame may meet. */
   public enum Mode {
     /** In order or not at all, as on a stream of gRPC. */
     STREAMS,
@@ -22,7 +21,7 @@ public record LinkOptions(Mode mode, long laneBytesMax, double codecShare) {
 
   private static final long LANE_BYTES_MAX = 16 << 20;
 
-  /** As the real links. */
+  /** These links behave like the real ones. */
   public static LinkOptions streams() {
     return new LinkOptions(Mode.STREAMS, LANE_BYTES_MAX, 0);
   }
@@ -32,12 +31,11 @@ public record LinkOptions(Mode mode, long laneBytesMax, double codecShare) {
     return new LinkOptions(Mode.DATAGRAMS, LANE_BYTES_MAX, 0);
   }
 
-  /** The same with the codec on this share of frames. */
+  /** Runs the codec on this share of the frames. */
   public LinkOptions withCodec(double share) {
     return new LinkOptions(mode, laneBytesMax, share);
   }
 
-  /** The same with another bound. */
   public LinkOptions withLaneBytesMax(long bytes) {
     return new LinkOptions(mode, bytes, codecShare);
   }

@@ -75,12 +75,10 @@ public record NetworkOptions(
         64 << 10);
   }
 
-  /** The same with another way. */
   public NetworkOptions with(WayState otherWay) {
     return new NetworkOptions(otherWay, connectTimeoutNanos, keepAlive, windowBytes);
   }
 
-  /** The same with another keepalive. */
   public NetworkOptions with(KeepAlive other) {
     return new NetworkOptions(way, connectTimeoutNanos, other, windowBytes);
   }
@@ -91,7 +89,7 @@ public record NetworkOptions(
     return calm().with(new WayState(mean / 2, mean / 2, 0, SECOND, 0, 0, 0, 0));
   }
 
-  /** The same with a heavy tail. */
+  /** Gives the delays a heavy tail. */
   public static NetworkOptions busy(long meanMillis) {
     long mean = meanMillis * MILLI;
     return calm().with(new WayState(mean / 2, mean / 2, 0.0005, 2 * SECOND, 0, 0, 0, 0));

@@ -55,7 +55,9 @@ final class NetworkPath {
     return was;
   }
 
-  /** What a cut held goes on, when the sender tries again. Returns whether it was cut. */
+  /**
+   * Ends a cut, so that held bytes go on at the sender's next try. Returns whether there was one.
+   */
   boolean open() {
     if (open) {
       return false;
@@ -111,7 +113,9 @@ final class NetworkPath {
     return Math.max(0, cloggedUntilNanos - now) + nanos;
   }
 
-  /** The same for bytes of a connection: a loss is a pause there, until they are sent again. */
+  /**
+   * Draws the delay of a connection's bytes. A loss is a pause there, until they are sent again.
+   */
   long streamDelayNanos() {
     long nanos = delayNanos();
     long pauseNanos = RESEND_NANOS;

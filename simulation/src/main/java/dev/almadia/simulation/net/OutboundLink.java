@@ -106,7 +106,7 @@ final class OutboundLink {
     attemptLater();
   }
 
-  /** What was sent on a lane and has not been taken. */
+  /** Tracks the frames that were sent on a lane and not yet received. */
   private static final class UnderWay {
     private long nowBytes;
 

@@ -18,7 +18,7 @@ final class Pipe {
   private long lastArrivalNanos;
 
   /**
-   * A pipe.
+   * Creates a pipe.
    *
    * @param nobody runs when something arrives and the receiver has ended
    */

@@ -24,7 +24,7 @@ final class ReceiveBuffer {
   private @Nullable Runnable end;
 
   /**
-   * An inflow.
+   * Creates a buffer.
    *
    * @param taker gets each message, always in an event of the process
    * @param credits told about bytes that were given out

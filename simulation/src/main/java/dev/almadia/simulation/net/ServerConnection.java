@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 
 /** The server's end of a connection and the calls on it. */
 final class ServerConnection {
-  /** What a call begins with. */
   record Opening(Exchange exchange, String method, Metadata headers, long timeoutNanos) {
     /** {@code timeoutNanos} of a call without a deadline. */
     static final long NO_TIMEOUT = Long.MAX_VALUE;

@@ -77,7 +77,6 @@ final class SimSocket {
     return open;
   }
 
-  /** Whatever works on this end, set by it. */
   @Nullable Object app() {
     return app;
   }
@@ -95,7 +94,6 @@ final class SimSocket {
     }
   }
 
-  /** The same through another pipe of this end. */
   void send(Pipe pipe, Runnable atPeer) {
     if (open && process().isAlive()) {
       SimSocket receiver = peer();
@@ -145,7 +143,7 @@ final class SimSocket {
     }
   }
 
-  /** What this end sent came to a machine whose process ended. */
+  /** Handles bytes that reached a machine whose process has ended. */
   private void unheard() {
     SimHost there = host.network().host(peerId);
     if (there != null && there != peer().host) {

@@ -23,7 +23,7 @@ public final class Topology {
     shape((from, to) -> from != broker && to != broker);
   }
 
-  /** These on one side, all others on the other. */
+  /** Separates these brokers from all others. */
   public void split(List<Integer> side) {
     shape((from, to) -> side.contains(from) == side.contains(to));
   }
@@ -38,7 +38,7 @@ public final class Topology {
     split(order.subList(0, (order.size() - 1) / 2));
   }
 
-  /** These and the others do not hear each other, but the bridge hears all and is heard by all. */
+  /** Separates these brokers from the others, except for a bridge that reaches both sides. */
   public void bridge(List<Integer> side, int bridge) {
     shape((from, to) -> from == bridge || to == bridge || side.contains(from) == side.contains(to));
   }

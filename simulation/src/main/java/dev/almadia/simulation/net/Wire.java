@@ -31,7 +31,6 @@ final class Wire {
     }
   }
 
-  /** What a marshaller reads. */
   static InputStream stream(byte[] bytes) {
     return new Received(bytes);
   }
@@ -42,7 +41,7 @@ final class Wire {
     return copy;
   }
 
-  /** The same with one bit flipped, in a name or a value. */
+  /** Flips one bit in a name or a value. */
   static Metadata damaged(Metadata metadata, SimRandom random) {
     byte[][] parts = InternalMetadata.serialize(metadata);
     byte[][] copies = new byte[parts.length][];

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param details additional lines; empty for a violation
  */
 public record Failure(Kind kind, RunSpec spec, @Nullable RunResult result, List<String> details) {
-  /** What can go wrong. Only the first is about the product. */
+  /** Only the first kind is a fault of the product. */
   public enum Kind {
     /** A promise of the product is broken. */
     VIOLATION,
@@ -27,7 +27,6 @@ public record Failure(Kind kind, RunSpec spec, @Nullable RunResult result, List<
     STUCK
   }
 
-  /** Copies. */
   public Failure {
     details = Collections.unmodifiableList(new ArrayList<>(details));
   }

@@ -36,7 +36,7 @@ public final class FailureReport {
     return lines;
   }
 
-  /** The same without a schedule and events: for one of many. */
+  /** Reports a failure without its schedule and events, for a list of many. */
   public static List<String> brief(Failure failure) {
     List<String> lines = new ArrayList<>();
     Violation violation = failure.violation();

@@ -37,7 +37,7 @@ public final class FaultNumbers {
     return numbers;
   }
 
-  /** As {@link #parse} reads it; three and more that follow each other as a range. */
+  /** Formats the numbers for {@link #parse}. Three or more in a row become a range. */
   public static String text(Collection<Integer> numbers) {
     List<Integer> sorted = new ArrayList<>(new TreeSet<>(numbers));
     List<String> parts = new ArrayList<>();

@@ -27,7 +27,7 @@ final class LastLines implements Consumer<String> {
     lines.addLast(line);
   }
 
-  /** Oldest first. */
+  /** Returns the lines, oldest first. */
   List<String> lines() {
     return new ArrayList<>(lines);
   }

@@ -11,7 +11,7 @@ public final class Replay {
   private Replay() {}
 
   /**
-   * Runs it.
+   * Replays one seed.
    *
    * @param out gets all lines; the same ones for the same spec
    */
@@ -22,7 +22,7 @@ public final class Replay {
     return result;
   }
 
-  /** What came of a run: what was derived from the seed, the schedule, the violation, the hash. */
+  /** Summarizes a run: its drawn options, its schedule, its violation and its hash. */
   public static List<String> summary(RunSpec spec, RunResult result) {
     List<String> lines = new ArrayList<>();
     lines.add("options    " + result.options());

@@ -39,7 +39,6 @@ public record RunResult(
     List<String> plan,
     List<String> lastLines,
     boolean allHealed) {
-  /** Copies. */
   public RunResult {
     faults = Collections.unmodifiableSortedMap(new TreeMap<>(faults));
     operations = Collections.unmodifiableSortedMap(new TreeMap<>(operations));

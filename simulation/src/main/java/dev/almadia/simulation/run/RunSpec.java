@@ -36,27 +36,24 @@ public record RunSpec(
     return new RunSpec(seed, MIX, Set.of(), Set.of(), false);
   }
 
-  /** The same with another seed. */
   public RunSpec withSeed(long other) {
     return new RunSpec(other, scenario, faultKinds, droppedFaults, keepsTrace);
   }
 
-  /** The same in another scenario. */
   public RunSpec withScenario(String other) {
     return new RunSpec(seed, other, faultKinds, droppedFaults, keepsTrace);
   }
 
-  /** The same with only these faults; empty: all. */
+  /** An empty collection selects all kinds. */
   public RunSpec withFaultKinds(Collection<String> kinds) {
     return new RunSpec(seed, scenario, new TreeSet<>(kinds), droppedFaults, keepsTrace);
   }
 
-  /** The same without these faults of the plan, and with those that were dropped until now. */
+  /** Drops these faults of the plan, in addition to those dropped before. */
   public RunSpec withDroppedFaults(Collection<Integer> dropped) {
     return new RunSpec(seed, scenario, faultKinds, new TreeSet<>(dropped), keepsTrace);
   }
 
-  /** The same with a trace or without. */
   public RunSpec withTrace(boolean keeps) {
     return new RunSpec(seed, scenario, faultKinds, droppedFaults, keeps);
   }

@@ -70,7 +70,7 @@ public final class Search {
     return end();
   }
 
-  /** What there is now. Any thread. */
+  /** Any thread may call it. */
   public Totals totals() {
     return tally.totals();
   }

@@ -12,7 +12,6 @@ import java.util.stream.Collectors;
 public final class SearchReport {
   private SearchReport() {}
 
-  /** All totals. */
   public static List<String> of(SearchResult result) {
     Totals totals = result.totals();
     List<String> lines = new ArrayList<>();

@@ -16,7 +16,6 @@ import java.util.List;
  */
 public record SearchResult(
     SearchSpec spec, Totals totals, List<Failure> failures, boolean isTimeUp) {
-  /** Copies. */
   public SearchResult {
     failures = Collections.unmodifiableList(new ArrayList<>(failures));
   }

@@ -35,22 +35,20 @@ public record SearchSpec(
     return new SearchSpec(seeds, run, Runtime.getRuntime().availableProcessors(), 0, 1, 0);
   }
 
-  /** The same on so many threads. */
   SearchSpec withJobs(int threads) {
     return new SearchSpec(seeds, run, threads, timeBoxNanos, failuresMax, sparesMax);
   }
 
-  /** The same with a time box; 0 for none. */
+  /** A time box of 0 means none. */
   SearchSpec withTimeBoxNanos(long nanos) {
     return new SearchSpec(seeds, run, jobs, nanos, failuresMax, sparesMax);
   }
 
-  /** The same that goes on until there are so many failures. */
   SearchSpec withFailuresMax(int failures) {
     return new SearchSpec(seeds, run, jobs, timeBoxNanos, failures, sparesMax);
   }
 
-  /** The same in another scenario, with a spare seed for each vacuous run. */
+  /** Switches to another scenario, with a spare seed for each vacuous run. */
   public SearchSpec withSparesIn(String scenario) {
     long spares = Math.max(SPARES_MIN, seeds.count());
     return new SearchSpec(

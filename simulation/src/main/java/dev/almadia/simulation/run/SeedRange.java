@@ -60,12 +60,11 @@ public record SeedRange(long first, long last) {
     return new SecureRandom().nextLong() >>> (Long.SIZE - FRESH_BITS);
   }
 
-  /** How many. */
   public long count() {
     return last - first + 1;
   }
 
-  /** As {@link #parse} reads it. */
+  /** Formats the range for {@link #parse}. */
   public String text() {
     return first == last ? String.valueOf(first) : first + ".." + last;
   }

@@ -21,7 +21,7 @@ public final class Shrinker {
   private final long nanosMax;
 
   /**
-   * A shrinker.
+   * Creates a shrinker.
    *
    * @param runsMax runs it may make; the last one, for the trace, comes on top
    * @param nanosMax real time after which it begins no more runs
@@ -52,7 +52,6 @@ public final class Shrinker {
     return new Shrunk(shortest, violation, shown, last.lines(), attempt.runs, isShortest);
   }
 
-  /** One shrinking. */
   private final class Attempt {
     private final RunSpec spec;
     private final Violation violation;

@@ -23,7 +23,6 @@ public record Shrunk(
     List<String> lastLines,
     int runs,
     boolean isShortest) {
-  /** Copies. */
   public Shrunk {
     lastLines = Collections.unmodifiableList(new ArrayList<>(lastLines));
   }

@@ -52,7 +52,6 @@ public final class Simulator implements SeedRunner {
     return new Run(spec, traceReader).result();
   }
 
-  /** One run. */
   private static final class Run {
     private final RunSpec spec;
     private final SimCluster cluster;
@@ -175,7 +174,7 @@ public final class Simulator implements SeedRunner {
       cluster
           .world()
           .invariants()
-          .rests(group -> cluster.image().partitionsByGroup().containsKey(group));
+          .rests(group -> cluster.image().partitionsByRaftGroup().containsKey(group));
       givesBack(healthy);
       if (cluster.world().violations().first() == null) {
         judge(history);

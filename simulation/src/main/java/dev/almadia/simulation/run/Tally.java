@@ -46,7 +46,6 @@ final class Tally {
     }
   }
 
-  /** What there is now. */
   synchronized Totals totals() {
     List<Long> seeds = Collections.unmodifiableList(new ArrayList<>(vacuousSeeds));
     return new Totals(

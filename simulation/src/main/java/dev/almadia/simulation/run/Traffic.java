@@ -15,12 +15,11 @@ final class Traffic {
 
   private Traffic() {}
 
-  /** All of them. */
   static long all(SortedMap<String, Long> operations) {
     return operations.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Those that ended {@code applied} or {@code ok}, or were there already. */
+  /** Counts the operations that were applied, ok or duplicates. */
   static long succeeded(SortedMap<String, Long> operations) {
     long sum = 0;
     for (Map.Entry<String, Long> one : operations.entrySet()) {

@@ -84,7 +84,7 @@ public final class Vacuity {
         + (totals.vacuous() > totals.vacuousSeeds().size() ? ", ..." : "");
   }
 
-  /** Those asked for; if none are, those of the scenario. */
+  /** Returns the fault kinds that were asked for, or else those of the scenario. */
   private static Collection<String> expected(RunSpec run) {
     if (!run.faultKinds().isEmpty()) {
       return run.faultKinds();

@@ -19,10 +19,8 @@ public record ClusterHints(
     List<Integer> sizes, boolean tiny, int driftPpmMin, boolean buffered, boolean members) {
   private static final int MACHINES_MAX = 7;
 
-  /** Nothing special. */
   public static final ClusterHints NONE = new ClusterHints(List.of(), false, 0, false, false);
 
-  /** Copies. */
   public ClusterHints {
     sizes = List.copyOf(sizes);
   }

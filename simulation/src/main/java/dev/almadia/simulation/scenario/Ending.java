@@ -5,7 +5,7 @@ import dev.almadia.simulation.kernel.SimRandom;
 
 /** Selects which brokers are healed before the cluster must converge. */
 public enum Ending {
-  /** Everything. */
+  /** Every fault is healed. */
   HEAL_ALL,
   /** Everything but a minority, which is broken for ever. */
   BROKEN_MINORITY,

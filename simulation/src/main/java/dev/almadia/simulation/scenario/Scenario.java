@@ -118,7 +118,7 @@ public final class Scenario {
     return name;
   }
 
-  /** What it is, in one line. */
+  /** Describes the scenario in one line. */
   public String text() {
     return text;
   }

@@ -101,7 +101,10 @@ public record CallError(
     return found;
   }
 
-  /** What errors.proto says; without a reason the gRPC library may have made the status itself. */
+  /**
+   * Returns the outcome that errors.proto declares. Without a reason, the gRPC library may have
+   * made the status itself.
+   */
   private static Outcome outcomeOf(Status.Code code, String reason) {
     ReasonInfo info = REASONS.get(reason);
     boolean refused =

@@ -91,7 +91,7 @@ public final class ClientWorld {
     environment.acknowledged(partition, firstOffset, records);
   }
 
-  /** Of a name that was never used for another topic. */
+  /** Returns the id of a topic whose name was never reused. */
   public long topicId(String topic) {
     return environment.topicId(topic).orElseGet(() -> topics.idOf(topic));
   }

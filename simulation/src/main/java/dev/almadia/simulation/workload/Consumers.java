@@ -10,7 +10,6 @@ import dev.almadia.simulation.kernel.SimRandom;
  * @param members clients of each group
  */
 public record Consumers(int groups, int members) {
-  /** None. */
   public static final Consumers NONE = new Consumers(0, 0);
 
   /** At least one group with one member, and at most so many. */
@@ -20,7 +19,6 @@ public record Consumers(int groups, int members) {
         : new Consumers(random.between(1, groups), random.between(1, members));
   }
 
-  /** Clients in all. */
   int clients() {
     return groups * members;
   }

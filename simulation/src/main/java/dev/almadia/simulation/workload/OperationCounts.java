@@ -9,7 +9,6 @@ import java.util.TreeMap;
 public final class OperationCounts {
   private final SortedMap<String, Long> counts = new TreeMap<>();
 
-  /** One more. */
   public void add(String kind, String outcome) {
     counts.merge(kind + " " + outcome, 1L, Long::sum);
   }

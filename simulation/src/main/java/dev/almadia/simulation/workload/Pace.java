@@ -8,7 +8,7 @@ public final class Pace {
   private final Runnable step;
 
   /**
-   * A pace.
+   * Creates a pace.
    *
    * @param pauseMillis from one step to the next, on average; at least 1
    */

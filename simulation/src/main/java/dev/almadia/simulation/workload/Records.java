@@ -31,13 +31,12 @@ public final class Records {
     return seen;
   }
 
-  /** One record. */
   public static Seen seen(Record record, long offset, long appendTimeMillis) {
     long timeMillis = record.getTimestampMs() == 0 ? appendTimeMillis : record.getTimestampMs();
     return new Seen(offset, Value.decode(record.getValue().toByteArray()), timeMillis);
   }
 
-  /** What is wrong with a batch by its own account, empty if nothing is. */
+  /** Describes a batch that contradicts its own fields; it is empty if there is none. */
   public static String flawOf(List<StoredBatch> batches) {
     for (StoredBatch batch : batches) {
       int records = batch.getRecords().getRecordsCount();

@@ -11,7 +11,6 @@ import dev.almadia.simulation.kernel.SimRandom;
  *     window
  */
 public record Resenders(int numbered, int identified) {
-  /** None. */
   public static final Resenders NONE = new Resenders(0, 0);
 
   /** At least one and at most so many of each kind that there is here. */

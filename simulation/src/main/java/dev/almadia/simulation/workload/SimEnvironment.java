@@ -98,7 +98,7 @@ public final class SimEnvironment implements ClientEnvironment {
     if (topic != null
         && topic.topicId() == partition.topicId()
         && TopicConfigs.isSynced(topic.config())) {
-      long groupId = topic.partitions().get(partition.partition()).groupId();
+      long groupId = topic.partitions().get(partition.partition()).raftGroupId();
       cluster
           .world()
           .invariants()

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /** Planned changes of the leader fail no write. */
 class PlannedHandoverTest {
-  private static final long GROUP = MetadataImage.FIRST_PARTITION_GROUP;
+  private static final long GROUP = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
   private static final ProduceRequest WRITE =
       ProduceRequest.newBuilder()
           .setTopic("orders")

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class SimClusterTest {
-  private static final long FIRST = MetadataImage.FIRST_PARTITION_GROUP;
+  private static final long FIRST = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
 
   static SimCluster started(long seed, int brokers) {
     SimRandom random = new SimRandom(seed);
@@ -156,12 +156,12 @@ class SimClusterTest {
             60_000,
             () ->
                 !hasProblem(cluster, harmed)
-                    && cluster.image().partitionsByGroup().values().stream()
+                    && cluster.image().partitionsByRaftGroup().values().stream()
                         .map(PartitionOfTopic::partition)
                         .allMatch(one -> one.isSettled() && one.target().size() == 3));
 
     assertThat(healed).isTrue();
-    assertThat(cluster.image().partitionsByGroup().values())
+    assertThat(cluster.image().partitionsByRaftGroup().values())
         .anyMatch(placed -> placed.partition().target().contains(ReplicaId.of(3, 1)));
     rests(cluster);
   }
@@ -169,8 +169,8 @@ class SimClusterTest {
   private static boolean hasProblem(SimCluster cluster, SimBroker broker) {
     var running = broker.running();
     return running != null
-        && cluster.image().partitionsByGroup().keySet().stream()
-            .anyMatch(group -> running.groups().problem(group) != null);
+        && cluster.image().partitionsByRaftGroup().keySet().stream()
+            .anyMatch(group -> running.raft().problem(group) != null);
   }
 
   @Test

@@ -295,7 +295,7 @@ class FoundBugsTest {
   }
 
   private long group(int partition) {
-    return topic().partitions().get(partition).groupId();
+    return topic().partitions().get(partition).raftGroupId();
   }
 
   /** Records committed in a partition. */

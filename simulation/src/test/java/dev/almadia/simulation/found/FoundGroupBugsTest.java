@@ -228,7 +228,7 @@ class FoundGroupBugsTest {
     TopicImage topic = Objects.requireNonNull(cluster.image().topic(TopicNames.GROUPS));
     byte[] name = GROUP.getBytes(StandardCharsets.UTF_8);
     int number = Murmur2.partition(name, 0, name.length, topic.partitions().size());
-    long groupId = topic.partitions().get(number).groupId();
+    long groupId = topic.partitions().get(number).raftGroupId();
     boolean led =
         cluster.runUntil(
             5_000,

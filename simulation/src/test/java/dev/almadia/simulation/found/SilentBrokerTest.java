@@ -280,7 +280,7 @@ class SilentBrokerTest {
       GroupView view =
           Objects.requireNonNull(cluster.broker(broker).running())
               .node()
-              .view(topic.partitions().get(partition).groupId());
+              .view(topic.partitions().get(partition).raftGroupId());
       if (view != null && view.role() == Role.LEADER) {
         return partition;
       }

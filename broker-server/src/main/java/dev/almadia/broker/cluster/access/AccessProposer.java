@@ -12,7 +12,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.RetryBudget;
@@ -103,15 +103,15 @@ final class AccessProposer {
           }
 
           @Override
-          public CompletableFuture<R> here(Route.Local leader) {
-            return Later.ifAccepted(
+          public CompletableFuture<R> runLocally(Route.Local leader) {
+            return Async.ifAccepted(
                     admins.checkCaller(context.image(), call.caller()), ok -> inTurn(call, plan))
                 .thenCompose(AccessProposer.this::spread)
                 .thenApply(answer);
           }
 
           @Override
-          public CompletableFuture<R> there(int brokerId) {
+          public CompletableFuture<R> forward(int brokerId) {
             return parts
                 .forwarder()
                 .unary(
@@ -123,12 +123,12 @@ final class AccessProposer {
           }
 
           @Override
-          public boolean isRetryable(BrokerError error, boolean isOfOther) {
+          public boolean isRetryable(BrokerError error, boolean wasForwarded) {
             return error.reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH || Retryable.is(error);
           }
 
           @Override
-          public long groupId() {
+          public long raftGroupId() {
             return MetadataImage.METADATA_GROUP;
           }
         };
@@ -138,7 +138,7 @@ final class AccessProposer {
 
   private CompletableFuture<Outcome> inTurn(CallContext call, Plan plan) {
     if (!room.tryAcquire()) {
-      return Later.refused(Errors.throttled("queue of access changes", WAITING_MAX));
+      return Async.refused(Errors.throttled("queue of access changes", WAITING_MAX));
     }
     CompletableFuture<Void> turn = new CompletableFuture<>();
     return lastTurn
@@ -148,7 +148,7 @@ final class AccessProposer {
         .whenComplete(
             (outcome, thrown) -> {
               room.release();
-              Later.run(context, () -> turn.complete(null), 0);
+              Async.schedule(context, () -> turn.complete(null), 0);
             });
   }
 
@@ -158,13 +158,13 @@ final class AccessProposer {
    */
   private CompletableFuture<MetadataImage> currentImage() {
     return LeaderReads.read(context, MetadataImage.METADATA_GROUP, view -> view)
-        .thenCompose(view -> Later.pause(context, 0))
+        .thenCompose(view -> Async.pause(context, 0))
         .thenApply(unused -> context.image());
   }
 
   private CompletableFuture<Outcome> change(MetadataImage image, Caller caller, Plan plan) {
     AccessImage before = image.access();
-    return Later.ifAccepted(admins.checkCaller(image, caller), ok -> plan.on(image))
+    return Async.ifAccepted(admins.checkCaller(image, caller), ok -> plan.on(image))
         .thenApply(planned -> admins.checkNoLockout(before, caller, planned.value()).value())
         .thenCompose(change -> commit(before, change))
         .thenApply(after -> new Outcome(before, after, List.of()));

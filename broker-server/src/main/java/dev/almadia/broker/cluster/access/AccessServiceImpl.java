@@ -83,7 +83,6 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
   private final BrokerAccessCalls brokers;
   private final AccessProposer proposer;
 
-  /** Creates the service. */
   public AccessServiceImpl(ControlParts parts, AuditLog audit) {
     this.context = parts.context();
     this.admins = new Administrators(context.access().admins());

@@ -5,8 +5,8 @@ import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.core.access.AccessQueries;
 import dev.almadia.broker.cluster.monitor.BrokerPoll;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LongPoll;
 import dev.almadia.broker.security.audit.AuditLog;
 import dev.almadia.broker.transport.grpc.Answers;
@@ -75,7 +75,7 @@ final class BrokerAccessCalls extends BrokerAccessServiceGrpc.BrokerAccessServic
                   (answer, thrown) ->
                       answer != null && answer.getApplied() ? List.of() : List.of(id)));
     }
-    return Later.all(waits).thenApply(each -> each.stream().flatMap(List::stream).toList());
+    return Async.all(waits).thenApply(each -> each.stream().flatMap(List::stream).toList());
   }
 
   private CompletableFuture<AwaitAccessResponse> awaitAt(int brokerId, long revision) {
@@ -102,7 +102,7 @@ final class BrokerAccessCalls extends BrokerAccessServiceGrpc.BrokerAccessServic
         context.deadlineAfter(CONFIRM_MS),
         Context.ROOT,
         () -> {
-          GroupView view = context.groups().view(MetadataImage.METADATA_GROUP);
+          GroupView view = context.raft().view(MetadataImage.METADATA_GROUP);
           done.complete(
               AwaitAccessResponse.newBuilder()
                   .setApplied(view != null && holds(view, revision))

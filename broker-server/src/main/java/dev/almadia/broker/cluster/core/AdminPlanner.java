@@ -48,7 +48,6 @@ public final class AdminPlanner {
   private final Caller caller;
   private final Map<Long, Long> sizes;
 
-  /** Creates a planner for one caller. */
   public AdminPlanner(MetadataImage image, ClusterFacts facts, Caller caller) {
     this(image, facts, caller, Map.of());
   }
@@ -70,7 +69,6 @@ public final class AdminPlanner {
    */
   public record Caller(String requestedBy, long throttleBytesPerSecond) {}
 
-  /** Drains a broker. */
   public Decision<AdminPlan> drain(int brokerId) {
     return state(brokerId, BrokerState.BROKER_STATE_DRAINING, OperationKind.DRAIN);
   }
@@ -143,9 +141,10 @@ public final class AdminPlanner {
     List<Move> plan = new ArrayList<>();
     // Small partitions come last, and fill the gaps that the large ones leave.
     List<PartitionOfTopic> largestFirst =
-        image.partitionsByGroup().values().stream()
+        image.partitionsByRaftGroup().values().stream()
             .sorted(
-                Comparator.comparingLong(one -> -sizes.getOrDefault(one.partition().groupId(), 0L)))
+                Comparator.comparingLong(
+                    one -> -sizes.getOrDefault(one.partition().raftGroupId(), 0L)))
             .toList();
     for (PartitionOfTopic placed : largestFirst) {
       PartitionImage partition = placed.partition();
@@ -153,11 +152,11 @@ public final class AdminPlanner {
         List<Integer> after =
             placement.refit(placed, placed.topic().replicationFactor(), Set.of(brokerId));
         if (after != null) {
-          plan.add(new Move(partition.groupId(), partition.replicas(), after));
+          plan.add(new Move(partition.raftGroupId(), partition.replicas(), after));
         }
       }
     }
-    plan.sort(Comparator.comparingLong(Move::groupId));
+    plan.sort(Comparator.comparingLong(Move::raftGroupId));
     return plan;
   }
 
@@ -188,7 +187,7 @@ public final class AdminPlanner {
       if (checked.isRefused()) {
         return Decision.refuse(checked.error().with("resource", placed.resource()));
       }
-      plan.add(new Move(placed.partition().groupId(), placed.partition().replicas(), after));
+      plan.add(new Move(placed.partition().raftGroupId(), placed.partition().replicas(), after));
     }
     return start(record(OperationKind.MOVE), plan);
   }
@@ -226,7 +225,7 @@ public final class AdminPlanner {
       if (after == null) {
         return Decision.refuse(tooFew(topic, replicationFactor));
       }
-      plan.add(new Move(partition.groupId(), partition.replicas(), after));
+      plan.add(new Move(partition.raftGroupId(), partition.replicas(), after));
     }
     return start(
         record(OperationKind.REPLICATION).setTopic(name).setReplicationFactor(replicationFactor),
@@ -265,7 +264,7 @@ public final class AdminPlanner {
     for (Move move : plan) {
       record.addMoves(
           GroupTarget.newBuilder()
-              .setGroupId(move.groupId())
+              .setGroupId(move.raftGroupId())
               .addAllBrokerIds(move.after())
               .addAllExpectedBrokerIds(move.before()));
     }

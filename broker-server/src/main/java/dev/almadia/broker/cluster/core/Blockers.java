@@ -210,8 +210,8 @@ final class Blockers {
   private void underWay(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
     NavigableSet<Integer> gone = facts.unreachable(brokersOf(partition));
-    RaftGroupReport report = facts.reportOf(partition.groupId());
-    if (facts.leaderOf(partition.groupId()) == 0) {
+    RaftGroupReport report = facts.reportOf(partition.raftGroupId());
+    if (facts.leaderOf(partition.raftGroupId()) == 0) {
       add(
           placed.resource(),
           "NO_LEADER",

@@ -29,9 +29,8 @@ import org.jspecify.annotations.Nullable;
  * replica before it asked, so it reports that it has formed a cluster, and with whom.
  */
 public final class BootstrapRules {
-  /** What to do. */
   public enum Step {
-    /** Ask again. */
+    /** The broker asks the others again. */
     WAIT,
     /** Start the metadata group as one of its first voters. */
     FORM,
@@ -42,7 +41,7 @@ public final class BootstrapRules {
   }
 
   /**
-   * A decision.
+   * The rules return the next step with its details.
    *
    * @param step what to do
    * @param formWith if FORM: voters and their incarnations
@@ -135,8 +134,8 @@ public final class BootstrapRules {
   }
 
   /**
-   * What the cluster still needs this rolled-back disk for, according to the metadata leader. Empty
-   * for nothing; null if the leader has not said.
+   * Returns why the cluster still needs this rolled-back disk, according to the metadata leader. It
+   * is empty if the disk is not needed, and null if the leader has not answered.
    */
   public static @Nullable String neededFor(Collection<AskClusterResponse> answers) {
     for (AskClusterResponse answer : answers) {

@@ -35,7 +35,7 @@ public final class CatchUpProgress {
     CAUGHT_UP,
     /** It lacks committed entries. */
     BEHIND,
-    /** It is damaged, needs a newer version, or has not replaced a lost voter yet. */
+    /** The replica is damaged, needs a newer version, or has not replaced a lost voter yet. */
     NOT_VOTING,
     /** No leader responds. An election may be running, or the leader is not reachable yet. */
     NO_LEADER,

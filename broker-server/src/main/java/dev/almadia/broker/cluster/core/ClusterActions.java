@@ -21,9 +21,9 @@ public record ClusterActions(List<MetadataCommand> commands, List<HandOver> hand
   /**
    * A leader transfer.
    *
-   * @param groupId the Raft group
+   * @param raftGroupId the Raft group
    * @param fromBrokerId the current leader
    * @param toBrokerId the new leader
    */
-  public record HandOver(long groupId, int fromBrokerId, int toBrokerId) {}
+  public record HandOver(long raftGroupId, int fromBrokerId, int toBrokerId) {}
 }

@@ -87,13 +87,13 @@ public final class ClusterController {
 
   private void chooseVoters(
       MetadataImage image, ClusterFacts facts, List<MetadataCommand> commands) {
-    MetadataGroupImage group = image.metadataGroup();
-    if (!group.isManaged()) {
+    MetadataGroupImage raftGroup = image.metadataGroup();
+    if (!raftGroup.isManaged()) {
       return;
     }
     List<Integer> wanted = new VoterSelector(image, facts, settings.voterGoneMillis()).wanted();
-    if (!wanted.equals(group.voterBrokers())
-        && mayAsk("voters " + group.targetRevision() + wanted, facts)) {
+    if (!wanted.equals(raftGroup.voterBrokers())
+        && mayAsk("voters " + raftGroup.targetRevision() + wanted, facts)) {
       commands.add(
           command(facts)
               .setSetMetadataVoters(SetMetadataVoters.newBuilder().addAllBrokerIds(wanted))
@@ -107,11 +107,11 @@ public final class ClusterController {
    */
   private void spreadCoordinators(
       MetadataImage image, ClusterFacts facts, List<MetadataCommand> commands) {
-    TopicImage groups = image.topic(TopicNames.GROUPS);
+    TopicImage raftGroups = image.topic(TopicNames.GROUPS);
     int wanted = TopicCommands.REPLICATION_FACTOR_DEFAULT;
-    if (groups == null
-        || groups.revision() != groups.topicId()
-        || groups.replicationFactor() >= wanted
+    if (raftGroups == null
+        || raftGroups.revision() != raftGroups.topicId()
+        || raftGroups.replicationFactor() >= wanted
         || ReplicaPlacement.activeBrokers(image).size() < wanted
         || !mayAsk("coordinators", facts)) {
       return;
@@ -129,7 +129,7 @@ public final class ClusterController {
     TargetPlanner wanted = new TargetPlanner(image, facts);
     NavigableMap<Integer, Integer> coming = coming(image, facts);
     SetTargets.Builder targets = SetTargets.newBuilder();
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       PartitionImage partition = placed.partition();
       if (targets.getTargetsCount() >= TARGETS_PER_TURN_MAX) {
         continue;
@@ -143,7 +143,7 @@ public final class ClusterController {
       if (next == null
           || next.equals(partition.replicas())
           || !hasRoom(partition, next, coming)
-          || !mayAsk("target " + partition.groupId() + partition.replicas() + next, facts)) {
+          || !mayAsk("target " + partition.raftGroupId() + partition.replicas() + next, facts)) {
         continue;
       }
       for (int broker : next) {
@@ -153,7 +153,7 @@ public final class ClusterController {
       }
       targets.addTargets(
           GroupTarget.newBuilder()
-              .setGroupId(partition.groupId())
+              .setGroupId(partition.raftGroupId())
               .addAllBrokerIds(next)
               .addAllExpectedBrokerIds(partition.replicas()));
     }
@@ -165,7 +165,7 @@ public final class ClusterController {
   /** Destinations that do not hold the partition yet and have been down for long. */
   private NavigableSet<Integer> gone(PartitionImage partition, ClusterFacts facts) {
     NavigableSet<Integer> gone = new TreeSet<>();
-    if (!partition.isSettled() && facts.reportOf(partition.groupId()) != null) {
+    if (!partition.isSettled() && facts.reportOf(partition.raftGroupId()) != null) {
       for (int broker : ProgressCalculator.newcomers(partition, facts)) {
         if (facts.isGoneFor(broker, settings.newcomerGoneMillis())) {
           gone.add(broker);
@@ -186,7 +186,7 @@ public final class ClusterController {
   /** The number of incoming replica moves, by broker. */
   private static NavigableMap<Integer, Integer> coming(MetadataImage image, ClusterFacts facts) {
     NavigableMap<Integer, Integer> coming = new TreeMap<>();
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       if (!placed.partition().isSettled()) {
         ProgressCalculator.newcomers(placed.partition(), facts)
             .forEach(broker -> coming.merge(broker, 1, Integer::sum));
@@ -213,7 +213,7 @@ public final class ClusterController {
       if (broker.isDecommissioning()
           && !image.metadataGroup().votes(id)
           && image.metadataGroup().isSettled()
-          && image.partitionsByGroup().values().stream()
+          && image.partitionsByRaftGroup().values().stream()
               .noneMatch(placed -> placed.partition().touches(id))
           && mayAsk("remove " + id, facts)) {
         commands.add(
@@ -244,7 +244,7 @@ public final class ClusterController {
     LeaderBalance balance = new LeaderBalance(image, facts, settings.leadAfterMillis());
     List<HandOver> drained = new ArrayList<>();
     List<HandOver> balanced = new ArrayList<>();
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       HandOver off =
           drained.size() < DRAINED_PER_TURN_MAX ? asked(balance.offBroker(placed), facts) : null;
       if (off != null) {
@@ -262,7 +262,7 @@ public final class ClusterController {
 
   private @Nullable HandOver asked(@Nullable HandOver handOver, ClusterFacts facts) {
     return handOver != null
-            && mayAsk("lead " + handOver.groupId() + " " + handOver.toBrokerId(), facts)
+            && mayAsk("lead " + handOver.raftGroupId() + " " + handOver.toBrokerId(), facts)
         ? handOver
         : null;
   }

@@ -150,7 +150,7 @@ public final class ClusterEvents {
   private void changed(TopicImage known, TopicImage topic) {
     if (known.revision() != topic.revision()) {
       String how =
-          known.generation() == topic.generation()
+          known.growthCount() == topic.growthCount()
               ? "was changed"
               : "grew from "
                   + known.partitions().size()
@@ -189,7 +189,7 @@ public final class ClusterEvents {
     }
     for (ForcedNote note : now.forced()) {
       if (note.index() > old.revision()) {
-        PartitionOfTopic placed = now.partitionOf(note.groupId());
+        PartitionOfTopic placed = now.partitionOf(note.raftGroupId());
         add("FORCED", placed == null ? "cluster" : placed.resource(), note.message());
       }
     }
@@ -197,14 +197,14 @@ public final class ClusterEvents {
 
   private void leaders() {
     leader(MetadataImage.METADATA_GROUP, "metadata");
-    for (PartitionOfTopic placed : now.partitionsByGroup().values()) {
-      leader(placed.partition().groupId(), placed.resource());
+    for (PartitionOfTopic placed : now.partitionsByRaftGroup().values()) {
+      leader(placed.partition().raftGroupId(), placed.resource());
     }
   }
 
-  private void leader(long groupId, String resource) {
-    Leader was = before.leaders().get(groupId);
-    Leader is = after.leaders().get(groupId);
+  private void leader(long raftGroupId, String resource) {
+    Leader was = before.leaders().get(raftGroupId);
+    Leader is = after.leaders().get(raftGroupId);
     if (is == null || is.equals(was)) {
       return;
     }

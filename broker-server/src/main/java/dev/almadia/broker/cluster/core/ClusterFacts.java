@@ -56,7 +56,6 @@ public record ClusterFacts(
     return link == null || (!link.isConnected() && nowMillis - link.sinceMillis() >= millis);
   }
 
-  /** Those of these brokers that are not connected. */
   public NavigableSet<Integer> unreachable(Iterable<Integer> brokerIds) {
     NavigableSet<Integer> gone = new TreeSet<>();
     for (int brokerId : brokerIds) {
@@ -67,13 +66,13 @@ public record ClusterFacts(
     return gone;
   }
 
-  /** Broker that leads the group, 0 if nobody is known to. */
-  int leaderOf(long groupId) {
-    return leaders.getOrDefault(groupId, 0);
+  /** Broker that leads the Raft group, 0 if nobody is known to. */
+  int leaderOf(long raftGroupId) {
+    return leaders.getOrDefault(raftGroupId, 0);
   }
 
-  @Nullable RaftGroupReport reportOf(long groupId) {
-    return reports.get(groupId);
+  @Nullable RaftGroupReport reportOf(long raftGroupId) {
+    return reports.get(raftGroupId);
   }
 
   /** Nothing is known; for checks that need no facts. */

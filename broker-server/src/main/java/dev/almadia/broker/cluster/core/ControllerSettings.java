@@ -19,7 +19,6 @@ public record ControllerSettings(
     int movesPerBrokerMax,
     int handOversPerTurnMax,
     long againMillis) {
-  /** What brokers use unless told otherwise. */
   public static final ControllerSettings DEFAULT =
       new ControllerSettings(300_000, 30_000, 60_000, 16, 4, 5_000);
 }

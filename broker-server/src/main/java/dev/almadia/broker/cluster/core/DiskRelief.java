@@ -157,7 +157,7 @@ public final class DiskRelief {
   /**
    * The next step: replicas that leave a broker, and where they go.
    *
-   * @param facts with reports of the groups on that broker, which say how large they are
+   * @param facts with reports of the Raft groups on that broker, which say how large they are
    * @return null if no other broker has room for any of them
    */
   public @Nullable MetadataCommand next(
@@ -173,12 +173,12 @@ public final class DiskRelief {
     while (missingBytes > 0 && moves.size() < MOVES_MAX && !left.isEmpty()) {
       PartitionOfTopic chosen = left.remove(best(left, facts, missingBytes));
       long bytes = bytesOf(chosen, facts);
-      List<Integer> after = placeOf(image, chosen, brokerId, brokersWith(room, bytes));
+      List<Integer> after = replicasAfterMove(image, chosen, brokerId, brokersWith(room, bytes));
       if (after != null) {
         List<Integer> before = chosen.partition().replicas();
         moves.add(
             GroupTarget.newBuilder()
-                .setGroupId(chosen.partition().groupId())
+                .setGroupId(chosen.partition().raftGroupId())
                 .addAllBrokerIds(after)
                 .addAllExpectedBrokerIds(before)
                 .build());
@@ -206,7 +206,7 @@ public final class DiskRelief {
         .build();
   }
 
-  /** What each other broker can take without becoming short of room itself. */
+  /** Returns the bytes that each other broker can take without running short of space. */
   private NavigableMap<Integer, Long> roomByBroker(
       MetadataImage image, ClusterFacts facts, NavigableMap<Integer, Disk> disks) {
     NavigableMap<Integer, Long> room = new TreeMap<>();
@@ -231,7 +231,7 @@ public final class DiskRelief {
   }
 
   /** Null if none of these brokers can take it. */
-  private static @Nullable List<Integer> placeOf(
+  private static @Nullable List<Integer> replicasAfterMove(
       MetadataImage image, PartitionOfTopic placed, int from, NavigableSet<Integer> usable) {
     return new ReplicaPlacement(image, usable, Map.of())
         .refit(placed, placed.topic().replicationFactor(), Set.of(from));
@@ -243,13 +243,13 @@ public final class DiskRelief {
     Set<Long> taken = new TreeSet<>();
     image
         .runningOperations()
-        .forEach(operation -> operation.moves().forEach(move -> taken.add(move.groupId())));
+        .forEach(operation -> operation.moves().forEach(move -> taken.add(move.raftGroupId())));
     List<PartitionOfTopic> movable = new ArrayList<>();
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       if (placed.partition().isSettled()
           && placed.partition().wants(brokerId)
           && placed.partition().target().size() == placed.topic().replicationFactor()
-          && !taken.contains(placed.partition().groupId())
+          && !taken.contains(placed.partition().raftGroupId())
           && bytesOf(placed, facts) > 0) {
         movable.add(placed);
       }
@@ -259,7 +259,7 @@ public final class DiskRelief {
   }
 
   private static long bytesOf(PartitionOfTopic placed, ClusterFacts facts) {
-    RaftGroupReport report = facts.reportOf(placed.partition().groupId());
+    RaftGroupReport report = facts.reportOf(placed.partition().raftGroupId());
     return report == null ? 0 : report.logBytes();
   }
 

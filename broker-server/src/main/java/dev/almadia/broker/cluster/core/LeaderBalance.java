@@ -30,21 +30,21 @@ final class LeaderBalance {
   /** A transfer from a drained broker to its successor, or to any eligible replica; else null. */
   @Nullable HandOver offBroker(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
-    int leader = facts.leaderOf(partition.groupId());
+    int leader = facts.leaderOf(partition.raftGroupId());
     if (leader == 0 || image.isActive(leader)) {
       return null;
     }
     if (successors == null) {
       successors = LeaderSpread.successors(image, ReplicaPlacement.activeBrokers(image));
     }
-    int successor = successors.getOrDefault(partition.groupId(), 0);
+    int successor = successors.getOrDefault(partition.raftGroupId(), 0);
     for (int replica :
         partition.target().stream()
             .sorted(Comparator.comparing(id -> ReplicaId.broker(id) != successor))
             .toList()) {
       int broker = ReplicaId.broker(replica);
       if (broker != leader && image.isActive(broker) && canLead(partition, replica)) {
-        return new HandOver(partition.groupId(), leader, broker);
+        return new HandOver(partition.raftGroupId(), leader, broker);
       }
     }
     return null;
@@ -53,7 +53,7 @@ final class LeaderBalance {
   /** A transfer to the preferred leader; null if it already leads or is not eligible now. */
   @Nullable HandOver toPreferred(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
-    int leader = facts.leaderOf(partition.groupId());
+    int leader = facts.leaderOf(partition.raftGroupId());
     int preferred = partition.preferredLeader();
     if (leader == 0
         || leader == preferred
@@ -63,7 +63,7 @@ final class LeaderBalance {
         || !canLead(partition, partition.target().get(0))) {
       return null;
     }
-    return new HandOver(partition.groupId(), leader, preferred);
+    return new HandOver(partition.raftGroupId(), leader, preferred);
   }
 
   /** Whether the broker is connected and, by the leader's report, has the whole log. */
@@ -71,7 +71,7 @@ final class LeaderBalance {
     if (!facts.isConnected(ReplicaId.broker(replica))) {
       return false;
     }
-    RaftGroupReport report = facts.reportOf(partition.groupId());
+    RaftGroupReport report = facts.reportOf(partition.raftGroupId());
     if (report == null) {
       return partition.isSettled();
     }

@@ -191,7 +191,7 @@ public final class Operations {
             .setEnd(OperationEnd.OPERATION_END_CANCELLED);
     int moved = 0;
     for (Move move : operation.kind().hasMoves() ? operation.moves() : List.<Move>of()) {
-      PartitionOfTopic placed = image.partitionOf(move.groupId());
+      PartitionOfTopic placed = image.partitionOf(move.raftGroupId());
       GroupTarget back = backOf(placed, move, operation.replicationFactorBefore() > 0);
       if (back != null) {
         end.addBack(back);
@@ -223,7 +223,7 @@ public final class Operations {
       return null; // to copy again what was given up is done in turns, by the controller
     }
     return GroupTarget.newBuilder()
-        .setGroupId(move.groupId())
+        .setGroupId(move.raftGroupId())
         .addAllBrokerIds(move.before())
         .addAllExpectedBrokerIds(move.after())
         .build();

@@ -30,7 +30,7 @@ public final class PlanEffects {
     active.remove(plan.command().getSetBrokerState().getBrokerId());
     Map<Long, Integer> leadersAfter = LeaderSpread.successors(image, active);
     Map<Long, List<Integer>> moved = new HashMap<>();
-    plan.moves().forEach(move -> moved.put(move.groupId(), move.after()));
+    plan.moves().forEach(move -> moved.put(move.raftGroupId(), move.after()));
     Map<Integer, BrokerChange.Builder> brokers = new TreeMap<>();
     IntFunction<BrokerChange.Builder> broker =
         id -> brokers.computeIfAbsent(id, unused -> BrokerChange.newBuilder().setBrokerId(id));
@@ -39,17 +39,17 @@ public final class PlanEffects {
         .keySet()
         .forEach(id -> brokers.put(id, BrokerChange.newBuilder().setBrokerId(id)));
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .forEach(
-            (group, placed) -> {
+            (raftGroup, placed) -> {
               List<Integer> before = placed.partition().replicas();
-              List<Integer> after = moved.getOrDefault(group, before);
-              int leader = leadersBefore.getOrDefault(group, before.get(0));
+              List<Integer> after = moved.getOrDefault(raftGroup, before);
+              int leader = leadersBefore.getOrDefault(raftGroup, before.get(0));
               int next =
-                  moved.containsKey(group)
+                  moved.containsKey(raftGroup)
                       ? after.get(0)
-                      : leadersAfter.getOrDefault(group, after.get(0));
-              long bytes = sizes.getOrDefault(group, 0L);
+                      : leadersAfter.getOrDefault(raftGroup, after.get(0));
+              long bytes = sizes.getOrDefault(raftGroup, 0L);
               before.forEach(id -> add(broker.apply(id).getBeforeBuilder(), id == leader, bytes));
               after.forEach(id -> add(broker.apply(id).getAfterBuilder(), id == next, bytes));
             });

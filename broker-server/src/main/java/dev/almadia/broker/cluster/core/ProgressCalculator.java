@@ -54,10 +54,10 @@ final class ProgressCalculator {
   }
 
   private boolean drain() {
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       if (placed.partition().touches(operation.brokerId())) {
         total++;
-        if (facts.leaderOf(placed.partition().groupId()) == operation.brokerId()) {
+        if (facts.leaderOf(placed.partition().raftGroupId()) == operation.brokerId()) {
           left++;
           blockers.leaderStays(placed, operation.brokerId());
         }
@@ -68,7 +68,7 @@ final class ProgressCalculator {
 
   private boolean decommission() {
     int id = operation.brokerId();
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       if (placed.partition().touches(id)) {
         left++;
         if (placed.partition().isSettled()) {
@@ -90,7 +90,7 @@ final class ProgressCalculator {
 
   private boolean reseed() {
     int id = operation.brokerId();
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       if (placed.partition().wants(id)) {
         total++;
         if (placed.partition().isSettled()) {
@@ -112,7 +112,7 @@ final class ProgressCalculator {
   private boolean moves() {
     for (Move move : operation.moves()) {
       total++;
-      PartitionOfTopic placed = image.partitionOf(move.groupId());
+      PartitionOfTopic placed = image.partitionOf(move.raftGroupId());
       if (placed == null) {
         continue;
       }
@@ -139,8 +139,8 @@ final class ProgressCalculator {
   private boolean recover() {
     for (Move move : operation.moves()) {
       total++;
-      PartitionOfTopic placed = image.partitionOf(move.groupId());
-      if (placed != null && facts.leaderOf(move.groupId()) == 0) {
+      PartitionOfTopic placed = image.partitionOf(move.raftGroupId());
+      if (placed != null && facts.leaderOf(move.raftGroupId()) == 0) {
         left++;
         blockers.notRecovered(placed);
       }
@@ -164,9 +164,9 @@ final class ProgressCalculator {
     }
   }
 
-  /** Whole copies of a partition that is not under way. */
+  /** Counts the finished copies of a partition that is not moving at the moment. */
   private void addCopies(PartitionImage partition, int done, int all) {
-    RaftGroupReport report = facts.reportOf(partition.groupId());
+    RaftGroupReport report = facts.reportOf(partition.raftGroupId());
     if (report != null) {
       doneBytes += report.logBytes() * done;
       totalBytes += report.logBytes() * all;
@@ -174,7 +174,7 @@ final class ProgressCalculator {
   }
 
   private void addBytes(PartitionImage partition) {
-    RaftGroupReport report = facts.reportOf(partition.groupId());
+    RaftGroupReport report = facts.reportOf(partition.raftGroupId());
     if (report == null) {
       return;
     }
@@ -194,10 +194,10 @@ final class ProgressCalculator {
    */
   static NavigableSet<Integer> newcomers(PartitionImage partition, ClusterFacts facts) {
     NavigableSet<Integer> brokers = new TreeSet<>();
-    if (facts.leaderOf(partition.groupId()) == 0) {
+    if (facts.leaderOf(partition.raftGroupId()) == 0) {
       return brokers;
     }
-    RaftGroupReport report = facts.reportOf(partition.groupId());
+    RaftGroupReport report = facts.reportOf(partition.raftGroupId());
     for (int replica : partition.target()) {
       if (report == null || !report.config().voters().contains(replica)) {
         brokers.add(ReplicaId.broker(replica));

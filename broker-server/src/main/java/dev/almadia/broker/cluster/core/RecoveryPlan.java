@@ -24,22 +24,22 @@ import org.jspecify.annotations.Nullable;
  * member of each quorum; entries that this replica lacks are lost. Pure; computed from the
  * surviving brokers' reports.
  *
- * @param groups by Raft group id, so the metadata group comes first
+ * @param raftGroups by Raft group id, so the metadata group comes first
  * @param confirm a text that confirms only this plan
  */
-public record RecoveryPlan(List<RaftGroup> groups, String confirm) {
+public record RecoveryPlan(List<RaftGroup> raftGroups, String confirm) {
   private static final int HASH_CHARS = 12;
 
   /** Copies the list. */
   public RecoveryPlan {
-    groups = List.copyOf(groups);
+    raftGroups = List.copyOf(raftGroups);
   }
 
   /**
    * A replica as its broker describes it.
    *
    * @param replicaId the replica
-   * @param config members that it knows; without voters if it never heard of its group
+   * @param config members that it knows; without voters if it never heard of its Raft group
    * @param lastTerm term of its last entry
    * @param lastIndex index of that
    * @param endOffset record offset after that
@@ -52,15 +52,15 @@ public record RecoveryPlan(List<RaftGroup> groups, String confirm) {
   }
 
   /**
-   * A group without a quorum.
+   * A Raft group without a quorum.
    *
-   * @param groupId the group
+   * @param raftGroupId the Raft group
    * @param survivor the replica that is to lead; null if none is left
    * @param voters replica ids that go on; empty if none is left
    * @param loss what may be lost, one line for people
    */
   public record RaftGroup(
-      long groupId, @Nullable Replica survivor, List<Integer> voters, String loss) {
+      long raftGroupId, @Nullable Replica survivor, List<Integer> voters, String loss) {
     /** Copies the list. */
     public RaftGroup {
       voters = List.copyOf(voters);
@@ -68,38 +68,39 @@ public record RecoveryPlan(List<RaftGroup> groups, String confirm) {
   }
 
   /**
-   * The plan.
+   * Plans a recovery.
    *
    * @param lost brokers that are lost for good
-   * @param seen by group: healthy replicas on brokers that are not lost, each of which has answered
+   * @param seen by Raft group: healthy replicas on brokers that are not lost, each of which has
+   *     answered
    */
   public static RecoveryPlan of(
       MetadataImage image, NavigableSet<Integer> lost, NavigableMap<Long, List<Replica>> seen) {
-    NavigableMap<Long, RaftGroup> groups = new TreeMap<>();
+    NavigableMap<Long, RaftGroup> raftGroups = new TreeMap<>();
     for (var entry : seen.entrySet()) {
-      long groupId = entry.getKey();
+      long raftGroupId = entry.getKey();
       boolean isKnown =
-          groupId == MetadataImage.METADATA_GROUP || image.partitionOf(groupId) != null;
-      RaftGroup group = isKnown ? groupOf(groupId, entry.getValue()) : null;
-      if (group != null) {
-        groups.put(groupId, group);
+          raftGroupId == MetadataImage.METADATA_GROUP || image.partitionOf(raftGroupId) != null;
+      RaftGroup raftGroup = isKnown ? raftGroupOf(raftGroupId, entry.getValue()) : null;
+      if (raftGroup != null) {
+        raftGroups.put(raftGroupId, raftGroup);
       }
     }
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
-      long groupId = placed.partition().groupId();
-      boolean hasNone = seen.getOrDefault(groupId, List.of()).isEmpty();
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
+      long raftGroupId = placed.partition().raftGroupId();
+      boolean hasNone = seen.getOrDefault(raftGroupId, List.of()).isEmpty();
       if (hasNone && lost.containsAll(placed.partition().replicas())) {
         String loss =
             "all its records: no replica is left besides those on brokers "
                 + placed.partition().replicas()
                 + "; it stays without a leader, delete its topic";
-        groups.put(groupId, new RaftGroup(groupId, null, List.of(), loss));
+        raftGroups.put(raftGroupId, new RaftGroup(raftGroupId, null, List.of(), loss));
       }
     }
-    return new RecoveryPlan(List.copyOf(groups.values()), confirm(lost, groups));
+    return new RecoveryPlan(List.copyOf(raftGroups.values()), confirm(lost, raftGroups));
   }
 
-  private static @Nullable RaftGroup groupOf(long groupId, List<Replica> seen) {
+  private static @Nullable RaftGroup raftGroupOf(long raftGroupId, List<Replica> seen) {
     Replica best =
         seen.stream()
             .filter(one -> one.config().has(one.replicaId()))
@@ -118,7 +119,7 @@ public record RecoveryPlan(List<RaftGroup> groups, String confirm) {
     }
     List<Integer> voters = new ArrayList<>(there);
     voters.removeIf(id -> !best.config().has(id));
-    return new RaftGroup(groupId, best, voters, lossOf(best, voters));
+    return new RaftGroup(raftGroupId, best, voters, lossOf(best, voters));
   }
 
   private static boolean hasQuorum(List<Integer> members, NavigableSet<Integer> there) {
@@ -149,11 +150,12 @@ public record RecoveryPlan(List<RaftGroup> groups, String confirm) {
   }
 
   /** A confirmation token that is valid only for these brokers, survivors and log ends. */
-  private static String confirm(NavigableSet<Integer> lost, NavigableMap<Long, RaftGroup> groups) {
+  private static String confirm(
+      NavigableSet<Integer> lost, NavigableMap<Long, RaftGroup> raftGroups) {
     StringBuilder all = new StringBuilder(lost.toString());
-    for (RaftGroup group : groups.values()) {
-      Replica survivor = group.survivor();
-      all.append('|').append(group.groupId()).append(group.voters());
+    for (RaftGroup raftGroup : raftGroups.values()) {
+      Replica survivor = raftGroup.survivor();
+      all.append('|').append(raftGroup.raftGroupId()).append(raftGroup.voters());
       if (survivor != null) {
         all.append(survivor.replicaId())
             .append('/')

@@ -51,11 +51,11 @@ final class TargetPlanner {
         // A decommission's moves only suggest places. They yield to orders, and to lost brokers.
         boolean yields =
             operation.kind() == OperationKind.DECOMMISSION
-                && (pending.containsKey(move.groupId())
+                && (pending.containsKey(move.raftGroupId())
                     || !move.after().stream()
                         .allMatch(id -> usable.contains(id) || move.before().contains(id)));
         if (isPending(image, move) && !yields) {
-          pending.put(move.groupId(), move);
+          pending.put(move.raftGroupId(), move);
         }
       }
     }
@@ -63,7 +63,7 @@ final class TargetPlanner {
 
   /** Whether the move was not begun, and nothing else was done to its partition. */
   static boolean isPending(MetadataImage image, Move move) {
-    PartitionOfTopic placed = image.partitionOf(move.groupId());
+    PartitionOfTopic placed = image.partitionOf(move.raftGroupId());
     return placed != null
         && !move.before().equals(move.after())
         && placed.partition().replicas().equals(move.before());
@@ -72,7 +72,7 @@ final class TargetPlanner {
   /** Whether anything is asked of this partition, or its target cannot stay. */
   boolean isConcerned(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
-    return pending.containsKey(partition.groupId())
+    return pending.containsKey(partition.raftGroupId())
         || partition.target().size() != placed.topic().replicationFactor()
         || mustLeave(partition.replicas());
   }
@@ -112,7 +112,7 @@ final class TargetPlanner {
    */
   @Nullable List<Integer> next(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
-    Move move = pending.get(partition.groupId());
+    Move move = pending.get(partition.raftGroupId());
     int factor = placed.topic().replicationFactor();
     if (move != null && !TargetRules.check(image, placed, move.after(), factor).isRefused()) {
       if (!mustLeave(move.after())) {

@@ -129,7 +129,6 @@ public final class BrokerClocks {
             time.isKnown() && at - steadySinceMs >= STEADY_MS);
   }
 
-  /** What the machine's own clock shows. */
   long machineMillis() {
     return machine.wallMillis();
   }

@@ -239,8 +239,8 @@ public final class ClusterBootstrap implements AutoCloseable {
   }
 
   /**
-   * What the cluster still needs this rolled-back disk for. Empty for nothing; null if not known
-   * yet. Timer thread.
+   * Returns why the cluster still needs this rolled-back disk. It is empty if the disk is not
+   * needed, and null if that is unknown. Timer thread.
    */
   public @Nullable String neededFor() {
     return neededFor;
@@ -344,7 +344,7 @@ public final class ClusterBootstrap implements AutoCloseable {
             .build();
     List<CompletableFuture<?>> begun = new ArrayList<>();
     for (Endpoint endpoint : seeds.get()) {
-      int seed = placeOf(endpoint);
+      int seed = seedOf(endpoint);
       begun.add(
           forwarder
               .unary(
@@ -406,12 +406,12 @@ public final class ClusterBootstrap implements AutoCloseable {
       report(waits("the cluster has no metadata leader at the moment"));
       return false;
     }
-    int place = placeOf(leader);
+    int position = seedOf(leader);
     calls =
         List.of(
             forwarder
                 .unary(
-                    Forwarder.Destination.of(place),
+                    Forwarder.Destination.of(position),
                     BrokerServiceGrpc.getRegisterBrokerMethod(),
                     RegisterBrokerRequest.newBuilder().setBroker(registration).build(),
                     Forwarder.Effect.READ,
@@ -440,23 +440,23 @@ public final class ClusterBootstrap implements AutoCloseable {
     }
   }
 
-  private synchronized int placeOf(Endpoint endpoint) {
+  private synchronized int seedOf(Endpoint endpoint) {
     if (!asked.contains(endpoint)) {
       asked.add(endpoint);
     }
     return asked.indexOf(endpoint);
   }
 
-  private synchronized @Nullable ManagedChannel channelOf(int place) {
+  private synchronized @Nullable ManagedChannel channelOf(int position) {
     if (closed) {
       return null;
     }
-    ChecksumChannel known = channels.get(place);
+    ChecksumChannel known = channels.get(position);
     if (known != null && known.isSpoiled()) {
       var unused = known.shutdown();
-      channels.remove(place);
+      channels.remove(position);
     }
-    return channels.computeIfAbsent(place, unused -> opener.apply(asked.get(place)));
+    return channels.computeIfAbsent(position, unused -> opener.apply(asked.get(position)));
   }
 
   private BrokerError waits(String why) {

@@ -82,7 +82,6 @@ public final class ClusterMembership {
         && known.zone().equals(registration.getZone());
   }
 
-  /** One turn. */
   public void turn() {
     MetadataImage image = context.image();
     keepClusterId(image);

@@ -47,24 +47,24 @@ public final class DamageReports {
   /** Marks replicas with entries in damaged files as damaged, even if no read has failed yet. */
   public void learn(Map<Long, Integer> harmed) {
     harmed.forEach(
-        (groupId, replica) -> {
-          GroupView view = context.groups().view(groupId);
+        (raftGroupId, replica) -> {
+          GroupView view = context.raft().view(raftGroupId);
           if (view != null && view.selfId() == replica) {
             context
-                .groups()
+                .raft()
                 .report(
-                    groupId,
+                    raftGroupId,
                     new StoreException(
-                        Reason.CORRUPT, "group " + groupId + " has entries in a damaged file"));
+                        Reason.CORRUPT, "group " + raftGroupId + " has entries in a damaged file"));
           }
         });
   }
 
   /**
-   * One turn.
+   * Handles the damaged replicas once.
    *
-   * @param damaged groups whose replica here has a problem: they are led elsewhere
-   * @param isVoting those of them that run: their groups have to leave them first
+   * @param damaged Raft groups whose replica here has a problem: they are led elsewhere
+   * @param isVoting those of them that run: their Raft groups have to leave them first
    */
   public void turn(List<Long> damaged, LongPredicate isVoting) {
     CompletableFuture<?> underWay = call;
@@ -72,8 +72,8 @@ public final class DamageReports {
       return;
     }
     ReportDamageRequest.Builder request = ReportDamageRequest.newBuilder();
-    for (long groupId : damaged) {
-      PartitionOfTopic placed = context.image().partitionOf(groupId);
+    for (long raftGroupId : damaged) {
+      PartitionOfTopic placed = context.image().partitionOf(raftGroupId);
       if (placed == null || request.getReplicasCount() >= REPLICAS_MAX) {
         continue;
       }
@@ -82,9 +82,9 @@ public final class DamageReports {
         handOver(placed);
         request.addReplicas(
             LostReplica.newBuilder()
-                .setGroupId(groupId)
+                .setGroupId(raftGroupId)
                 .setReplicaId(replica)
-                .setIsVoting(isVoting.test(groupId)));
+                .setIsVoting(isVoting.test(raftGroupId)));
       }
     }
     int leader = leaders.apply(MetadataImage.METADATA_GROUP).brokerId();
@@ -103,13 +103,13 @@ public final class DamageReports {
   }
 
   private void handOver(PartitionOfTopic placed) {
-    long groupId = placed.partition().groupId();
-    if (leaders.apply(groupId).brokerId() != context.brokerId()) {
+    long raftGroupId = placed.partition().raftGroupId();
+    if (leaders.apply(raftGroupId).brokerId() != context.brokerId()) {
       return;
     }
     for (int broker : placed.partition().replicas()) {
       if (broker != context.brokerId() && context.isReachable(broker)) {
-        context.groups().transferLeadership(groupId, broker);
+        context.raft().transferLeadership(raftGroupId, broker);
         return;
       }
     }

@@ -39,7 +39,7 @@ public final class DiskRollbackHandler {
   }
 
   /**
-   * One turn.
+   * Checks once whether the broker may restart empty.
    *
    * @param problem what is wrong with the disk
    * @param neededFor what the others need it for; empty if for nothing, null if nobody has said yet

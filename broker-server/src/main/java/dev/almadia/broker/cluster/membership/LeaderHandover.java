@@ -46,7 +46,7 @@ public final class LeaderHandover {
   /** The start time of each transfer in progress, by Raft group. */
   private final NavigableMap<Long, Long> askedNanos = new TreeMap<>();
 
-  /** Whether a broker with a full disk may get a group, too. */
+  /** Whether a broker with a full disk may get a Raft group, too. */
   private final boolean mayBeFull;
 
   /** The choice that spreads this broker's leaderships, by Raft group. */
@@ -81,7 +81,7 @@ public final class LeaderHandover {
       boolean isTurn = view.groupId() != 0 || !partitionsLeft;
       if (isTurn && askedNanos.putIfAbsent(view.groupId(), now) == null) {
         int successor = successorOf(view.groupId());
-        context.groups().peers(view.groupId(), peers -> transfer(view, peers, successor));
+        context.raft().peers(view.groupId(), peers -> transfer(view, peers, successor));
       }
     }
     return led.isEmpty();
@@ -89,7 +89,7 @@ public final class LeaderHandover {
 
   /** Raft groups that this broker leads and that another broker could lead. */
   private List<GroupView> led() {
-    return context.groups().views().stream()
+    return context.raft().views().stream()
         .filter(view -> view.role() == Role.LEADER)
         .filter(view -> view.config().voters().stream().anyMatch(this::couldLead))
         .toList();
@@ -100,7 +100,7 @@ public final class LeaderHandover {
     return brokerId != self && context.isReachable(brokerId) && mayLead.test(brokerId);
   }
 
-  /** Shard thread. */
+  /** Runs on the shard's thread. */
   private void transfer(GroupView view, List<PeerStatus> peers, int successor) {
     MetadataImage image = context.image();
     PartitionOfTopic placed = image.partitionOf(view.groupId());
@@ -113,18 +113,18 @@ public final class LeaderHandover {
                 .thenComparing(peer -> !peer.full())
                 .thenComparing(peer -> peer.matchIndex() >= view.commitIndex())
                 .thenComparing(peer -> peer.brokerId() == successor)
-                .thenComparing(peer -> -place(order, peer.brokerId()))
+                .thenComparing(peer -> -rank(order, peer.brokerId()))
                 .thenComparingLong(PeerStatus::matchIndex))
-        .ifPresent(peer -> context.groups().transferLeadership(view.groupId(), peer.brokerId()));
+        .ifPresent(peer -> context.raft().transferLeadership(view.groupId(), peer.brokerId()));
   }
 
   /** A broker's rank as a successor; a leaving replica ranks last. */
-  private static int place(List<Integer> order, int brokerId) {
-    int place = order.indexOf(brokerId);
-    return place < 0 ? order.size() : place;
+  private static int rank(List<Integer> order, int brokerId) {
+    int rank = order.indexOf(brokerId);
+    return rank < 0 ? order.size() : rank;
   }
 
-  private int successorOf(long groupId) {
+  private int successorOf(long raftGroupId) {
     MetadataImage image = context.image();
     if (image.revision() != successorsRevision) {
       Set<Integer> others = new TreeSet<>(ReplicaPlacement.activeBrokers(image));
@@ -132,6 +132,6 @@ public final class LeaderHandover {
       successors = LeaderSpread.successors(image, others);
       successorsRevision = image.revision();
     }
-    return successors.getOrDefault(groupId, 0);
+    return successors.getOrDefault(raftGroupId, 0);
   }
 }

@@ -45,7 +45,6 @@ public final class MoveCompletionReports {
     this.forwarder = forwarder;
   }
 
-  /** One turn. */
   public void turn() {
     CompletableFuture<?> underWay = call;
     if (context.isStopping() || (underWay != null && !underWay.isDone())) {
@@ -57,8 +56,8 @@ public final class MoveCompletionReports {
       unsettled = unsettledIn(image);
     }
     List<SettledGroup> settled = new ArrayList<>();
-    for (long groupId : unsettled) {
-      SettledGroup report = settled.size() < GROUPS_MAX ? reportOf(image, groupId) : null;
+    for (long raftGroupId : unsettled) {
+      SettledGroup report = settled.size() < GROUPS_MAX ? reportOf(image, raftGroupId) : null;
       if (report != null) {
         settled.add(report);
       }
@@ -69,41 +68,41 @@ public final class MoveCompletionReports {
   }
 
   private static List<Long> unsettledIn(MetadataImage image) {
-    List<Long> groups = new ArrayList<>();
+    List<Long> raftGroups = new ArrayList<>();
     if (!image.metadataGroup().isSettled()) {
-      groups.add(MetadataImage.METADATA_GROUP);
+      raftGroups.add(MetadataImage.METADATA_GROUP);
     }
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       if (!placed.partition().isSettled()) {
-        groups.add(placed.partition().groupId());
+        raftGroups.add(placed.partition().raftGroupId());
       }
     }
-    return groups;
+    return raftGroups;
   }
 
-  private @Nullable SettledGroup reportOf(MetadataImage image, long groupId) {
-    GroupView view = context.groups().view(groupId);
+  private @Nullable SettledGroup reportOf(MetadataImage image, long raftGroupId) {
+    GroupView view = context.raft().view(raftGroupId);
     if (view == null || view.role() != Role.LEADER || !view.confirmed()) {
       return null;
     }
-    MemberTarget target = targetOf(image, groupId);
+    MemberTarget target = targetOf(image, raftGroupId);
     if (target == null || !view.isConfigCommitted() || !view.config().isAt(target)) {
       return null;
     }
     return SettledGroup.newBuilder()
-        .setGroupId(groupId)
+        .setGroupId(raftGroupId)
         .addAllVoters(view.config().voters())
         .addAllLearners(view.config().learners())
         .setTargetRevision(target.version())
         .build();
   }
 
-  private static @Nullable MemberTarget targetOf(MetadataImage image, long groupId) {
-    if (groupId == MetadataImage.METADATA_GROUP) {
-      MetadataGroupImage group = image.metadataGroup();
-      return new MemberTarget(group.targetRevision(), group.voters(), group.learners());
+  private static @Nullable MemberTarget targetOf(MetadataImage image, long raftGroupId) {
+    if (raftGroupId == MetadataImage.METADATA_GROUP) {
+      MetadataGroupImage raftGroup = image.metadataGroup();
+      return new MemberTarget(raftGroup.targetRevision(), raftGroup.voters(), raftGroup.learners());
     }
-    PartitionOfTopic placed = image.partitionOf(groupId);
+    PartitionOfTopic placed = image.partitionOf(raftGroupId);
     if (placed == null) {
       return null;
     }

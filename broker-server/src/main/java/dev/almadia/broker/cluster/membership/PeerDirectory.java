@@ -53,7 +53,7 @@ public final class PeerDirectory implements PeerAddresses {
     this.images = images;
   }
 
-  /** Also uses the addresses that the bootstrap learns, from now on. */
+  /** Adds the addresses that the bootstrap learns from now on. */
   public void learnFrom(ClusterBootstrap joining) {
     bootstrap = joining;
   }

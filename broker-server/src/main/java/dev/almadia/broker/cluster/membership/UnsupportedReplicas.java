@@ -37,7 +37,7 @@ public final class UnsupportedReplicas {
       return "the cluster uses features that this version lacks, "
           + NewerVersions.advice(image.featureVersion(), Version.current());
     }
-    return context.groups().isNewer(MetadataImage.METADATA_GROUP)
+    return context.raft().isNewer(MetadataImage.METADATA_GROUP)
         ? "the metadata have " + ReplicaProblems.of(context, MetadataImage.METADATA_GROUP)
         : null;
   }
@@ -48,13 +48,13 @@ public final class UnsupportedReplicas {
     if (problem != null && told.add(MetadataImage.METADATA_GROUP)) {
       LOG.error("this broker no longer serves clients: {}", problem);
     }
-    for (long groupId : partitions) {
-      PartitionOfTopic placed = context.image().partitionOf(groupId);
-      if (placed != null && told.add(groupId)) {
+    for (long raftGroupId : partitions) {
+      PartitionOfTopic placed = context.image().partitionOf(raftGroupId);
+      if (placed != null && told.add(raftGroupId)) {
         LOG.error(
             "the replica of {} is paused, and its data is intact: {}",
             placed.resource(),
-            ReplicaProblems.of(context, groupId));
+            ReplicaProblems.of(context, raftGroupId));
       }
     }
   }

@@ -2,8 +2,8 @@
 package dev.almadia.broker.cluster.monitor;
 
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
@@ -58,6 +58,6 @@ public final class BrokerPoll {
         calls.add(ask.apply(brokerId).thenAccept(answer -> answers.put(brokerId, answer)));
       }
     }
-    return Later.all(calls).handle((done, thrown) -> answers);
+    return Async.all(calls).handle((done, thrown) -> answers);
   }
 }

@@ -10,8 +10,8 @@ import dev.almadia.broker.cluster.core.history.Volume;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.broker.metrics.TopicTraffic;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.internal.v1.LoadReport;
 import dev.almadia.v1.GetHistoryRequest;
 import dev.almadia.v1.GetHistoryResponse;
@@ -65,7 +65,7 @@ public final class LoadSampler {
 
   /** Samples until the broker's timers stop. */
   public void start() {
-    Later.run(
+    Async.schedule(
         context,
         () -> {
           start();

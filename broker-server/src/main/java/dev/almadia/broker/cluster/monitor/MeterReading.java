@@ -41,7 +41,7 @@ record MeterReading(
         sum(meters, Metric.TRANSACTION_LOST_RECORDS));
   }
 
-  /** What happened since two earlier readings. */
+  /** Reports the load since two earlier readings. */
   LoadReport.Builder since(MeterReading minuteAgo, MeterReading tenMinutesAgo) {
     LoadReport.Builder report =
         LoadReport.newBuilder()

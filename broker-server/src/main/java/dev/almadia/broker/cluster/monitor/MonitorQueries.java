@@ -10,8 +10,8 @@ import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -101,9 +101,9 @@ public final class MonitorQueries {
     return askOther(brokerId, ClusterServiceGrpc.getGetSettingsMethod(), request)
         .exceptionallyCompose(
             thrown -> {
-              BrokerError error = Later.errorOf(thrown);
+              BrokerError error = Async.errorOf(thrown);
               // The forwarder assumes that it calls a leader.
-              return Later.refused(
+              return Async.refused(
                   error.reason() == ErrorReason.ERROR_REASON_NO_LEADER ? silent(brokerId) : error);
             });
   }
@@ -118,7 +118,7 @@ public final class MonitorQueries {
     }
     if (other.featureLevel() == 0) {
       // Version 0.1.0 refuses an unknown method without a reason, which would look like an outage.
-      return Later.refused(
+      return Async.refused(
           BrokerError.of(
               ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED,
               "Broker " + brokerId + " runs version " + other.version() + ", which lacks this call",
@@ -127,7 +127,7 @@ public final class MonitorQueries {
     }
     return context.isReachable(brokerId)
         ? poll.call(brokerId, CallContext.current().caller(), method, request)
-        : Later.refused(silent(brokerId));
+        : Async.refused(silent(brokerId));
   }
 
   private static BrokerError silent(int brokerId) {

@@ -47,7 +47,7 @@ final class AssignmentPlan {
   @SuppressWarnings("ArrayRecordComponent")
   private record ReadTopic(TopicImage topic, List<Integer> subscriptions, int[] targets) {}
 
-  /** What the partitions of a pool have in common. */
+  /** All partitions of a pool have the same subscribers and the same zone. */
   private record PoolKey(List<Integer> subscriptions, String zone) {}
 
   /** A partition that may be given to anybody who reads it. */
@@ -78,13 +78,13 @@ final class AssignmentPlan {
 
   private void findReaders() {
     Map<Subscription, List<Integer>> readers = new LinkedHashMap<>();
-    for (int place = 0; place < members.size(); place++) {
-      MemberRecord member = members.get(place);
-      memberIndexes.put(member.getJoin().getMemberId(), place);
+    for (int position = 0; position < members.size(); position++) {
+      MemberRecord member = members.get(position);
+      memberIndexes.put(member.getJoin().getMemberId(), position);
       List<Integer> those =
           readers.computeIfAbsent(Subscription.of(member.getJoin()), unused -> new ArrayList<>());
       if (!member.getAway()) {
-        those.add(place);
+        those.add(position);
       }
     }
     readers.forEach(
@@ -152,7 +152,9 @@ final class AssignmentPlan {
     key.subscriptions().forEach(number -> readers.addAll(readersBySubscription.get(number)));
     return new Assignor.Pool(
         List.copyOf(readers),
-        readers.stream().filter(place -> zoneOf(members.get(place)).equals(key.zone())).toList(),
+        readers.stream()
+            .filter(position -> zoneOf(members.get(position)).equals(key.zone()))
+            .toList(),
         open.stream().map(Open::holder).toList());
   }
 
@@ -177,8 +179,8 @@ final class AssignmentPlan {
         : memberIndexes.getOrDefault(partition.getMemberId(), Assignor.NOBODY);
   }
 
-  private boolean isAway(int place) {
-    return place != Assignor.NOBODY && members.get(place).getAway();
+  private boolean isAway(int position) {
+    return position != Assignor.NOBODY && members.get(position).getAway();
   }
 
   private boolean isChanged() {
@@ -199,8 +201,8 @@ final class AssignmentPlan {
     return wantedCount != all.stream().filter(its -> !its.getNextMemberId().isEmpty()).count();
   }
 
-  private String idOf(int place) {
-    return members.get(place).getJoin().getMemberId();
+  private String idOf(int position) {
+    return members.get(position).getJoin().getMemberId();
   }
 
   private AssignPartitions command() {

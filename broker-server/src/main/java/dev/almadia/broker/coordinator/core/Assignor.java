@@ -56,9 +56,9 @@ final class Assignor {
   private static int[] choose(Pool pool, int[] shares) {
     int[] held = new int[shares.length];
     for (int holder : pool.holders()) {
-      int place = Collections.binarySearch(pool.readers(), holder);
-      if (place >= 0) {
-        held[place]++;
+      int position = Collections.binarySearch(pool.readers(), holder);
+      if (position >= 0) {
+        held[position]++;
       }
     }
     int[] chosen = new int[pool.holders().size()];
@@ -66,10 +66,10 @@ final class Assignor {
     int[] seen = new int[shares.length];
     int[] open = shares.clone();
     for (int i = 0; i < chosen.length; i++) {
-      int place = Collections.binarySearch(pool.readers(), pool.holders().get(i));
-      if (place >= 0 && isKept(seen[place]++, held[place], shares[place])) {
+      int position = Collections.binarySearch(pool.readers(), pool.holders().get(i));
+      if (position >= 0 && isKept(seen[position]++, held[position], shares[position])) {
         chosen[i] = pool.holders().get(i);
-        open[place]--;
+        open[position]--;
       }
     }
     deal(pool, open, chosen);
@@ -84,17 +84,17 @@ final class Assignor {
   }
 
   private static void deal(Pool pool, int[] open, int[] chosen) {
-    int place = 0;
+    int position = 0;
     for (int i = 0; i < chosen.length && open.length > 0; i++) {
       if (chosen[i] != NOBODY) {
         continue;
       }
-      while (open[place] == 0) {
-        place = (place + 1) % open.length;
+      while (open[position] == 0) {
+        position = (position + 1) % open.length;
       }
-      chosen[i] = pool.readers().get(place);
-      open[place]--;
-      place = (place + 1) % open.length;
+      chosen[i] = pool.readers().get(position);
+      open[position]--;
+      position = (position + 1) % open.length;
     }
   }
 }

@@ -74,7 +74,7 @@ public final class GroupReconciler {
   private final Map<String, Integer> overLimit = new TreeMap<>();
 
   /**
-   * What time it is.
+   * Holds the readings of both clocks.
    *
    * @param monotonicMs of a clock that is never set; all deadlines but those of pauses go by it
    * @param sinceEpochMs milliseconds since 1970; pauses end by it
@@ -104,7 +104,7 @@ public final class GroupReconciler {
    * Returns the commands to propose now. Examines only groups that changed or are due, and all
    * groups after the topics changed.
    */
-  public List<GroupCommand> turn(GroupMachine machine, MetadataImage image, Now now) {
+  public List<GroupCommand> turn(CoordinatorMachine machine, MetadataImage image, Now now) {
     if (topicsVersion == 0
         || accessRevision != image.access().revision()
         || topicsChanged(image.topics())) {

@@ -89,7 +89,7 @@ final class GroupTimers {
   }
 
   /**
-   * What is to be proposed now.
+   * Returns the commands to propose now.
    *
    * @param topics as in {@link #isPlanned}
    */

@@ -18,12 +18,12 @@ import java.util.function.Predicate;
  * members that may never have been stored, so the check here decides. Shard thread only.
  */
 final class KafkaChange {
-  private final GroupTable table;
+  private final ConsumerGroupTable table;
   private final long index;
   private final GroupCommand command;
   private final KafkaGroupChange change;
 
-  KafkaChange(GroupTable table, long index, GroupCommand command) {
+  KafkaChange(ConsumerGroupTable table, long index, GroupCommand command) {
     this.table = table;
     this.index = index;
     this.command = command;

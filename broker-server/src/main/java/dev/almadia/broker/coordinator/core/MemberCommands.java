@@ -187,12 +187,12 @@ public final class MemberCommands {
 
   private Map<Long, OffsetResult> results(GroupResult result) {
     Map<Long, OffsetResult> results = new LinkedHashMap<>();
-    for (int place = 0; place < committing.size(); place++) {
+    for (int item = 0; item < committing.size(); item++) {
       OffsetResult one =
           result.hasFailure()
               ? OffsetResult.newBuilder().setFailure(result.getFailure()).build()
-              : result.getOffsets(place);
-      results.put(committing.get(place).getPartitionSessionId(), one);
+              : result.getOffsets(item);
+      results.put(committing.get(item).getPartitionSessionId(), one);
     }
     return results;
   }

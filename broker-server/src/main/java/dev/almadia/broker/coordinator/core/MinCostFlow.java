@@ -98,17 +98,17 @@ final class MinCostFlow {
   /** Its members keep what they have; the rest is surplus of the pool. */
   private void addPool(int pool, Pool its, int firstArc) {
     Set<Integer> local = new HashSet<>(its.local());
-    for (int place = 0; place < its.readers().size(); place++) {
-      int reader = its.readers().get(place);
-      fromOf[firstArc + place] = pool;
-      toOf[firstArc + place] = poolCount + reader;
-      price[firstArc + place] = MOVE + (local.contains(reader) ? 0 : FAR);
+    for (int item = 0; item < its.readers().size(); item++) {
+      int reader = its.readers().get(item);
+      fromOf[firstArc + item] = pool;
+      toOf[firstArc + item] = poolCount + reader;
+      price[firstArc + item] = MOVE + (local.contains(reader) ? 0 : FAR);
     }
     for (int holder : its.holders()) {
-      int place = Collections.binarySearch(its.readers(), holder);
-      if (place >= 0) {
-        home[firstArc + place]++;
-        flow[firstArc + place]++;
+      int item = Collections.binarySearch(its.readers(), holder);
+      if (item >= 0) {
+        home[firstArc + item]++;
+        flow[firstArc + item]++;
         surplus[poolCount + holder]++;
       } else if (!its.readers().isEmpty()) {
         surplus[pool]++;

@@ -214,7 +214,7 @@ final class NativeProtocol implements GroupProtocol {
     return assignedMetadataRevision;
   }
 
-  /** By id. */
+  /** Returns the members, sorted by id. */
   Collection<MemberRecord> members() {
     return Collections.unmodifiableCollection(members.values());
   }

@@ -23,7 +23,7 @@ record PartitionAllowance(Map<Long, Integer> counts, int leftOut) {
     List<Addition> additions = new ArrayList<>();
     for (TopicImage topic : topics) {
       int before = 0;
-      for (int generation = 0; generation <= topic.generation(); generation++) {
+      for (int generation = 0; generation <= topic.growthCount(); generation++) {
         int after = topic.partitionsAt(generation);
         additions.add(new Addition(topic.createdRevision(before), topic.topicId(), after - before));
         before = after;

@@ -30,7 +30,7 @@ record Subscription(SortedSet<String> topics, String glob, List<String> principa
         List.copyOf(join.getPrincipalsList()));
   }
 
-  /** Those of the topics that it reads. */
+  /** Returns the existing topics that the subscription reads. */
   List<TopicImage> among(MetadataImage image) {
     Map<String, TopicImage> all = image.topics();
     List<TopicImage> read = new ArrayList<>();

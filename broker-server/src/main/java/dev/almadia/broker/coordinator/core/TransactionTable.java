@@ -66,7 +66,6 @@ public final class TransactionTable {
         : groups.toBuilder().setTransactions(state).build();
   }
 
-  /** Whether a command is one for this table. */
   static boolean takes(GroupCommand command) {
     return command.hasCommitTransaction()
         || command.hasClose()
@@ -75,7 +74,7 @@ public final class TransactionTable {
   }
 
   /** Applies the command of an entry. */
-  GroupResult apply(Entry entry, GroupCommand command, GroupTable groups) {
+  GroupResult apply(Entry entry, GroupCommand command, ConsumerGroupTable groups) {
     if (command.hasDelivered()) {
       command.getDelivered().getUpToList().forEach(undelivered::confirm);
     } else if (command.hasClose()) {
@@ -86,13 +85,14 @@ public final class TransactionTable {
     } else {
       Decision<Decision.Ok> verdict = commit(entry, command, groups);
       if (verdict.isRefused()) {
-        return GroupTable.refused(verdict.error());
+        return ConsumerGroupTable.refused(verdict.error());
       }
     }
     return GroupResult.getDefaultInstance();
   }
 
-  private Decision<Decision.Ok> commit(Entry entry, GroupCommand command, GroupTable groups) {
+  private Decision<Decision.Ok> commit(
+      Entry entry, GroupCommand command, ConsumerGroupTable groups) {
     TransactionCommit commit = command.getCommitTransaction();
     TransactionHandle handle = commit.getHandle();
     TransactionId id = TransactionId.of(handle.getId());
@@ -169,7 +169,7 @@ public final class TransactionTable {
     if (isNew
         && producers.size() >= FrozenLimits.TRANSACTIONAL_PRODUCERS_MAX
         && !maybeForgetIdle(timeMs)) {
-      return GroupTable.refused(
+      return ConsumerGroupTable.refused(
           TransactionErrors.full(
               "producers of one coordinator",
               FrozenLimits.TRANSACTIONAL_PRODUCERS_MAX,
@@ -205,7 +205,6 @@ public final class TransactionTable {
     return producers.getOrDefault(name, TransactionalProducer.getDefaultInstance());
   }
 
-  /** The outcomes. */
   public Outcomes outcomes() {
     return outcomes;
   }

@@ -122,10 +122,10 @@ final class CommitHandler {
         skipped.stream().map(CommitHandler::skippedOffset).toList(),
         results -> {
           committingSkipped = false;
-          for (int place = 0; place < skipped.size(); place++) {
+          for (int item = 0; item < skipped.size(); item++) {
             // A partition that is not the member's any more is no concern of this session.
-            if (!results.get(place).hasFailure()) {
-              skipped.get(place).committed(results.get(place).getCommittedOffset());
+            if (!results.get(item).hasFailure()) {
+              skipped.get(item).committed(results.get(item).getCommittedOffset());
             }
           }
         });
@@ -160,9 +160,9 @@ final class CommitHandler {
   }
 
   private void fill(List<CommitResult.Builder> open, List<OffsetResult> done) {
-    for (int place = 0; place < open.size(); place++) {
-      CommitResult.Builder result = open.get(place);
-      OffsetResult one = done.get(place);
+    for (int item = 0; item < open.size(); item++) {
+      CommitResult.Builder result = open.get(item);
+      OffsetResult one = done.get(item);
       if (one.hasFailure()) {
         result.setFailure(one.getFailure());
         continue;

@@ -10,9 +10,9 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.StreamExecutor;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupCommand;
@@ -121,7 +121,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
     executor.execute(this::disconnected);
   }
 
-  /** As if the client had sent leave. */
+  /** A client that closes its side leaves the group. */
   @Override
   public void onCompleted() {
     executor.execute(
@@ -200,7 +200,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
             broker, services.reads(), services.decisions(), call, named, outbox, executor);
     state = State.JOINING;
     if (context.isExactlyOnce()) {
-      Later.whenDone(
+      Async.whenDone(
           services.decisions().begin(named.getGroup(), call),
           handle -> executor.handOff(() -> join(context, isNamed, handle)),
           error -> executor.handOff(() -> fail(error)));
@@ -224,7 +224,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
                     .setBrokerId(broker.brokerId())
                     .setMetadataRevision(broker.image().revision()))
             .build();
-    Later.whenDone(
+    Async.whenDone(
         new GroupCommandSender(broker, services.calls())
             .change(
                 join,

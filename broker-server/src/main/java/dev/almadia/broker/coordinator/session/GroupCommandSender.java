@@ -6,8 +6,8 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupCommand;
@@ -61,7 +61,7 @@ final class GroupCommandSender {
     // Commits and the leave command must outlive the client's call.
     Context.ROOT.run(
         () ->
-            Later.whenDone(
+            Async.whenDone(
                 calls.change(change.command(), null),
                 (result, thrown) -> answered(change, result, thrown)));
   }
@@ -80,7 +80,7 @@ final class GroupCommandSender {
       Change next =
           new Change(
               change.command(), change.wanted(), change.done(), change.mayBeDone() || !isCertain);
-      Later.run(broker, () -> change(next), PAUSE_MS / 2 + broker.random(PAUSE_MS));
+      Async.schedule(broker, () -> change(next), PAUSE_MS / 2 + broker.random(PAUSE_MS));
     } else {
       change.done().completeExceptionally(new BrokerException(error));
     }

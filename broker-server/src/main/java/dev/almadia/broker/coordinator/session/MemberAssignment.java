@@ -215,8 +215,8 @@ final class MemberAssignment {
         || source.getPartition() >= topic.partitions().size()) {
       return 0;
     }
-    long groupId = topic.partitions().get(source.getPartition()).groupId();
-    GroupView view = broker.groups().view(groupId);
+    long raftGroupId = topic.partitions().get(source.getPartition()).raftGroupId();
+    GroupView view = broker.raft().view(raftGroupId);
     return view == null ? 0 : view.highWatermark();
   }
 

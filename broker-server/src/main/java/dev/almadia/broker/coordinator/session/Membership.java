@@ -5,7 +5,7 @@ import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.core.MemberCommands;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.partition.read.StreamExecutor;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.DeliveryReport;
 import dev.almadia.internal.v1.GroupCommand;
@@ -56,7 +56,6 @@ final class Membership {
     /** The assignment has changed; {@link #renewed} follows. */
     void changed(WatchMemberResponse view);
 
-    /** The membership is renewed. */
     void renewed();
 
     /** A watch failed: its reports may not have arrived. */
@@ -65,7 +64,6 @@ final class Membership {
     /** A command was answered. */
     void commandAnswered();
 
-    /** The membership is over. */
     void over(BrokerError error);
   }
 
@@ -125,7 +123,7 @@ final class Membership {
             .build();
     callContext.run(
         () ->
-            Later.whenDone(
+            Async.whenDone(
                 calls.watch(request),
                 (answer, thrown) -> executor.handOff(() -> watched(sentNanos, answer, thrown))));
   }
@@ -188,7 +186,7 @@ final class Membership {
     if (command == null) {
       return;
     }
-    Later.whenDone(
+    Async.whenDone(
         changes.change(command, () -> !ended),
         result -> executor.handOff(() -> commandAnswered(() -> commands.done(result))),
         error ->
@@ -245,7 +243,7 @@ final class Membership {
   private void sendLast(GroupCommand.Builder command, Runnable next) {
     long beganNanos = context.nanoTime();
     // If this fails, the coordinator removes the member when its lease expires.
-    Later.whenDone(
+    Async.whenDone(
         changes.change(
             command.setGroup(options.getGroup()).build(),
             () -> context.nanoTime() - beganNanos < LAST_COMMAND_NANOS),

@@ -4,7 +4,7 @@ package dev.almadia.broker.coordinator.session;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
 import dev.almadia.broker.partition.read.StreamExecutor;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.GroupSource;
@@ -41,7 +41,7 @@ final class OffsetFinder {
       BooleanSupplier wanted,
       Consumer<ResolvedOffset> found,
       Consumer<BrokerError> failed) {
-    Consumer<Runnable> ifWanted =
+    Consumer<Runnable> ifNeeded =
         step ->
             executor.handOff(
                 () -> {
@@ -53,15 +53,15 @@ final class OffsetFinder {
         error -> {
           if (Retryable.isForRepeatable(error)) {
             executor.afterBackoff(
-                () -> ifWanted.accept(() -> find(source, position, wanted, found, failed)));
+                () -> ifNeeded.accept(() -> find(source, position, wanted, found, failed)));
           } else {
-            ifWanted.accept(() -> failed.accept(error));
+            ifNeeded.accept(() -> failed.accept(error));
           }
         };
     CallContext call = context.call().about(source.getTopicId());
-    Later.whenDone(
+    Async.whenDone(
         resolver.resolveAll(source.getTopic(), List.of(source.getPartition()), position, call),
-        offsets -> ifWanted.accept(() -> found.accept(offsets.get(0))),
+        offsets -> ifNeeded.accept(() -> found.accept(offsets.get(0))),
         refused);
   }
 }

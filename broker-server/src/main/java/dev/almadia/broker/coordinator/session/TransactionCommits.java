@@ -6,7 +6,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.DecideResponse;
 import dev.almadia.internal.v1.OffsetToCommit;
@@ -138,7 +138,7 @@ final class TransactionCommits {
   }
 
   private void decide(Pending commit, TransactionCommit command) {
-    Later.whenDone(
+    Async.whenDone(
         context.decisions().decide(command, ownCall()),
         decided -> context.executor().handOff(() -> committed(commit, command, decided)),
         error -> endLater(commit, Decision.refuse(error)));
@@ -162,7 +162,7 @@ final class TransactionCommits {
       }
     }
     membership.transactionCommitted();
-    Later.whenDone(
+    Async.whenDone(
         context.decisions().released(command, decided, ownCall()),
         released ->
             endLater(

@@ -10,8 +10,8 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.transaction.DecisionParts;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.produce.ProduceHandler;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.internal.v1.OpaqueProduceAtomicRequest;
@@ -53,7 +53,7 @@ final class AtomicProduceHandler {
     // The partitions have different leaders, so the caller cannot have gone to the right one.
     CallContext call = asked.ofSession();
     if (request.getPartsCount() > DecisionParts.PARTITIONS_MAX) {
-      return Later.refused(
+      return Async.refused(
           TransactionErrors.tooLarge(
               "parts", request.getPartsCount(), DecisionParts.PARTITIONS_MAX));
     }
@@ -62,7 +62,7 @@ final class AtomicProduceHandler {
     if (!request.getTransaction().isEmpty()) {
       return request.getGroup().isEmpty()
           ? stageAndCommit(request, parts, request.getTransaction(), call)
-          : Later.refused(
+          : Async.refused(
               Errors.invalid("group", request.getGroup(), "must be empty if transaction is set"));
     }
     return transactions
@@ -105,7 +105,7 @@ final class AtomicProduceHandler {
     return (isOnly ? begin.setOnly(targets.get(0)) : begin).build();
   }
 
-  /** Newest first. */
+  /** The list has the newest layout first. */
   private List<Long> layoutsOf(List<OpaqueProduceRequest> parts) {
     MetadataImage image = broker.image();
     TreeSet<Long> layouts = new TreeSet<>(List.of(0L));
@@ -139,7 +139,7 @@ final class AtomicProduceHandler {
       OpaqueProduceAtomicRequest request,
       Throwable refusal,
       CallContext call) {
-    if (!layouts.hasNext() || !TransactionErrors.isCommitted(Later.errorOf(refusal))) {
+    if (!layouts.hasNext() || !TransactionErrors.isCommitted(Async.errorOf(refusal))) {
       return CompletableFuture.failedFuture(refusal);
     }
     long layout = layouts.next();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.transaction;
 
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.internal.v1.DecideResponse;
 import dev.almadia.internal.v1.TransactionCommit;
 import io.grpc.SynchronizationContext;
@@ -53,7 +53,7 @@ final class CommitOrder {
     String afterId = commit.getAfterId();
     CompletableFuture<Void> turn = new CompletableFuture<>();
     CompletableFuture<DecideResponse> answer = turn.thenCompose(unused -> propose.get());
-    Later.whenDone(answer, decided -> {}, error -> sync.execute(() -> proposed.remove(id)));
+    Async.whenDone(answer, decided -> {}, error -> sync.execute(() -> proposed.remove(id)));
     Runnable start =
         () -> {
           turn.complete(null);
@@ -65,7 +65,7 @@ final class CommitOrder {
             start.run();
           } else {
             held.computeIfAbsent(afterId, unused -> new ArrayList<>()).add(start);
-            Later.run(broker, () -> sync.execute(() -> startAfter(afterId)), HOLD_MS);
+            Async.schedule(broker, () -> sync.execute(() -> startAfter(afterId)), HOLD_MS);
           }
         });
     return answer;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.transaction;
 
-import dev.almadia.broker.coordinator.GroupMachines;
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.CoordinatorMachines;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.TransactionTable;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.partition.log.PartitionTransactions;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.ReplicatedCommands;
@@ -36,22 +36,23 @@ import java.util.function.LongFunction;
 
 /** The coordinators that this broker leads as deciding logs, each with its courier. Any thread. */
 final class DecidingCoordinators
-    implements DecidingLog, GroupMachines.DecisionEvents, ReleaseCourier.Calls {
+    implements DecidingLog, CoordinatorMachines.DecisionEvents, ReleaseCourier.Calls {
   private static final long DELIVER_MS = 5_000;
 
   private final Leaders leaders;
   private final BrokerContext broker;
-  private final GroupMachines machines;
+  private final CoordinatorMachines machines;
   private final PartitionTransactions partitions;
-  private final ReplicatedCommands<GroupMachine, GroupResult> commands;
+  private final ReplicatedCommands<CoordinatorMachine, GroupResult> commands;
   private final Map<Long, ReleaseCourier> couriers = new ConcurrentHashMap<>();
 
-  DecidingCoordinators(Leaders leaders, GroupMachines machines, PartitionTransactions partitions) {
+  DecidingCoordinators(
+      Leaders leaders, CoordinatorMachines machines, PartitionTransactions partitions) {
     this.machines = machines;
     this.leaders = leaders;
     this.broker = leaders.broker();
     this.partitions = partitions;
-    this.commands = GroupMachines.commands(broker);
+    this.commands = CoordinatorMachines.commands(broker);
   }
 
   @Override
@@ -102,7 +103,7 @@ final class DecidingCoordinators
         broker,
         log,
         view -> {
-          GroupMachine machine = machines.machineOf(log);
+          CoordinatorMachine machine = machines.machineOf(log);
           if (machine != null) {
             return step.apply(machine.transactions());
           }
@@ -184,7 +185,7 @@ final class DecidingCoordinators
             view -> {
               ReleaseCourier courier = couriers.get(log);
               return courier == null
-                  ? Later.refused(LeaderReads.noLeader(broker, log))
+                  ? Async.refused(LeaderReads.noLeader(broker, log))
                   : courier.await(id, waitMs);
             });
   }

@@ -19,8 +19,8 @@ import dev.almadia.broker.partition.core.transaction.DecisionParts;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.RetryBudget;
@@ -114,7 +114,7 @@ public final class DecisionCalls {
   CompletableFuture<DecideResponse> begin(TransactionHandle like, CallContext call) {
     Decision<Decision.Ok> feature = Features.check(Feature.TRANSACTIONS, broker.image());
     if (feature.isRefused()) {
-      return Later.refused(feature.error());
+      return Async.refused(feature.error());
     }
     return coordinators()
         .thenCompose(
@@ -135,10 +135,10 @@ public final class DecisionCalls {
     TransactionId id = TransactionId.of(handle.getId());
     Decision<Decision.Ok> log = checkLog(handle);
     if (log.isRefused()) {
-      return Later.refused(log.error());
+      return Async.refused(log.error());
     }
     if (handle.getTimeoutMs() > timeoutMsMax) {
-      return Later.refused(tooLong(id));
+      return Async.refused(tooLong(id));
     }
     if (id.deadlineMs() <= broker.wallMillis() + timeoutMsMax + DEADLINE_SLACK_MS) {
       return CompletableFuture.completedFuture(null);
@@ -195,7 +195,7 @@ public final class DecisionCalls {
             made -> {
               TopicImage topic = broker.image().topic(TopicNames.GROUPS);
               return topic == null
-                  ? Later.refused(Errors.noLeader(TopicNames.GROUPS, 0))
+                  ? Async.refused(Errors.noLeader(TopicNames.GROUPS, 0))
                   : CompletableFuture.completedFuture(topic);
             });
   }
@@ -204,15 +204,16 @@ public final class DecisionCalls {
     byte[] name = (like.getGroup() + like.getProducerId()).getBytes(StandardCharsets.UTF_8);
     List<PartitionImage> all = topic.partitions();
     if (name.length > 0) {
-      return all.get(Murmur2.partition(name, 0, name.length, all.size())).groupId();
+      return all.get(Murmur2.partition(name, 0, name.length, all.size())).raftGroupId();
     }
     // One that this broker leads saves a hop at each commit.
     List<PartitionImage> near =
         all.stream()
-            .filter(one -> leaders.router().leaderOf(one.groupId()).brokerId() == broker.brokerId())
+            .filter(
+                one -> leaders.router().leaderOf(one.raftGroupId()).brokerId() == broker.brokerId())
             .toList();
     List<PartitionImage> choice = near.isEmpty() ? all : near;
-    return choice.get(broker.random(choice.size())).groupId();
+    return choice.get(broker.random(choice.size())).raftGroupId();
   }
 
   /** Commits, and answers when the records are readable or {@link #RELEASE_MS} have passed. */
@@ -232,7 +233,7 @@ public final class DecisionCalls {
   CompletableFuture<DecideResponse> decide(DecideRequest request, CallContext call) {
     Decision<Decision.Ok> feature = Features.check(Feature.TRANSACTIONS, broker.image());
     if (feature.isRefused()) {
-      return Later.refused(feature.error());
+      return Async.refused(feature.error());
     }
     return new Call(request, call).start();
   }
@@ -296,8 +297,8 @@ public final class DecisionCalls {
             .setNextTransaction(Handles.encode(known.getHandle()));
     for (DecisionPart part : commit.getPartsList()) {
       TopicPartition source = sourceOf(broker.image(), part.getParticipant());
-      ReleasedPart place = released.get(part.getParticipant());
-      if (source != null && place == null && pending.contains(part.getParticipant())) {
+      ReleasedPart release = released.get(part.getParticipant());
+      if (source != null && release == null && pending.contains(part.getParticipant())) {
         answer.addPending(source);
       } else if (source != null) {
         answer
@@ -305,16 +306,16 @@ public final class DecisionCalls {
             .setTopic(source.getTopic())
             .setPartition(source.getPartition())
             .setRecordCount(DecisionParts.recordCount(part))
-            .setFirstOffset(place == null ? -1 : place.getFirstOffset())
-            .setLostRecords(place == null ? 0 : place.getLostRecords());
+            .setFirstOffset(release == null ? -1 : release.getFirstOffset())
+            .setLostRecords(release == null ? 0 : release.getLostRecords());
       }
     }
     return answer.build();
   }
 
   /** The partition of a Raft group; null if it is deleted or not known here yet. */
-  static @Nullable TopicPartition sourceOf(MetadataImage image, long groupId) {
-    MetadataImage.PartitionOfTopic known = image.partitionOf(groupId);
+  static @Nullable TopicPartition sourceOf(MetadataImage image, long raftGroupId) {
+    MetadataImage.PartitionOfTopic known = image.partitionOf(raftGroupId);
     return known == null
         ? null
         : TopicPartition.newBuilder()
@@ -349,7 +350,7 @@ public final class DecisionCalls {
                   return answer;
                 }
                 BrokerError error =
-                    answer == null ? Later.errorOf(thrown) : Failures.errorOf(answer.getFailure());
+                    answer == null ? Async.errorOf(thrown) : Failures.errorOf(answer.getFailure());
                 // Only an outcome in the log also holds for a try that is still on its way.
                 boolean isFinal =
                     answer != null && error.reason() != ErrorReason.ERROR_REASON_TRANSACTION_LIMIT;
@@ -374,19 +375,19 @@ public final class DecisionCalls {
       // The answer names the partitions, so this broker must have heard of them.
       boolean isBehind =
           request.getCommit().getPartsList().stream()
-              .anyMatch(part -> part.getParticipant() >= image.nextGroupId());
+              .anyMatch(part -> part.getParticipant() >= image.nextRaftGroupId());
       return log == null || isBehind
           ? new Route.NoLeader(TransactionErrors.unknownLog())
           : leaders.route(log.topic(), log.partition().partition(), Hop.PROXY);
     }
 
     @Override
-    public long groupId() {
+    public long raftGroupId() {
       return request.getLog();
     }
 
     @Override
-    public boolean isRetryable(BrokerError error, boolean isOfOther) {
+    public boolean isRetryable(BrokerError error, boolean wasForwarded) {
       // An abort appends and then reads, and either step may have failed.
       inDoubt |= request.hasAbort() || !Failures.isNotApplied(error);
       return isTakeover() ? Retryable.is(error) : Retryable.isForRepeatable(error);
@@ -402,12 +403,12 @@ public final class DecisionCalls {
     }
 
     @Override
-    public CompletableFuture<DecideResponse> here(Route.Local leader) {
+    public CompletableFuture<DecideResponse> runLocally(Route.Local leader) {
       return local.decide(next());
     }
 
     @Override
-    public CompletableFuture<DecideResponse> there(int brokerId) {
+    public CompletableFuture<DecideResponse> forward(int brokerId) {
       Forwarder.Effect effect =
           isTakeover() || request.hasCommit() ? Forwarder.Effect.WRITE : Forwarder.Effect.READ;
       Deadline deadline = call.deadline();

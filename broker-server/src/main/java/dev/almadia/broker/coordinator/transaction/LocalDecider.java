@@ -7,8 +7,8 @@ import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.internal.v1.DecideRequest;
 import dev.almadia.internal.v1.DecideResponse;
@@ -46,7 +46,7 @@ final class LocalDecider {
       case ABORT -> inquire(logs, log, abortOf(request.getAbort()));
       case INQUIRY -> inquire(logs, log, request.getInquiry());
       case QUESTION_NOT_SET ->
-          Later.refused(Errors.invalid("question", "", "must be one that this version knows"));
+          Async.refused(Errors.invalid("question", "", "must be one that this version knows"));
     };
   }
 

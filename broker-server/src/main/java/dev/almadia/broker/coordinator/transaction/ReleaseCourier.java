@@ -2,8 +2,8 @@
 package dev.almadia.broker.coordinator.transaction;
 
 import dev.almadia.broker.coordinator.core.UndeliveredDecisions;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.internal.v1.DecideResponse;
 import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.DeliverRequest;
@@ -186,7 +186,7 @@ final class ReleaseCourier {
     // Outside of the client's call that brought the decision: that call may end first.
     Context.ROOT.run(
         () ->
-            Later.whenDone(
+            Async.whenDone(
                 calls.deliver(brokerId, request.build()),
                 (response, thrown) ->
                     sync.execute(
@@ -255,7 +255,7 @@ final class ReleaseCourier {
     }
     DeliveredDecisions delivered =
         DeliveredDecisions.newBuilder().addAllUpTo(confirmed.values()).build();
-    Later.whenDone(
+    Async.whenDone(
         calls.confirm(coordinator, delivered),
         (result, thrown) ->
             sync.execute(() -> logged(result == null ? List.of() : delivered.getUpToList())));
@@ -269,6 +269,6 @@ final class ReleaseCourier {
   }
 
   private void later(Runnable step, long pauseMs) {
-    Later.run(broker, () -> sync.execute(step), pauseMs);
+    Async.schedule(broker, () -> sync.execute(step), pauseMs);
   }
 }

@@ -9,8 +9,8 @@ import dev.almadia.broker.partition.core.transaction.StagedTable;
 import dev.almadia.broker.partition.core.transaction.StagedTransaction;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.partition.log.PartitionTransactions;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.DecideRequest;
@@ -66,7 +66,7 @@ final class StagedSweeper {
 
   /** Takes turns until the broker's timers end. */
   void start() {
-    Later.run(broker, this::turn, TURN_MS);
+    Async.schedule(broker, this::turn, TURN_MS);
   }
 
   /** For how long the oldest transaction has been staged in a partition led here. */
@@ -83,7 +83,7 @@ final class StagedSweeper {
   private void turn() {
     start();
     Set<Long> staging = new HashSet<>();
-    for (long partition : LeaderReads.ledGroups(broker)) {
+    for (long partition : LeaderReads.ledRaftGroups(broker)) {
       StagedTable.Summary summary = partitions.summary(partition);
       if (summary.entries() > 0) {
         staging.add(partition);
@@ -98,7 +98,7 @@ final class StagedSweeper {
   /** The next turn repeats what fails. */
   private void maybeRun(long partition, Supplier<CompletableFuture<?>> work) {
     if (sweeping.add(partition)) {
-      Later.whenDone(work.get(), (done, thrown) -> sweeping.remove(partition));
+      Async.whenDone(work.get(), (done, thrown) -> sweeping.remove(partition));
     }
   }
 
@@ -132,7 +132,7 @@ final class StagedSweeper {
                 .forEach(
                     some ->
                         drops.add(dropIfOver(partition, log, inquiryOf(some, since, nowNanos)))));
-    return Later.all(drops);
+    return Async.all(drops);
   }
 
   private static Inquiry inquiryOf(

@@ -13,8 +13,8 @@ import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.partition.read.PositionLookup;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.DecideRequest;
 import dev.almadia.internal.v1.DecideResponse;
@@ -81,7 +81,7 @@ final class TransactionHandler {
   private CompletableFuture<DecideResponse> beginLike(
       BeginTransactionRequest request, CallContext call) {
     if (request.getAllFields().size() > 1) {
-      return Later.refused(Errors.invalid("like", "set", "excludes all other fields"));
+      return Async.refused(Errors.invalid("like", "set", "excludes all other fields"));
     }
     TransactionHandle like = Handles.decode(request.getLike()).value();
     calls.timeoutMs(like.getTimeoutMs()).require();
@@ -103,7 +103,7 @@ final class TransactionHandler {
             found ->
                 calls.decide(
                     DecideRequest.newBuilder()
-                        .setLog(found.get(0).value().partition().groupId())
+                        .setLog(found.get(0).value().partition().raftGroupId())
                         .setBegin(like)
                         .build(),
                     call));
@@ -156,7 +156,7 @@ final class TransactionHandler {
           .setOffset(offset.getOffset())
           .setFromOffset(offset.getFromOffset())
           .setNote(offset.getNote());
-      GroupView view = broker.groups().view(partition.partition().groupId());
+      GroupView view = broker.raft().view(partition.partition().raftGroupId());
       if (offset.getOffset() > (view == null ? 0 : view.highWatermark())) {
         doubtful.add(offset);
         ends.add(

@@ -8,8 +8,8 @@ import dev.almadia.broker.metadata.core.topics.PageRules;
 import dev.almadia.broker.partition.core.transaction.StagedTransaction;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.partition.log.PartitionTransactions;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.TopicLookup;
@@ -104,7 +104,7 @@ final class TransactionQueries {
     PageRules.check(request.getPageSize()).require();
     String token = request.getPageToken();
     if (!token.isEmpty() && TransactionId.parse("page_token", token).isRefused()) {
-      return Later.refused(PageRules.badToken(token));
+      return Async.refused(PageRules.badToken(token));
     }
     int limit =
         request.getPageSize() == 0 ? PAGE_SIZE_MAX : Math.min(request.getPageSize(), PAGE_SIZE_MAX);
@@ -136,7 +136,7 @@ final class TransactionQueries {
     List<CompletableFuture<List<TransactionInfo>>> asked = new ArrayList<>();
     byLog.forEach(
         (log, infos) -> asked.add(withStates(log, infos, call).exceptionally(thrown -> infos)));
-    return Later.all(asked)
+    return Async.all(asked)
         .thenApply(
             all -> {
               all.forEach(
@@ -206,28 +206,28 @@ final class TransactionQueries {
                       broker.deadlineAfter(waitMs));
       asked.add(answer.handle((page, thrown) -> listing.addPage(brokerId, page)));
     }
-    return Later.all(asked).thenApply(all -> listing);
+    return Async.all(asked).thenApply(all -> listing);
   }
 
   /** Lists what the Raft groups hold that this broker leads. */
   CompletableFuture<ListUnfinishedResponse> listHere(ListUnfinishedRequest request) {
     Listing listing = new Listing(request);
     List<CompletableFuture<Listing>> reads = new ArrayList<>();
-    for (long groupId : LeaderReads.ledGroups(broker)) {
-      TopicPartition source = wanted(request, groupId);
-      if (MetadataImage.isCoordinator(groupId)) {
+    for (long raftGroupId : LeaderReads.ledRaftGroups(broker)) {
+      TopicPartition source = wanted(request, raftGroupId);
+      if (MetadataImage.isCoordinator(raftGroupId)) {
         reads.add(
             coordinators.readTable(
-                groupId,
+                raftGroupId,
                 table ->
                     listing.addAll(
                         table.undelivered().stream()
                             .filter(part -> wanted(request, part.getParticipant()) != null)
                             .map(part -> infoOf(part.getId()).build()))));
-      } else if (source != null && partitions.summary(groupId).entries() > 0) {
+      } else if (source != null && partitions.summary(raftGroupId).entries() > 0) {
         reads.add(
             partitions.read(
-                groupId,
+                raftGroupId,
                 table ->
                     listing.addAll(
                         table.transactions().stream().map(staged -> infoOf(source, staged)))));
@@ -235,11 +235,11 @@ final class TransactionQueries {
     }
     // A Raft group that has just lost its leader is left out, as one that has none.
     reads.replaceAll(read -> read.exceptionally(thrown -> listing));
-    return Later.all(reads).thenApply(all -> listing.page());
+    return Async.all(reads).thenApply(all -> listing.page());
   }
 
-  private @Nullable TopicPartition wanted(ListUnfinishedRequest request, long groupId) {
-    TopicPartition source = DecisionCalls.sourceOf(broker.image(), groupId);
+  private @Nullable TopicPartition wanted(ListUnfinishedRequest request, long raftGroupId) {
+    TopicPartition source = DecisionCalls.sourceOf(broker.image(), raftGroupId);
     return source != null
             && (request.getTopic().isEmpty() || request.getTopic().equals(source.getTopic()))
         ? source

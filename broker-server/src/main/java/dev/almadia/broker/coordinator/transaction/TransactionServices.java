@@ -3,7 +3,7 @@ package dev.almadia.broker.coordinator.transaction;
 
 import dev.almadia.broker.cluster.CoordinatorTopic;
 import dev.almadia.broker.cluster.TransactionLister;
-import dev.almadia.broker.coordinator.GroupMachines;
+import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.DataServices;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
@@ -32,7 +32,7 @@ public final class TransactionServices {
   public TransactionServices(
       Leaders leaders,
       DataServices data,
-      GroupMachines machines,
+      CoordinatorMachines machines,
       CoordinatorTopic topic,
       int timeoutMsMax) {
     BrokerContext broker = leaders.broker();
@@ -60,7 +60,10 @@ public final class TransactionServices {
   }
 
   private double sum(BrokerContext broker, ToDoubleFunction<StagedTable.Summary> value) {
-    return LeaderReads.ledGroups(broker).stream().map(partitions::summary).mapToDouble(value).sum();
+    return LeaderReads.ledRaftGroups(broker).stream()
+        .map(partitions::summary)
+        .mapToDouble(value)
+        .sum();
   }
 
   /** The way to deciding logs, for the sessions of consumer groups. */
@@ -73,7 +76,6 @@ public final class TransactionServices {
     return queries::list;
   }
 
-  /** TransactionService. */
   public ServerServiceDefinition forClients() {
     return ServerServiceDefinition.builder(DataMethods.transactionService())
         .addMethod(

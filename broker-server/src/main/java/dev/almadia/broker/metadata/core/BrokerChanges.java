@@ -51,11 +51,11 @@ final class BrokerChanges {
           ChangeAccess.newBuilder().setMode(SecurityMode.SECURITY_MODE_ENFORCED).build());
     }
     if (!voters.isEmpty()) {
-      MetadataGroupImage group = MetadataGroupImage.formed(formedWith, edit.index());
+      MetadataGroupImage raftGroup = MetadataGroupImage.formed(formedWith, edit.index());
       for (BrokerImage known : edit.before().brokers().values()) {
-        group = group.met(known.brokerId(), known.incarnation(), edit.index());
+        raftGroup = raftGroup.met(known.brokerId(), known.incarnation(), edit.index());
       }
-      edit.setMetadataGroup(group);
+      edit.setMetadataGroup(raftGroup);
       followAll(edit);
     }
     return Decision.ok();
@@ -153,9 +153,9 @@ final class BrokerChanges {
 
   /** Gives each replica on the broker a new life. */
   static Decision<Ok> loseReplicas(ImageEdit edit, int id) {
-    for (PartitionOfTopic before : edit.before().partitionsByGroup().values()) {
+    for (PartitionOfTopic before : edit.before().partitionsByRaftGroup().values()) {
       // As this command has left it: it may have lost another broker's replica before.
-      PartitionOfTopic placed = edit.partitionOf(before.partition().groupId());
+      PartitionOfTopic placed = edit.partitionOf(before.partition().raftGroupId());
       if (placed == null || !placed.partition().touches(id)) {
         continue;
       }
@@ -166,12 +166,12 @@ final class BrokerChanges {
       edit.putPartition(
           placed.topic().name(), partition.with(partition.members().lose(id), edit.index()));
     }
-    MetadataGroupImage group = edit.metadataGroup();
-    if (group.members().hasNoLifeLeft(List.of(id))) {
+    MetadataGroupImage raftGroup = edit.metadataGroup();
+    if (raftGroup.members().hasNoLifeLeft(List.of(id))) {
       return Decision.refuse(noLifeLeft(id));
     }
     edit.setMetadataGroup(
-        group.with(group.members().lose(id), group.voters().size(), edit.index()));
+        raftGroup.with(raftGroup.members().lose(id), raftGroup.voters().size(), edit.index()));
     return Decision.ok();
   }
 
@@ -180,18 +180,19 @@ final class BrokerChanges {
         "broker_id", String.valueOf(id), "has used up its replica lives; take another broker id");
   }
 
-  /** Every broker that does not vote is a learner, once the group is managed. */
+  /** Every broker that does not vote is a learner, once the Raft group is managed. */
   private static void followAll(ImageEdit edit) {
-    MetadataGroupImage group = edit.metadataGroup();
-    if (!group.isManaged()) {
+    MetadataGroupImage raftGroup = edit.metadataGroup();
+    if (!raftGroup.isManaged()) {
       return;
     }
-    List<Integer> members = new ArrayList<>(group.voterBrokers());
+    List<Integer> members = new ArrayList<>(raftGroup.voterBrokers());
     Set<Integer> learners = new TreeSet<>(edit.brokers().keySet());
     members.forEach(learners::remove);
     members.addAll(learners);
     edit.setMetadataGroup(
-        group.with(group.members().retarget(members), group.voters().size(), edit.index()));
+        raftGroup.with(
+            raftGroup.members().retarget(members), raftGroup.voters().size(), edit.index()));
   }
 
   /** Changes a broker's state, and cancels its running drain or decommission. */
@@ -223,7 +224,7 @@ final class BrokerChanges {
 
   private static int replicasOn(MetadataImage image, int id) {
     return (int)
-        image.partitionsByGroup().values().stream()
+        image.partitionsByRaftGroup().values().stream()
             .filter(placed -> placed.partition().wants(id))
             .count();
   }
@@ -237,11 +238,11 @@ final class BrokerChanges {
     }
     int held =
         (int)
-            image.partitionsByGroup().values().stream()
+            image.partitionsByRaftGroup().values().stream()
                 .filter(placed -> placed.partition().touches(id))
                 .count();
-    MetadataGroupImage group = image.metadataGroup();
-    if (held > 0 || group.votes(id) || !known.isDecommissioning()) {
+    MetadataGroupImage raftGroup = image.metadataGroup();
+    if (held > 0 || raftGroup.votes(id) || !known.isDecommissioning()) {
       return Decision.refuse(
           BrokerError.of(
               ErrorReason.ERROR_REASON_QUORUM_AT_RISK,
@@ -249,7 +250,7 @@ final class BrokerChanges {
                   + id
                   + " cannot be removed: it is "
                   + known.stateName()
-                  + (group.votes(id) ? ", votes on metadata" : "")
+                  + (raftGroup.votes(id) ? ", votes on metadata" : "")
                   + " and holds "
                   + held
                   + " replicas",
@@ -262,9 +263,9 @@ final class BrokerChanges {
     edit.giveUpDisk(id, known.incarnation());
     OperationChanges.endOfRemoved(edit, id);
     AccessChanges.refuseCertificateOf(edit, known);
-    if (group.isManaged()) {
+    if (raftGroup.isManaged()) {
       edit.setMetadataGroup(
-          group.with(group.members().forget(id), group.voters().size(), edit.index()));
+          raftGroup.with(raftGroup.members().forget(id), raftGroup.voters().size(), edit.index()));
     }
     return Decision.ok();
   }

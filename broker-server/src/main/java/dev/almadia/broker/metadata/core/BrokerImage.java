@@ -52,7 +52,6 @@ public record BrokerImage(
     };
   }
 
-  /** The same broker with another state. */
   public BrokerImage withState(BrokerState changed) {
     return new BrokerImage(
         brokerId,

@@ -60,7 +60,7 @@ public final class BrokerStates {
                   + brokerId
                   + " cannot be drained: no other active broker could lead; add one, or undrain one",
               "cluster",
-              image.partitionsByGroup().size()));
+              image.partitionsByRaftGroup().size()));
     }
     Set<Integer> stopped = new TreeSet<>(unreachable);
     image.brokers().values().stream()
@@ -69,7 +69,7 @@ public final class BrokerStates {
     stopped.remove(brokerId);
     int affected = 0;
     String first = "";
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       if (losesMajority(placed.partition().replicas(), brokerId, stopped)) {
         first = affected == 0 ? placed.resource() : first;
         affected++;
@@ -120,7 +120,7 @@ public final class BrokerStates {
               image,
               brokerId,
               "nothing else is active and reachable; add a broker with --join",
-              List.of(1, 0, "", image.partitionsByGroup().size())));
+              List.of(1, 0, "", image.partitionsByRaftGroup().size())));
     }
     return checkCapacity(image, brokerId, takers)
         .then(ok -> checkMetadataQuorum(image, brokerId, unreachable));
@@ -135,7 +135,7 @@ public final class BrokerStates {
     int affected = 0;
     int roomOfWorst = 0;
     TopicImage worst = null;
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       if (!placed.partition().wants(brokerId)) {
         continue;
       }

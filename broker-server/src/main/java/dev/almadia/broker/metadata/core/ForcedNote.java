@@ -6,7 +6,7 @@ package dev.almadia.broker.metadata.core;
  *
  * @param index metadata index of the line
  * @param timeMs milliseconds since 1970
- * @param groupId the forced Raft group; -1 for the whole recovery
+ * @param raftGroupId the forced Raft group; -1 for the whole recovery
  * @param message one line for operators
  */
-public record ForcedNote(long index, long timeMs, long groupId, String message) {}
+public record ForcedNote(long index, long timeMs, long raftGroupId, String message) {}

@@ -22,7 +22,7 @@ public final class GrowthRules {
     if (FrozenTopics.isInternal(topic.name())) {
       return Decision.refuse(Errors.invalid("topic", topic.name(), "is the brokers' own topic"));
     }
-    if (topic.generation() >= GROWTHS_MAX) {
+    if (topic.growthCount() >= GROWTHS_MAX) {
       return Decision.refuse(
           Errors.invalid(
               "topic.partitions",

@@ -25,9 +25,9 @@ final class ImageEdit {
   private String clusterId;
   private @Nullable NavigableMap<Integer, BrokerImage> brokers;
   private @Nullable NavigableMap<String, TopicImage> topics;
-  private @Nullable NavigableMap<Long, PartitionOfTopic> groups;
+  private @Nullable NavigableMap<Long, PartitionOfTopic> raftGroups;
   private @Nullable NavigableMap<Long, OperationImage> operations;
-  private long nextGroupId;
+  private long nextRaftGroupId;
   private MetadataGroupImage metadataGroup;
   private boolean leaderBalancing;
   private List<ForcedNote> forced;
@@ -37,7 +37,7 @@ final class ImageEdit {
   private AccessImage access;
 
   /**
-   * Begins.
+   * Begins an edit.
    *
    * @param index index of the command, the revision of the result
    * @param timeMs when the command was proposed, milliseconds since 1970
@@ -47,7 +47,7 @@ final class ImageEdit {
     this.index = index;
     this.timeMs = timeMs;
     clusterId = before.clusterId();
-    nextGroupId = before.nextGroupId();
+    nextRaftGroupId = before.nextRaftGroupId();
     metadataGroup = before.metadataGroup();
     leaderBalancing = before.leaderBalancing();
     forced = before.forced();
@@ -57,7 +57,6 @@ final class ImageEdit {
     access = before.access();
   }
 
-  /** What the image was before the command. */
   MetadataImage before() {
     return before;
   }
@@ -134,19 +133,19 @@ final class ImageEdit {
 
   void removeTopic(TopicImage old) {
     topics().remove(old.name());
-    old.partitions().forEach(partition -> groups().remove(partition.groupId()));
+    old.partitions().forEach(partition -> raftGroups().remove(partition.raftGroupId()));
   }
 
   /** Adds a topic, or replaces it by one that has all its Raft groups. */
   void putTopic(TopicImage topic) {
     topics().put(topic.name(), topic);
     for (PartitionImage partition : topic.partitions()) {
-      groups().put(partition.groupId(), new PartitionOfTopic(topic, partition));
+      raftGroups().put(partition.raftGroupId(), new PartitionOfTopic(topic, partition));
     }
   }
 
   void setNextGroupId(long next) {
-    nextGroupId = next;
+    nextRaftGroupId = next;
   }
 
   /** Replaces a partition; its topic is made anew when all of them are known. */
@@ -156,9 +155,10 @@ final class ImageEdit {
         .put(partition.partition(), partition);
   }
 
-  /** The partition of a group as this command has left it so far, null if there is none. */
-  @Nullable PartitionOfTopic partitionOf(long groupId) {
-    PartitionOfTopic placed = groups == null ? before.partitionOf(groupId) : groups.get(groupId);
+  /** The partition of a Raft group as this command has left it so far, null if there is none. */
+  @Nullable PartitionOfTopic partitionOf(long raftGroupId) {
+    PartitionOfTopic placed =
+        raftGroups == null ? before.partitionOf(raftGroupId) : raftGroups.get(raftGroupId);
     if (placed == null) {
       return null;
     }
@@ -177,8 +177,10 @@ final class ImageEdit {
         clusterId,
         brokers == null ? before.brokers() : Collections.unmodifiableNavigableMap(brokers),
         topics == null ? before.topics() : Collections.unmodifiableNavigableMap(topics),
-        groups == null ? before.partitionsByGroup() : Collections.unmodifiableNavigableMap(groups),
-        nextGroupId,
+        raftGroups == null
+            ? before.partitionsByRaftGroup()
+            : Collections.unmodifiableNavigableMap(raftGroups),
+        nextRaftGroupId,
         metadataGroup,
         operations == null ? before.operations() : Collections.unmodifiableNavigableMap(operations),
         leaderBalancing,
@@ -205,10 +207,10 @@ final class ImageEdit {
     return topics;
   }
 
-  private NavigableMap<Long, PartitionOfTopic> groups() {
-    if (groups == null) {
-      groups = new TreeMap<>(before.partitionsByGroup());
+  private NavigableMap<Long, PartitionOfTopic> raftGroups() {
+    if (raftGroups == null) {
+      raftGroups = new TreeMap<>(before.partitionsByRaftGroup());
     }
-    return groups;
+    return raftGroups;
   }
 }

@@ -31,7 +31,7 @@ public final class ImageHash {
   /** SHA-256 over everything in the image, hexadecimal. */
   public static String of(MetadataImage image) {
     ImageHash hash = new ImageHash();
-    hash.add(image.revision()).add(image.clusterId()).add(image.nextGroupId());
+    hash.add(image.revision()).add(image.clusterId()).add(image.nextRaftGroupId());
     hash.add(image.brokers().size());
     image.brokers().values().forEach(hash::addBroker);
     hash.add(image.topics().size());
@@ -128,18 +128,18 @@ public final class ImageHash {
     topic.growths().forEach(growth -> add(growth.partitionsBefore()).add(growth.revision()));
     add(topic.partitions().size());
     for (PartitionImage partition : topic.partitions()) {
-      add(partition.partition()).add(partition.groupId()).add(partition.targetRevision());
+      add(partition.partition()).add(partition.raftGroupId()).add(partition.targetRevision());
       add(partition.isSettled() ? 1 : 0);
       addAll(partition.target()).addAll(partition.leaving()).addLives(partition.lives());
       addAll(partition.createdWith());
     }
   }
 
-  private void addMetadataGroup(MetadataGroupImage group) {
-    addAll(group.voters()).addAll(group.learners()).addAll(group.leaving());
-    addLives(group.lives()).add(group.isSettled() ? 1 : 0);
-    add(group.targetRevision()).add(group.formedWith().size());
-    group.formedWith().forEach((broker, incarnation) -> add(broker).add(incarnation));
+  private void addMetadataGroup(MetadataGroupImage raftGroup) {
+    addAll(raftGroup.voters()).addAll(raftGroup.learners()).addAll(raftGroup.leaving());
+    addLives(raftGroup.lives()).add(raftGroup.isSettled() ? 1 : 0);
+    add(raftGroup.targetRevision()).add(raftGroup.formedWith().size());
+    raftGroup.formedWith().forEach((broker, incarnation) -> add(broker).add(incarnation));
   }
 
   private void addOperation(OperationImage operation) {
@@ -151,11 +151,11 @@ public final class ImageHash {
     add(operation.moves().size());
     operation
         .moves()
-        .forEach(move -> add(move.groupId()).addAll(move.before()).addAll(move.after()));
+        .forEach(move -> add(move.raftGroupId()).addAll(move.before()).addAll(move.after()));
   }
 
   private void addNote(ForcedNote note) {
-    add(note.index()).add(note.timeMs()).add(note.groupId()).add(note.message());
+    add(note.index()).add(note.timeMs()).add(note.raftGroupId()).add(note.message());
   }
 
   private ImageHash addAll(List<Integer> numbers) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param lives by broker: all lower lives have ended, whether or not they are in leaving
  */
 record Members(List<Integer> target, List<Integer> leaving, NavigableMap<Integer, Integer> lives) {
-  /** Members of a new group: each broker's first life. */
+  /** Members of a new Raft group: each broker's first life. */
   static Members first(List<Integer> brokerIds) {
     return new Members(List.copyOf(brokerIds), List.of(), Collections.emptyNavigableMap());
   }

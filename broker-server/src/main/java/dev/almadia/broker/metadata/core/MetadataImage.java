@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId identity of the cluster; empty while it forms
  * @param brokers by id
  * @param topics by name
- * @param partitionsByGroup partitions by Raft group id
- * @param nextGroupId Raft group id for the next partition; ids are never reused
+ * @param partitionsByRaftGroup partitions by Raft group id
+ * @param nextRaftGroupId Raft group id for the next partition; ids are never reused
  * @param metadataGroup the members of the metadata group
  * @param operations by id: all running ones and the most recently ended
  * @param leaderBalancing whether leaders are balanced in the background
@@ -32,8 +32,8 @@ public record MetadataImage(
     String clusterId,
     NavigableMap<Integer, BrokerImage> brokers,
     NavigableMap<String, TopicImage> topics,
-    NavigableMap<Long, PartitionOfTopic> partitionsByGroup,
-    long nextGroupId,
+    NavigableMap<Long, PartitionOfTopic> partitionsByRaftGroup,
+    long nextRaftGroupId,
     MetadataGroupImage metadataGroup,
     NavigableMap<Long, OperationImage> operations,
     boolean leaderBalancing,
@@ -52,10 +52,10 @@ public record MetadataImage(
    * Id of the first Raft group that stores consumer groups. These are partitions of an internal
    * topic.
    */
-  public static final long FIRST_COORDINATOR_GROUP = 16;
+  public static final long FIRST_COORDINATOR_RAFT_GROUP = 16;
 
   /** Lower Raft group ids belong to the metadata group and the coordinators. */
-  public static final long FIRST_PARTITION_GROUP = 1024;
+  public static final long FIRST_PARTITION_RAFT_GROUP = 1024;
 
   /** Metadata of a cluster that has just begun. */
   public static final MetadataImage EMPTY =
@@ -65,7 +65,7 @@ public record MetadataImage(
           new TreeMap<>(),
           new TreeMap<>(),
           new TreeMap<>(),
-          FIRST_PARTITION_GROUP,
+          FIRST_PARTITION_RAFT_GROUP,
           MetadataGroupImage.NONE,
           new TreeMap<>(),
           true,
@@ -75,7 +75,6 @@ public record MetadataImage(
           "",
           AccessImage.EMPTY);
 
-  /** A partition and its topic. */
   public record PartitionOfTopic(TopicImage topic, PartitionImage partition) {
     /** Its name in the API, such as topics/orders/partitions/3. */
     public String resource() {
@@ -84,8 +83,8 @@ public record MetadataImage(
   }
 
   /** Whether a Raft group stores consumer groups instead of records. */
-  public static boolean isCoordinator(long groupId) {
-    return groupId >= FIRST_COORDINATOR_GROUP && groupId < FIRST_PARTITION_GROUP;
+  public static boolean isCoordinator(long raftGroupId) {
+    return raftGroupId >= FIRST_COORDINATOR_RAFT_GROUP && raftGroupId < FIRST_PARTITION_RAFT_GROUP;
   }
 
   /** The topic of this name, null if there is none. */
@@ -93,9 +92,9 @@ public record MetadataImage(
     return topics.get(name);
   }
 
-  /** Partition of a group, null if there is none. */
-  public @Nullable PartitionOfTopic partitionOf(long groupId) {
-    return partitionsByGroup.get(groupId);
+  /** Partition of a Raft group, null if there is none. */
+  public @Nullable PartitionOfTopic partitionOf(long raftGroupId) {
+    return partitionsByRaftGroup.get(raftGroupId);
   }
 
   /** Whether this broker is known and may lead and be given replicas. */
@@ -134,10 +133,10 @@ public record MetadataImage(
   }
 
   /** Whether this Raft group was a partition of a deleted topic. Its id is never used again. */
-  public boolean isDeleted(long groupId) {
-    return groupId >= FIRST_PARTITION_GROUP
-        && groupId < nextGroupId
-        && partitionOf(groupId) == null;
+  public boolean isDeleted(long raftGroupId) {
+    return raftGroupId >= FIRST_PARTITION_RAFT_GROUP
+        && raftGroupId < nextRaftGroupId
+        && partitionOf(raftGroupId) == null;
   }
 
   /** This image's version of a topic; the given one if the topic was deleted. */

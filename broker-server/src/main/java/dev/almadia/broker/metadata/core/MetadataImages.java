@@ -56,7 +56,7 @@ public final class MetadataImages {
     };
   }
 
-  /** The same image at a later revision, for entries that change nothing. */
+  /** Returns the image at a later revision, for entries that change nothing. */
   static MetadataImage atRevision(MetadataImage image, long index) {
     return new ImageEdit(image, index, 0).build();
   }

@@ -13,6 +13,6 @@ public interface MetadataListener {
    */
   void imageChanged(MetadataImage before, MetadataImage after);
 
-  /** Role, leader or commit of group 0 changed. */
+  /** Role, leader or commit of Raft group 0 changed. */
   default void viewChanged(GroupView view) {}
 }

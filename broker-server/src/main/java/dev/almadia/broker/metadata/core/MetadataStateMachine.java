@@ -38,7 +38,7 @@ public final class MetadataStateMachine implements StateMachine {
   // Written by the shard thread only; volatile because any thread reads the newest image.
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
-  /** Adds a listener; before the group is opened. */
+  /** Adds a listener; before the Raft group is opened. */
   public void addListener(MetadataListener listener) {
     listeners.add(listener);
   }

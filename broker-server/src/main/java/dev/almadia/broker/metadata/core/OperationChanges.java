@@ -29,7 +29,7 @@ final class OperationChanges {
   /** Operations that may run at a time, besides those about brokers. */
   static final int RUNNING_MAX = 100;
 
-  /** Groups that one operation may move; more take another one. */
+  /** Raft groups that one operation may move; more take another one. */
   static final int MOVES_MAX = 10_000;
 
   /** Recovery notes that are kept. */
@@ -104,9 +104,9 @@ final class OperationChanges {
     int factor = command.getReplicationFactor();
     Set<Long> moved = new TreeSet<>();
     command.getMovesList().forEach(move -> moved.add(move.getGroupId()));
-    Set<Long> groups = new TreeSet<>();
-    topic.partitions().forEach(partition -> groups.add(partition.groupId()));
-    if (factor < 1 || !moved.equals(groups)) {
+    Set<Long> raftGroups = new TreeSet<>();
+    topic.partitions().forEach(partition -> raftGroups.add(partition.raftGroupId()));
+    if (factor < 1 || !moved.equals(raftGroups)) {
       return Decision.refuse(
           Errors.invalid(
               "replication_factor",
@@ -134,7 +134,7 @@ final class OperationChanges {
     TreeMap<Long, String> taken = new TreeMap<>();
     for (OperationImage operation : running) {
       if (operation.kind().hasMoves()) {
-        operation.moves().forEach(move -> taken.put(move.groupId(), operation.name()));
+        operation.moves().forEach(move -> taken.put(move.raftGroupId(), operation.name()));
       }
     }
     Set<Long> seen = new TreeSet<>();

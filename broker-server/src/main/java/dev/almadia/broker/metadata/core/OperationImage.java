@@ -45,13 +45,13 @@ public record OperationImage(
   }
 
   /**
-   * A group that moves.
+   * A Raft group that moves.
    *
-   * @param groupId the group
+   * @param raftGroupId the Raft group
    * @param before broker ids when the operation began
    * @param after broker ids that it is to have
    */
-  public record Move(long groupId, List<Integer> before, List<Integer> after) {
+  public record Move(long raftGroupId, List<Integer> before, List<Integer> after) {
     /** Copies the lists. */
     public Move {
       before = List.copyOf(before);
@@ -69,12 +69,12 @@ public record OperationImage(
     return "operations/" + id;
   }
 
-  /** What it is about, such as brokers/2 or topics/orders; cluster if it is about all. */
+  /** Names the operation's subject, such as brokers/2 or topics/orders, or else cluster. */
   public String resource() {
     return resourceOf(brokerId, topic);
   }
 
-  /** Like {@link #resource}, for an operation that has not started. */
+  /** Names the subject of an operation that has not started. */
   public static String resourceOf(int brokerId, String topic) {
     if (brokerId != 0) {
       return "brokers/" + brokerId;
@@ -82,7 +82,6 @@ public record OperationImage(
     return topic.isEmpty() ? "cluster" : "topics/" + topic;
   }
 
-  /** The same, ended. */
   OperationImage ended(OperationState end, int doneThen, String text, long timeMs) {
     return new OperationImage(
         id,

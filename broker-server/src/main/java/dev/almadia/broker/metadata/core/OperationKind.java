@@ -21,7 +21,6 @@ public enum OperationKind {
   /** Lets replicas go on alone where a majority is lost. */
   RECOVER;
 
-  /** Its name in the API. */
   public String apiName() {
     return name().toLowerCase(Locale.ROOT);
   }

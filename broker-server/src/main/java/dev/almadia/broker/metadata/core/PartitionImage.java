@@ -14,7 +14,7 @@ import java.util.TreeSet;
  * replica is never confused with its successor on the same broker.
  *
  * @param partition number, from 0
- * @param groupId its Raft group, from {@link MetadataImage#FIRST_PARTITION_GROUP}
+ * @param raftGroupId its Raft group, from {@link MetadataImage#FIRST_PARTITION_RAFT_GROUP}
  * @param target replica ids that the Raft group should have; the first is the preferred leader
  * @param leaving replica ids that may still exist; destroyed once the Raft group has removed them
  * @param lives by broker: all lower lives have ended; brokers in their first life are missing
@@ -26,7 +26,7 @@ import java.util.TreeSet;
  */
 public record PartitionImage(
     int partition,
-    long groupId,
+    long raftGroupId,
     List<Integer> target,
     List<Integer> leaving,
     NavigableMap<Integer, Integer> lives,
@@ -45,10 +45,11 @@ public record PartitionImage(
   }
 
   /** A new partition with the first lives of these brokers. */
-  static PartitionImage created(int partition, long groupId, List<Integer> brokerIds, long index) {
+  static PartitionImage created(
+      int partition, long raftGroupId, List<Integer> brokerIds, long index) {
     return new PartitionImage(
         partition,
-        groupId,
+        raftGroupId,
         brokerIds,
         List.of(),
         Collections.emptyNavigableMap(),
@@ -113,7 +114,7 @@ public record PartitionImage(
     boolean isSame = new TreeSet<>(members.target()).equals(new TreeSet<>(target));
     return new PartitionImage(
         partition,
-        groupId,
+        raftGroupId,
         members.target(),
         members.leaving(),
         members.lives(),
@@ -127,7 +128,7 @@ public record PartitionImage(
     Members members = members().settle();
     return new PartitionImage(
         partition,
-        groupId,
+        raftGroupId,
         target,
         members.leaving(),
         members.lives(),

@@ -93,8 +93,8 @@ final class TargetChanges {
    * if it names the same members. The members may have changed in between, and a replica would be
    * destroyed while it still counts.
    */
-  static Decision<Ok> settle(ImageEdit edit, List<SettledGroup> groups) {
-    for (SettledGroup settled : groups) {
+  static Decision<Ok> settle(ImageEdit edit, List<SettledGroup> raftGroups) {
+    for (SettledGroup settled : raftGroups) {
       if (settled.getGroupId() == MetadataImage.METADATA_GROUP) {
         settleMetadata(edit, settled);
         continue;
@@ -115,12 +115,12 @@ final class TargetChanges {
   }
 
   private static void settleMetadata(ImageEdit edit, SettledGroup settled) {
-    MetadataGroupImage group = edit.metadataGroup();
-    if (!group.isSettled()
-        && settled.getTargetRevision() == group.targetRevision()
-        && isSame(settled.getVotersList(), group.voters())
-        && isSame(settled.getLearnersList(), group.learners())) {
-      edit.setMetadataGroup(group.settled());
+    MetadataGroupImage raftGroup = edit.metadataGroup();
+    if (!raftGroup.isSettled()
+        && settled.getTargetRevision() == raftGroup.targetRevision()
+        && isSame(settled.getVotersList(), raftGroup.voters())
+        && isSame(settled.getLearnersList(), raftGroup.learners())) {
+      edit.setMetadataGroup(raftGroup.settled());
     }
   }
 
@@ -144,16 +144,17 @@ final class TargetChanges {
         return Decision.refuse(ClusterErrors.brokerDraining(id, broker.stateName()));
       }
     }
-    MetadataGroupImage group = edit.metadataGroup();
+    MetadataGroupImage raftGroup = edit.metadataGroup();
     List<Integer> members = new ArrayList<>(ids);
     Set<Integer> learners = new TreeSet<>(image.brokers().keySet());
     ids.forEach(learners::remove);
     members.addAll(learners);
-    if (group.members().hasNoLifeLeft(members)) {
+    if (raftGroup.members().hasNoLifeLeft(members)) {
       return Decision.refuse(
           Errors.invalid("broker_ids", ids.toString(), "a broker has used up its lives"));
     }
-    edit.setMetadataGroup(group.with(group.members().retarget(members), ids.size(), edit.index()));
+    edit.setMetadataGroup(
+        raftGroup.with(raftGroup.members().retarget(members), ids.size(), edit.index()));
     return Decision.ok();
   }
 }

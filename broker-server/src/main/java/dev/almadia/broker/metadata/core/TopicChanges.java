@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 final class TopicChanges {
   /** The number of Raft group ids reserved for coordinators. */
   private static final int COORDINATORS_MAX =
-      (int) (MetadataImage.FIRST_PARTITION_GROUP - MetadataImage.FIRST_COORDINATOR_GROUP);
+      (int) (MetadataImage.FIRST_PARTITION_RAFT_GROUP - MetadataImage.FIRST_COORDINATOR_RAFT_GROUP);
 
   private TopicChanges() {}
 
@@ -37,14 +37,16 @@ final class TopicChanges {
     }
     Topic topic = create.getTopic();
 
-    // Coordinators have ids of their own: a broker that starts must know what a group on its disk
+    // Coordinators have ids of their own: a broker that starts must know what a Raft group on its
+    // disk
     // is before it has any metadata. Their topic is never deleted, so these are not used twice
     // either.
     boolean isInternal = FrozenTopics.isInternal(topic.getTopic());
-    long groupId = isInternal ? MetadataImage.FIRST_COORDINATOR_GROUP : image.nextGroupId();
+    long raftGroupId =
+        isInternal ? MetadataImage.FIRST_COORDINATOR_RAFT_GROUP : image.nextRaftGroupId();
     List<PartitionImage> partitions =
-        created(create.getAssignmentsList(), 0, groupId, edit.index());
-    edit.setNextGroupId(isInternal ? image.nextGroupId() : groupId + partitions.size());
+        created(create.getAssignmentsList(), 0, raftGroupId, edit.index());
+    edit.setNextGroupId(isInternal ? image.nextRaftGroupId() : raftGroupId + partitions.size());
     edit.putTopic(
         new TopicImage(
             topic.getTopic(),
@@ -62,13 +64,13 @@ final class TopicChanges {
   }
 
   private static List<PartitionImage> created(
-      List<Assignment> assignments, int firstNumber, long firstGroupId, long index) {
+      List<Assignment> assignments, int firstNumber, long firstRaftGroupId, long index) {
     return IntStream.range(0, assignments.size())
         .mapToObj(
             i ->
                 PartitionImage.created(
                     firstNumber + i,
-                    firstGroupId + i,
+                    firstRaftGroupId + i,
                     assignments.get(i).getBrokerIdsList(),
                     index))
         .toList();
@@ -88,9 +90,9 @@ final class TopicChanges {
     if (!checked.isRefused()) {
       edit.putTopic(
           old.withAdded(
-              created(added, old.partitions().size(), image.nextGroupId(), edit.index()),
+              created(added, old.partitions().size(), image.nextRaftGroupId(), edit.index()),
               edit.index()));
-      edit.setNextGroupId(image.nextGroupId() + added.size());
+      edit.setNextGroupId(image.nextRaftGroupId() + added.size());
     }
     return checked;
   }
@@ -125,7 +127,7 @@ final class TopicChanges {
   private static Decision<Ok> checkNew(
       MetadataImage image, List<Assignment> assignments, int replicationFactor) {
     int count = assignments.size();
-    int current = image.partitionsByGroup().size();
+    int current = image.partitionsByRaftGroup().size();
     if (count > FrozenLimits.PARTITIONS_OF_CLUSTER_MAX - current) {
       return Decision.refuse(
           TopicErrors.partitionLimit(count, current, FrozenLimits.PARTITIONS_OF_CLUSTER_MAX));

@@ -49,14 +49,14 @@ public record TopicImage(
   }
 
   /** How often the topic has grown. */
-  public int generation() {
+  public int growthCount() {
     return growths.size();
   }
 
   /** The number of partitions after so many growths, as far as this image knows. */
-  public int partitionsAt(int generation) {
-    return generation < growths.size()
-        ? growths.get(generation).partitionsBefore()
+  public int partitionsAt(int growthCount) {
+    return growthCount < growths.size()
+        ? growths.get(growthCount).partitionsBefore()
         : partitions.size();
   }
 
@@ -71,13 +71,13 @@ public record TopicImage(
     return created;
   }
 
-  /** The same topic without the partitions that were added after a metadata index. */
+  /** Returns the topic without the partitions that were added after a metadata index. */
   public TopicImage grownUntil(long index) {
-    int kept = generation();
+    int kept = growthCount();
     while (kept > 0 && growths.get(kept - 1).revision() > index) {
       kept--;
     }
-    return kept == generation()
+    return kept == growthCount()
         ? this
         : new TopicImage(
             name,
@@ -93,7 +93,7 @@ public record TopicImage(
             growths.subList(0, kept));
   }
 
-  /** The same topic with more partitions, which shows in its etag. */
+  /** Returns the topic with more partitions and a new etag. */
   TopicImage withAdded(List<PartitionImage> added, long index) {
     List<PartitionImage> all = new ArrayList<>(partitions);
     all.addAll(added);
@@ -113,7 +113,10 @@ public record TopicImage(
         grown);
   }
 
-  /** The same topic with other replicas; its etag stays, as nobody who edits it needs to know. */
+  /**
+   * Returns the topic with other replicas. Its etag stays, because a move does not conflict with an
+   * edit.
+   */
   TopicImage withPartitions(List<PartitionImage> changed, long index) {
     return new TopicImage(
         name,
@@ -129,7 +132,7 @@ public record TopicImage(
         growths);
   }
 
-  /** The same topic with another number of replicas, which shows in its etag. */
+  /** Returns the topic with another replication factor and a new etag. */
   TopicImage withReplicationFactor(int changed, long index) {
     return new TopicImage(
         name,

@@ -14,8 +14,8 @@ import dev.almadia.broker.partition.produce.AppendResult;
 import dev.almadia.broker.partition.produce.ByteBudget;
 import dev.almadia.broker.partition.produce.PartitionAppend;
 import dev.almadia.broker.partition.produce.PartitionAppender;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -88,13 +88,13 @@ public final class KafkaAppends {
       AppendKafkaRequest request, CallContext call) {
     MetadataImage.PartitionOfTopic known = broker.image().partitionOf(request.getGroupId());
     if (known == null) {
-      return Later.refused(LeaderReads.noLeader(broker, request.getGroupId()));
+      return Async.refused(LeaderReads.noLeader(broker, request.getGroupId()));
     }
     List<KafkaBatch> batches = KafkaBatches.split(ByteSlices.of(request.getBatches()));
     for (int i = 0; i < batches.size(); i++) {
       if (!batches.get(i).hasValidCrc()
           || (i > 0 && !KafkaProducers.continues(batches.get(i - 1), batches.get(i)))) {
-        return Later.refused(
+        return Async.refused(
             Errors.invalid("batches", "batch " + i, "must be intact and continue the one before"));
       }
     }
@@ -107,7 +107,7 @@ public final class KafkaAppends {
             AppendConditions.ANY);
     int bytes = request.getBatches().size();
     if (!budget.tryTake(CallContext.BROKERS, bytes)) {
-      return Later.refused(Errors.throttled("produce buffer", budget.bytesMax()));
+      return Async.refused(Errors.throttled("produce buffer", budget.bytesMax()));
     }
     CompletableFuture<AppendResult> written = new CompletableFuture<>();
     write(

@@ -6,8 +6,8 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.read.PartitionReads;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.Hop;
@@ -87,7 +87,7 @@ public final class KafkaFetches {
   }
 
   /** One leader's results, and their positions in the request. */
-  private record Answer(List<Integer> places, List<KafkaReadResult> results) {}
+  private record Answer(List<Integer> items, List<KafkaReadResult> results) {}
 
   /** One fetch of a proxy. One step at a time. */
   private final class ProxiedFetch {
@@ -108,11 +108,11 @@ public final class KafkaFetches {
       this.results =
           new ArrayList<>(
               Collections.nCopies(request.getReadsCount(), KafkaReadResult.getDefaultInstance()));
-      for (int place = 0; place < request.getReadsCount(); place++) {
-        Route route = leaders.route(request.getReads(place).getGroupId(), Hop.PROXY);
+      for (int item = 0; item < request.getReadsCount(); item++) {
+        Route route = leaders.route(request.getReads(item).getGroupId(), Hop.PROXY);
         int leader =
             route instanceof Route.Forward forward ? forward.brokerId() : broker.brokerId();
-        byLeader.computeIfAbsent(leader, id -> new ArrayList<>()).add(place);
+        byLeader.computeIfAbsent(leader, id -> new ArrayList<>()).add(item);
       }
     }
 
@@ -138,7 +138,7 @@ public final class KafkaFetches {
     }
 
     private CompletableFuture<List<KafkaReadResult>> askAllNow(Context context) {
-      return Later.all(askAll(0, memory.reserve(request.getMaxBytes()), context))
+      return Async.all(askAll(0, memory.reserve(request.getMaxBytes()), context))
           .thenApply(this::merge);
     }
 
@@ -147,7 +147,7 @@ public final class KafkaFetches {
       CompletableFuture<Answer> first = new CompletableFuture<>();
       int unused = memory.reserve(0);
       askAll(request.getMaxWaitMs(), Math.min(request.getMaxBytes(), memory.floorBytes()), waits)
-          .forEach(one -> Later.whenDone(one, (answer, thrown) -> first.complete(answer)));
+          .forEach(one -> Async.whenDone(one, (answer, thrown) -> first.complete(answer)));
       return first.thenApply(
           answer -> {
             waits.close();
@@ -157,8 +157,8 @@ public final class KafkaFetches {
 
     private List<KafkaReadResult> merge(List<Answer> answers) {
       for (Answer answer : answers) {
-        for (int i = 0; i < answer.places().size(); i++) {
-          results.set(answer.places().get(i), answer.results().get(i));
+        for (int i = 0; i < answer.items().size(); i++) {
+          results.set(answer.items().get(i), answer.results().get(i));
         }
       }
       return results;
@@ -168,10 +168,10 @@ public final class KafkaFetches {
     private List<CompletableFuture<Answer>> askAll(int waitMs, int bytesMax, Context context) {
       List<CompletableFuture<Answer>> answers = new ArrayList<>();
       byLeader.forEach(
-          (leader, places) -> {
+          (leader, items) -> {
             FetchKafkaRequest part =
                 FetchKafkaRequest.newBuilder()
-                    .addAllReads(places.stream().map(request::getReads).toList())
+                    .addAllReads(items.stream().map(request::getReads).toList())
                     .setMinBytes(-Math.floorDiv(-request.getMinBytes(), byLeader.size()))
                     .setMaxBytes(Math.min(FORWARDED_BYTES_MAX, bytesMax / byLeader.size()))
                     .setMaxWaitMs(waitMs)
@@ -181,11 +181,11 @@ public final class KafkaFetches {
                     .handle(
                         (told, thrown) ->
                             new Answer(
-                                places,
+                                items,
                                 told != null
                                     ? told
                                     : Collections.nCopies(
-                                        places.size(), failure(Later.errorOf(thrown))))));
+                                        items.size(), failure(Async.errorOf(thrown))))));
           });
       return answers;
     }

@@ -12,8 +12,8 @@ import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.read.OffsetLookup;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.Positions;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderFanOut;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Leaders;
@@ -95,7 +95,7 @@ public final class KafkaOffsets {
     Partition partition = leader.partition();
     MetadataImage.PartitionOfTopic known = broker.image().partitionOf(view.groupId());
     if (known == null) {
-      return Later.refused(LeaderReads.noLeader(broker, view.groupId()));
+      return Async.refused(LeaderReads.noLeader(broker, view.groupId()));
     }
     TopicImage topic = known.topic();
     KafkaOffsetResult.Builder result =
@@ -142,7 +142,7 @@ public final class KafkaOffsets {
                 ok ->
                     Positions.checkRange(
                         known.topic().name(), known.partition().partition(), offset, view));
-    return Later.ifAccepted(allowed, ok -> leader.partition().trims().hideBefore(offset))
+    return Async.ifAccepted(allowed, ok -> leader.partition().trims().hideBefore(offset))
         .thenCompose(ok -> leader.partition().confirmLeader())
         .thenApply(GroupView::logStartOffset);
   }
@@ -150,7 +150,7 @@ public final class KafkaOffsets {
   private final class ResolveKafka
       implements OffsetLookup.Protocol<KafkaOffsetQuery, KafkaOffsetResult> {
     @Override
-    public long groupId(KafkaOffsetQuery query) {
+    public long raftGroupId(KafkaOffsetQuery query) {
       return query.getGroupId();
     }
 

@@ -4,8 +4,8 @@ package dev.almadia.broker.partition.kafka;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaBatchCheck;
@@ -39,8 +39,8 @@ public final class KafkaProduceSession {
       KafkaBatch batch,
       CallContext call,
       CompletableFuture<Decision<PartitionResult>> answer) {
-    long groupId() {
-      return topic.partitions().get(partition).groupId();
+    long raftGroupId() {
+      return topic.partitions().get(partition).raftGroupId();
     }
   }
 
@@ -112,16 +112,16 @@ public final class KafkaProduceSession {
               });
         };
     if (!broker.readPool().maybeRun(task)) {
-      Later.run(broker, () -> checkOnReadPool(request), POOL_PAUSE_MS);
+      Async.schedule(broker, () -> checkOnReadPool(request), POOL_PAUSE_MS);
     }
   }
 
-  /** Any thread. */
+  /** Any thread may call it. */
   private Decision<KafkaBatchCheck.Valid> check(Request request) {
     try {
       return KafkaChecks.check(request.batch(), request.topic(), broker.wallMillis());
     } catch (RuntimeException e) {
-      return Decision.refuse(Later.errorOf(e));
+      return Decision.refuse(Async.errorOf(e));
     }
   }
 
@@ -135,16 +135,16 @@ public final class KafkaProduceSession {
     } else {
       lanes
           .computeIfAbsent(
-              request.groupId(),
-              groupId ->
+              request.raftGroupId(),
+              raftGroupId ->
                   new KafkaLane(
-                      appends::write, this::execute, restarts, () -> lanes.remove(groupId)))
+                      appends::write, this::execute, restarts, () -> lanes.remove(raftGroupId)))
           .add(request, result.value());
     }
     unchecked.remove();
   }
 
-  /** Any thread. */
+  /** Any thread may call it. */
   private void execute(Runnable step) {
     try {
       executor.execute(step);

@@ -39,13 +39,14 @@ final class KafkaRestarts {
   void seen(KafkaProduceSession.Request request) {
     if (!refused.isEmpty()) {
       refused.computeIfPresent(
-          request.groupId(),
+          request.raftGroupId(),
           (unused, lowest) -> new Start(request.batch()).precedes(lowest) ? null : lowest);
     }
   }
 
   KafkaProducers.Order orderOf(KafkaProduceSession.Request request) {
-    return !refused.isEmpty() && new Start(request.batch()).equals(refused.get(request.groupId()))
+    return !refused.isEmpty()
+            && new Start(request.batch()).equals(refused.get(request.raftGroupId()))
         ? KafkaProducers.Order.OLDEST
         : KafkaProducers.Order.UNKNOWN;
   }
@@ -53,7 +54,7 @@ final class KafkaRestarts {
   /** Notes the end of a write, and returns the error for the client; null stands for success. */
   @Nullable BrokerError ended(KafkaProduceSession.Request request, @Nullable BrokerError error) {
     if (error == null && !refused.isEmpty()) {
-      refused.remove(request.groupId());
+      refused.remove(request.raftGroupId());
     }
     if (error == null
         || !ProducerErrors.isGapAtStart(error)
@@ -65,7 +66,7 @@ final class KafkaRestarts {
       refused.remove(refused.keySet().iterator().next());
     }
     refused.merge(
-        request.groupId(),
+        request.raftGroupId(),
         new Start(request.batch()),
         (known, next) -> known.precedes(next) ? known : next);
     return BrokerError.of(

@@ -9,8 +9,8 @@ import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.Positions;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.LongPoll;
@@ -52,7 +52,7 @@ final class LocalKafkaFetch {
 
   private static final long POOL_PAUSE_MS = 10;
 
-  /** What a fetch reads with. The executor runs the reads from the tail cache. */
+  /** A fetch uses these services. The executor runs its reads from the tail cache. */
   record Parts(PartitionReads reads, ReadCursor cursors, Executor executor) {}
 
   private final Leaders leaders;
@@ -140,32 +140,34 @@ final class LocalKafkaFetch {
       // The client gets what was read so far, and asks again.
       isFull = true;
       isDue = true;
-      Later.run(broker, () -> continuePass(false), POOL_PAUSE_MS);
+      Async.schedule(broker, () -> continuePass(false), POOL_PAUSE_MS);
     }
   }
 
   /** Returns null if the pass continues on another thread. */
   private @Nullable KafkaReadResult readOrFail(KafkaRead read, boolean mayBlock) {
-    long groupId = read.getGroupId();
-    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(groupId);
-    Route route = leaders.route(groupId, Hop.DIRECT);
-    Partition partition = reads.partitions().get(groupId);
+    long raftGroupId = read.getGroupId();
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(raftGroupId);
+    Route route = leaders.route(raftGroupId, Hop.DIRECT);
+    Partition partition = reads.partitions().get(raftGroupId);
     GroupView view = partition.view();
     if (route instanceof Route.Refused refused) {
       return failed(refused.error());
     }
     if (known == null || view == null || !(route instanceof Route.Local)) {
       if (view != null) {
-        wakers.put(groupId, now -> !(leaders.route(groupId, Hop.DIRECT) instanceof Route.NoLeader));
+        wakers.put(
+            raftGroupId,
+            now -> !(leaders.route(raftGroupId, Hop.DIRECT) instanceof Route.NoLeader));
       }
-      return KafkaFetches.failure(LeaderReads.noLeader(broker, groupId));
+      return KafkaFetches.failure(LeaderReads.noLeader(broker, raftGroupId));
     }
     try {
       return read(read, known, view, mayBlock);
     } catch (StoreException e) {
       return failed(partition.errorOf(e));
     } catch (RuntimeException e) {
-      return failed(Later.errorOf(e));
+      return failed(Async.errorOf(e));
     }
   }
 
@@ -212,11 +214,11 @@ final class LocalKafkaFetch {
    * only a linearizable view may refuse it.
    */
   private void confirmEnd(MetadataImage.PartitionOfTopic known, long offset) {
-    Later.whenDone(
-        reads.partitions().get(known.partition().groupId()).confirmLeader(),
+    Async.whenDone(
+        reads.partitions().get(known.partition().raftGroupId()).confirmLeader(),
         (view, thrown) -> {
           results.add(
-              view == null ? failed(Later.errorOf(thrown)) : withoutRecords(known, offset, view));
+              view == null ? failed(Async.errorOf(thrown)) : withoutRecords(known, offset, view));
           resume(false);
         });
   }
@@ -230,12 +232,12 @@ final class LocalKafkaFetch {
 
   /** Notes how far the pass has read a partition. */
   private KafkaReadResult.Builder reached(long offset, GroupView view) {
-    long groupId = view.groupId();
+    long raftGroupId = view.groupId();
     isDue |= offset < view.highWatermark();
-    Partition partition = reads.partitions().get(groupId);
+    Partition partition = reads.partitions().get(raftGroupId);
     AtomicLong countedBytes = new AtomicLong(partition.loggedBytes());
     wakers.put(
-        groupId,
+        raftGroupId,
         now -> {
           if (now.role() != Role.LEADER || now.highWatermark() <= offset) {
             return now.role() != Role.LEADER;

@@ -20,30 +20,29 @@ import org.jspecify.annotations.Nullable;
  * @param producer the producer and its sequences; null for an anonymous producer
  * @param expectedNextOffset the offset that the first record must get, or {@link #ANY}
  * @param transaction the transaction that stages the batch; null for a plain write
- * @param generation the generation of the topic that the routing broker knew, or {@link
- *     #ANY_GENERATION}
+ * @param growthCount the growth count of the topic that the routing broker knew, or {@link
+ *     #ANY_GROWTH_COUNT}
  */
 public record AppendConditions(
     @Nullable ProducerWrite producer,
     long expectedNextOffset,
     @Nullable TransactionHandle transaction,
-    int generation) {
+    int growthCount) {
   /** No seal refuses the write. */
-  public static final int ANY_GENERATION = Integer.MAX_VALUE;
+  public static final int ANY_GROWTH_COUNT = Integer.MAX_VALUE;
 
   /** No offset is expected. */
   public static final long ANY = -1;
 
-  /** No conditions. */
   public static final AppendConditions NONE = new AppendConditions(null, ANY);
 
   /** The conditions of a plain write. */
   public AppendConditions(@Nullable ProducerWrite producer, long expectedNextOffset) {
-    this(producer, expectedNextOffset, null, ANY_GENERATION);
+    this(producer, expectedNextOffset, null, ANY_GROWTH_COUNT);
   }
 
   public AppendConditions routedIn(int known) {
-    return known == generation
+    return known == growthCount
         ? this
         : new AppendConditions(producer, expectedNextOffset, transaction, known);
   }
@@ -69,7 +68,7 @@ public record AppendConditions(
       TransactionHandle handle, TopicImage topic, List<Integer> partitions) {
     TransactionId id = TransactionId.of(handle.getId());
     for (int partition : partitions) {
-      if (!DecisionParts.mayWrite(id, topic.partitions().get(partition).groupId())) {
+      if (!DecisionParts.mayWrite(id, topic.partitions().get(partition).raftGroupId())) {
         return Decision.refuse(
             Errors.invalid(
                 "partition",
@@ -77,7 +76,7 @@ public record AppendConditions(
                 "must be the only partition that the transaction was begun for"));
       }
     }
-    return Decision.accept(new AppendConditions(null, ANY, handle, ANY_GENERATION));
+    return Decision.accept(new AppendConditions(null, ANY, handle, ANY_GROWTH_COUNT));
   }
 
   public boolean isStaged() {

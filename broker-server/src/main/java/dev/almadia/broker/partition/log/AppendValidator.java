@@ -40,7 +40,7 @@ final class AppendValidator {
   private static final String IDS_SETTING = "max-record-ids-per-partition";
 
   /**
-   * What a partition may remember, and for how long.
+   * These limits say how much a partition remembers, and for how long.
    *
    * @param producersMax most producers
    * @param idsMax most record ids
@@ -85,10 +85,10 @@ final class AppendValidator {
   /** Whether to append. If not, see {@link #decision}, {@link #originals} and {@link #needsIds}. */
   boolean mayAppend(Proposal.Place at, PartitionMachine partition) {
     term = at.term();
-    int generation = part.conditions().generation();
+    int growthCount = part.conditions().growthCount();
     boolean isRecognizable = part.conditions().producer() != null || part.batch().ids().size() > 0;
-    if (isRecognizable && partition.seals().refuses(generation)) {
-      decision = Decision.refuse(GrowthSeals.stale(part.topic().name(), generation));
+    if (isRecognizable && partition.seals().refuses(growthCount)) {
+      decision = Decision.refuse(GrowthSeals.stale(part.topic().name(), growthCount));
       return false;
     }
     if (!passesSequences(partition.producers()) || !passesRecordIds(at, partition)) {

@@ -51,7 +51,7 @@ final class BatchProposal implements PartitionProposal {
   private final Router router;
   private final ProduceMeters meters;
   private final Append part;
-  private final long groupId;
+  private final long raftGroupId;
 
   /** Completed once; fails with a refusal, or if the batch did not get into the log. */
   final CompletableFuture<AppendOutcome> outcome = new CompletableFuture<>();
@@ -63,12 +63,12 @@ final class BatchProposal implements PartitionProposal {
   private Runnable uncountBytes = () -> {};
   private long term;
 
-  BatchProposal(LocalPartitions shared, long groupId, Append part) {
+  BatchProposal(LocalPartitions shared, long raftGroupId, Append part) {
     this.broker = shared.broker;
     this.router = shared.parts.router();
     this.meters = shared.meters;
     this.part = part;
-    this.groupId = groupId;
+    this.raftGroupId = raftGroupId;
     TopicImage now = broker.image().topic(part.topic().name());
     TopicImage topic = now == null ? part.topic() : now;
     this.validator =
@@ -133,7 +133,7 @@ final class BatchProposal implements PartitionProposal {
                 growth.bytes(term),
                 TransactionFields.ofPlain(staging.keptFrom())));
     if (batch.form() == RecordForm.KAFKA) {
-      KafkaBatches.place(payload, part.topic().topicId());
+      KafkaBatches.assignOffsets(payload, part.topic().topicId());
     }
     growth.appended(term, appendTimeMs, payload.length);
     int payloadBytes = payload.length;
@@ -180,7 +180,7 @@ final class BatchProposal implements PartitionProposal {
               .setTerm(committedTerm)
               .setRecordCount(part.batch().count())
               .build();
-      Receipt receipt = new Receipt(TransactionId.of(transaction.getId()).low(), groupId, all);
+      Receipt receipt = new Receipt(TransactionId.of(transaction.getId()).low(), raftGroupId, all);
       applied(
           result(WriteOutcome.WRITE_OUTCOME_STAGED)
               .setFirstOffset(-1)
@@ -199,7 +199,7 @@ final class BatchProposal implements PartitionProposal {
   public void onSettled() {
     Decision<Ok> decision = validator.decision();
     if (decision.isRefused()) {
-      broker.groups().read(groupId, new Confirmation(decision.error()));
+      broker.raft().read(raftGroupId, new Confirmation(decision.error()));
       return;
     }
     Originals originals = validator.originals();
@@ -253,7 +253,7 @@ final class BatchProposal implements PartitionProposal {
         .setOutcome(outcome)
         .setDurability(
             synced ? Durability.DURABILITY_QUORUM_SYNCED : Durability.DURABILITY_QUORUM_BUFFERED)
-        .setHint(router.hint(groupId));
+        .setHint(router.hint(raftGroupId));
   }
 
   @Override

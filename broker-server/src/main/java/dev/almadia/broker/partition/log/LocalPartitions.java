@@ -26,7 +26,7 @@ public final class LocalPartitions {
   private static final long UNFINISHED_BYTES_MAX = 16 << 20;
 
   /**
-   * What the partitions use of the broker.
+   * The partitions use these parts of the broker.
    *
    * @param writable refuses writes while the disk is nearly full
    * @param views receives each new view of a partition, on its shard's thread
@@ -68,23 +68,23 @@ public final class LocalPartitions {
   }
 
   /** Adds a replica, and returns the state machine to open its Raft group with. */
-  public StateMachine open(long groupId) {
+  public StateMachine open(long raftGroupId) {
     PartitionMachine machine = new PartitionMachine(parts.views(), parts.steadyTime());
-    open.put(groupId, new Partition(this, groupId, machine));
+    open.put(raftGroupId, new Partition(this, raftGroupId, machine));
     return machine;
   }
 
-  public void closed(long groupId) {
-    open.remove(groupId);
+  public void closed(long raftGroupId) {
+    open.remove(raftGroupId);
   }
 
   /**
    * The partition of a Raft group. Without a replica here it has no view, and its calls fail with
    * NO_LEADER.
    */
-  public Partition get(long groupId) {
-    Partition partition = open.get(groupId);
-    return partition != null ? partition : new Partition(this, groupId, none);
+  public Partition get(long raftGroupId) {
+    Partition partition = open.get(raftGroupId);
+    return partition != null ? partition : new Partition(this, raftGroupId, none);
   }
 
   /** Refuses writes while the disk is nearly full. */
@@ -105,8 +105,8 @@ public final class LocalPartitions {
   }
 
   /** The state of the replica that is open now; null if there is none. */
-  @Nullable PartitionMachine machineOf(long groupId) {
-    Partition partition = open.get(groupId);
+  @Nullable PartitionMachine machineOf(long raftGroupId) {
+    Partition partition = open.get(raftGroupId);
     return partition == null ? null : partition.machine;
   }
 

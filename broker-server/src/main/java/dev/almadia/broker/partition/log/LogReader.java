@@ -27,14 +27,14 @@ final class LogReader {
   private final BrokerContext broker;
   private final LogStore store;
   private final UnfinishedEntries unfinished;
-  private final long groupId;
+  private final long raftGroupId;
   private final PartitionMachine machine;
 
-  LogReader(LocalPartitions shared, long groupId, PartitionMachine machine) {
+  LogReader(LocalPartitions shared, long raftGroupId, PartitionMachine machine) {
     this.broker = shared.broker;
     this.store = shared.parts.store();
     this.unfinished = shared.unfinished;
-    this.groupId = groupId;
+    this.raftGroupId = raftGroupId;
     this.machine = machine;
   }
 
@@ -44,9 +44,9 @@ final class LogReader {
     }
     Scan scan = new Scan(range, sink, range.index(), false);
     var source =
-        new EntryBatches((from, to, bytesMax) -> broker.groups().cached(groupId, from, bytesMax));
+        new EntryBatches((from, to, bytesMax) -> broker.raft().cached(raftGroupId, from, bytesMax));
     while (!scan.isFull() && scan.nextIndex() <= view.commitIndex()) {
-      List<Entry> entries = broker.groups().cached(groupId, scan.nextIndex(), scan.bytesLeft());
+      List<Entry> entries = broker.raft().cached(raftGroupId, scan.nextIndex(), scan.bytesLeft());
       if (entries.isEmpty()) {
         break;
       }
@@ -84,7 +84,7 @@ final class LogReader {
   /** Gives the scan its next entries. */
   private void load(GroupView view, Scan scan, EntryBatches source, boolean onlyOne) {
     long index = scan.nextIndex();
-    Entry kept = unfinished.take(groupId, index);
+    Entry kept = unfinished.take(raftGroupId, index);
     List<Entry> entries =
         kept != null
             ? List.of(kept)
@@ -98,7 +98,7 @@ final class LogReader {
     if (last.index() == scan.nextIndex()
         && last.index() <= view.commitIndex()
         && last.costBytes() >= SEARCH_BYTES_MIN) {
-      unfinished.keep(groupId, last);
+      unfinished.keep(raftGroupId, last);
     }
   }
 
@@ -123,7 +123,7 @@ final class LogReader {
     @Override
     public long indexOfTime(long timestampMs) {
 
-      long index = reporting(() -> store.indexOfTimestamp(groupId, timestampMs));
+      long index = reporting(() -> store.indexOfTimestamp(raftGroupId, timestampMs));
 
       return withinDurable(view, index);
     }
@@ -155,10 +155,11 @@ final class LogReader {
    * before the store is trimmed.
    */
   private void checkStart(long offset) {
-    GroupView now = broker.groups().view(groupId);
+    GroupView now = broker.raft().view(raftGroupId);
     if (now == null || now.logStartOffset() > offset) {
       throw new StoreException(
-          StoreException.Reason.NOT_FOUND, "Raft group " + groupId + " starts behind " + offset);
+          StoreException.Reason.NOT_FOUND,
+          "Raft group " + raftGroupId + " starts behind " + offset);
     }
   }
 
@@ -168,7 +169,7 @@ final class LogReader {
    * @param offset from the log start to below the high watermark
    */
   long indexOf(GroupView view, long offset) {
-    long found = reporting(() -> store.indexOfOffset(groupId, offset));
+    long found = reporting(() -> store.indexOfOffset(raftGroupId, offset));
     return withinDurable(view, found);
   }
 
@@ -208,7 +209,7 @@ final class LogReader {
     return entries(view, index, view.commitIndex(), bytesMax);
   }
 
-  /** As {@link #indexOf}, for an entry that most often is one of the next few. */
+  /** Finds the entry of an offset. It tries the next few entries before it searches. */
   private long indexNear(GroupView view, long fromIndex, long offset) {
     long last = Math.min(fromIndex + NEAR_ENTRIES, view.durableIndex());
     for (long index = fromIndex; index <= last; index++) {
@@ -224,23 +225,23 @@ final class LogReader {
   }
 
   private List<Entry> entries(GroupView view, long index, long toIndex, long bytesMax) {
-    List<Entry> cached = broker.groups().cached(groupId, index, bytesMax);
+    List<Entry> cached = broker.raft().cached(raftGroupId, index, bytesMax);
     if (!cached.isEmpty()) {
       return cached;
     }
     // A newer view, because the entry may have become durable and left the cache since.
-    GroupView now = broker.groups().view(groupId);
+    GroupView now = broker.raft().view(raftGroupId);
     long lastIndex = Math.min(toIndex, now == null ? 0 : now.durableIndex());
     if (index > lastIndex) {
       throw new StoreException(
           StoreException.Reason.NOT_FOUND, "entry " + index + " is not on this disk yet");
     }
-    return reporting(() -> store.read(groupId, index, lastIndex, bytesMax));
+    return reporting(() -> store.read(raftGroupId, index, lastIndex, bytesMax));
   }
 
   /** The header of an entry that is durable here. Read pool only. */
   EntryHeader header(long index) {
-    return reporting(() -> store.header(groupId, index));
+    return reporting(() -> store.header(raftGroupId, index));
   }
 
   /** Reports a failed read, so that the damaged replica gets replaced. */
@@ -248,7 +249,7 @@ final class LogReader {
     try {
       return read.get();
     } catch (StoreException e) {
-      broker.groups().report(groupId, e);
+      broker.raft().report(raftGroupId, e);
       throw e;
     }
   }

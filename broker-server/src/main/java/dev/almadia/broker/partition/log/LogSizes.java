@@ -43,19 +43,19 @@ public final class LogSizes {
   }
 
   /** Log sizes in bytes by Raft group, without those of unknown size. Never fails. */
-  public CompletableFuture<Map<Long, Long>> of(Collection<Long> groups) {
-    return afterMeasuring(missing(groups), groups);
+  public CompletableFuture<Map<Long, Long>> of(Collection<Long> raftGroups) {
+    return afterMeasuring(missing(raftGroups), raftGroups);
   }
 
-  /** Like {@link #of}, but measures every log. A partition needs a read only after a trim. */
-  public CompletableFuture<Map<Long, Long>> current(List<Long> groups) {
-    return afterMeasuring(groups, groups);
+  /** Measures every log now. A partition needs a read only after a trim. */
+  public CompletableFuture<Map<Long, Long>> current(List<Long> raftGroups) {
+    return afterMeasuring(raftGroups, raftGroups);
   }
 
   private CompletableFuture<Map<Long, Long>> afterMeasuring(
-      List<Long> missing, Collection<Long> groups) {
+      List<Long> missing, Collection<Long> raftGroups) {
     if (missing.isEmpty()) {
-      return CompletableFuture.completedFuture(known(groups));
+      return CompletableFuture.completedFuture(known(raftGroups));
     }
     // If the pool is full, readers come first, and the sizes stay as they are.
     return context
@@ -63,34 +63,34 @@ public final class LogSizes {
         .supply(
             () -> {
               measure(missing);
-              return known(groups);
+              return known(raftGroups);
             })
-        .exceptionally(full -> known(groups));
+        .exceptionally(full -> known(raftGroups));
   }
 
-  private List<Long> missing(Collection<Long> groups) {
+  private List<Long> missing(Collection<Long> raftGroups) {
     long now = context.nanoTime();
     List<Long> missing = new ArrayList<>();
     synchronized (sizes) {
-      for (long group : groups) {
-        Size size = sizes.get(group);
+      for (long raftGroup : raftGroups) {
+        Size size = sizes.get(raftGroup);
         if (missing.size() < MEASURED_MAX
             && (size == null || now - size.atNanos() >= FRESH_NANOS)) {
-          missing.add(group);
+          missing.add(raftGroup);
         }
       }
     }
     return missing;
   }
 
-  private void measure(List<Long> groups) {
+  private void measure(List<Long> raftGroups) {
     Map<Long, Size> measured = new TreeMap<>();
-    for (long group : groups) {
+    for (long raftGroup : raftGroups) {
       try {
-        measured.put(group, new Size(measure(group), context.nanoTime()));
+        measured.put(raftGroup, new Size(measure(raftGroup), context.nanoTime()));
       } catch (StoreException | IllegalStateException e) {
         // The log was just trimmed, or the store is closing. The previous size stays.
-        LOG.debug("cannot measure the log of Raft group {}", group, e);
+        LOG.debug("cannot measure the log of Raft group {}", raftGroup, e);
       }
     }
     synchronized (sizes) {
@@ -102,20 +102,20 @@ public final class LogSizes {
   }
 
   /** The size is exact for partitions, and the store's estimate for other Raft groups. */
-  private long measure(long group) {
-    GroupView view = context.groups().view(group);
-    return view == null || group < MetadataImage.FIRST_PARTITION_GROUP
-        ? partitions.parts.store().logBytes(group)
-        : partitions.get(group).sizeBytes(view);
+  private long measure(long raftGroup) {
+    GroupView view = context.raft().view(raftGroup);
+    return view == null || raftGroup < MetadataImage.FIRST_PARTITION_RAFT_GROUP
+        ? partitions.parts.store().logBytes(raftGroup)
+        : partitions.get(raftGroup).sizeBytes(view);
   }
 
-  private Map<Long, Long> known(Collection<Long> groups) {
+  private Map<Long, Long> known(Collection<Long> raftGroups) {
     Map<Long, Long> found = new TreeMap<>();
     synchronized (sizes) {
-      for (long group : groups) {
-        Size size = sizes.get(group);
+      for (long raftGroup : raftGroups) {
+        Size size = sizes.get(raftGroup);
         if (size != null) {
-          found.put(group, size.bytes());
+          found.put(raftGroup, size.bytes());
         }
       }
     }

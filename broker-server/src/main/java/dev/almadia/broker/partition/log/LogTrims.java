@@ -57,24 +57,24 @@ public final class LogTrims {
   private final LocalPartitions shared;
   private final BrokerContext broker;
   private final LogStore store;
-  private final long groupId;
+  private final long raftGroupId;
   private final PartitionMachine machine;
 
   // Written on the read pool, read by any thread. It is stale once the log's start has moved.
   private volatile @Nullable First cached;
 
-  LogTrims(LocalPartitions shared, long groupId, PartitionMachine machine) {
+  LogTrims(LocalPartitions shared, long raftGroupId, PartitionMachine machine) {
     this.shared = shared;
     this.broker = shared.broker;
     this.store = shared.parts.store();
-    this.groupId = groupId;
+    this.raftGroupId = raftGroupId;
     this.machine = machine;
   }
 
   /** Starts to remove the records before a point that was found in applied entries. */
   public void trim(TrimPoint point) {
     if (!hasSeenTransactions()) {
-      broker.groups().advanceLogStart(groupId, point.index());
+      broker.raft().advanceLogStart(raftGroupId, point.index());
     } else if (point.records() > 0) {
       var unused = hideBefore(point.startOffset());
     }
@@ -82,41 +82,41 @@ public final class LogTrims {
 
   /** Makes the records before an offset unreadable, even inside a batch. */
   public CompletableFuture<Decision.Ok> hideBefore(long offset) {
-    return shared.transactions().readFrom(groupId, offset);
+    return shared.transactions().readFrom(raftGroupId, offset);
   }
 
   /** Removes the entries that nobody can read or release any more. */
   public void removeUnreadable(GroupView view) {
     long neededIndex = neededIndex(view);
-    StagedTable.Summary staged = shared.transactions().summary(groupId);
+    StagedTable.Summary staged = shared.transactions().summary(raftGroupId);
     if (staged.lastUsedIndex() == 0) {
       return;
     }
     if (neededIndex > view.firstIndex()) {
-      broker.groups().advanceLogStart(groupId, neededIndex - 1);
+      broker.raft().advanceLogStart(raftGroupId, neededIndex - 1);
     } else if (isEmpty(view)
         && staged.lowestIndex() != view.firstIndex()
         && (staged.lastUsedIndex() >= view.firstIndex()
             || TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex()))) {
       // On the shard's thread: no release may come between the view and the table.
-      var unused = LeaderReads.read(broker, groupId, this::maybeRemoveAllButStaged);
+      var unused = LeaderReads.read(broker, raftGroupId, this::maybeRemoveAllButStaged);
     }
   }
 
   private boolean maybeRemoveAllButStaged(GroupView view) {
-    PartitionMachine current = shared.machineOf(groupId);
+    PartitionMachine current = shared.machineOf(raftGroupId);
     if (!isEmpty(view) || current == null) {
       return false;
     }
     long lowestStaged = current.staged().summary().lowestIndex();
     long last =
         Math.min(view.durableIndex(), lowestStaged == 0 ? view.appliedIndex() : lowestStaged - 1);
-    broker.groups().advanceLogStart(groupId, last);
+    broker.raft().advanceLogStart(raftGroupId, last);
     return true;
   }
 
   public boolean hasSeenTransactions() {
-    return shared.transactions().summary(groupId).lastUsedIndex() != 0;
+    return shared.transactions().summary(raftGroupId).lastUsedIndex() != 0;
   }
 
   private static boolean isEmpty(GroupView view) {
@@ -140,7 +140,7 @@ public final class LogTrims {
     } else if (last == view.commitIndex()) {
       end = view.highWatermark();
     } else {
-      end = Math.max(view.logStartOffset(), store.header(groupId, last).nextOffset());
+      end = Math.max(view.logStartOffset(), store.header(raftGroupId, last).nextOffset());
     }
     return new PartitionLog(
         view.firstIndex(),
@@ -156,9 +156,9 @@ public final class LogTrims {
   }
 
   private Entry entryAt(long offset) {
-    long index = store.indexOfOffset(groupId, offset);
+    long index = store.indexOfOffset(raftGroupId, offset);
     if (index != 0) {
-      Entry entry = store.read(groupId, index, index, 1).get(0);
+      Entry entry = store.read(raftGroupId, index, index, 1).get(0);
       // If the log was trimmed since the view, it may begin with an entry without records.
       if (entry.kind() == EntryKind.DATA
           && StoredBatches.read(entry.payload()).firstOffset() <= offset) {
@@ -166,7 +166,7 @@ public final class LogTrims {
       }
     }
     throw new StoreException(
-        StoreException.Reason.NOT_FOUND, "Raft group " + groupId + " has no offset " + offset);
+        StoreException.Reason.NOT_FOUND, "Raft group " + raftGroupId + " has no offset " + offset);
   }
 
   /** The first batch that is kept, if it has been asked for before. Any thread. */

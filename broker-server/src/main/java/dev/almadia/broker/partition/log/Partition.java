@@ -42,28 +42,28 @@ public final class Partition {
   final PartitionMachine machine;
   private final LocalPartitions shared;
   private final BrokerContext broker;
-  private final long groupId;
+  private final long raftGroupId;
   private final LogReader reader;
   private final LogTrims trims;
 
-  Partition(LocalPartitions shared, long groupId, PartitionMachine machine) {
+  Partition(LocalPartitions shared, long raftGroupId, PartitionMachine machine) {
     this.shared = shared;
     this.broker = shared.broker;
-    this.groupId = groupId;
+    this.raftGroupId = raftGroupId;
     this.machine = machine;
-    this.reader = new LogReader(shared, groupId, machine);
-    this.trims = new LogTrims(shared, groupId, machine);
+    this.reader = new LogReader(shared, raftGroupId, machine);
+    this.trims = new LogTrims(shared, raftGroupId, machine);
   }
 
-  public long groupId() {
-    return groupId;
+  public long raftGroupId() {
+    return raftGroupId;
   }
 
   /**
    * The latest view, which lags by up to one turn of the shard; null if the replica does not run.
    */
   public @Nullable GroupView view() {
-    return broker.groups().view(groupId);
+    return broker.raft().view(raftGroupId);
   }
 
   /**
@@ -71,7 +71,7 @@ public final class Partition {
    * this replica leads.
    */
   public CompletableFuture<GroupView> confirmLeader() {
-    return LeaderReads.read(broker, groupId, view -> view);
+    return LeaderReads.read(broker, raftGroupId, view -> view);
   }
 
   /**
@@ -79,7 +79,7 @@ public final class Partition {
    * not block.
    */
   public void await(Predicate<GroupView> condition, Deadline until, Context call, Runnable next) {
-    LongPoll.await(broker, groupId, condition, until, call, next);
+    LongPoll.await(broker, raftGroupId, condition, until, call, next);
   }
 
   /** Runs work that blocks on the read pool or one of its lanes. */
@@ -97,10 +97,10 @@ public final class Partition {
   /** The client's error for a failed read of the store. */
   public BrokerError errorOf(StoreException failure) {
     // The damage was logged when it was reported; retrying readers would flood the log.
-    LOG.debug("Raft group {} cannot be read", groupId, failure);
-    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(groupId);
+    LOG.debug("Raft group {} cannot be read", raftGroupId, failure);
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(raftGroupId);
     return known == null
-        ? LeaderReads.noLeader(broker, groupId)
+        ? LeaderReads.noLeader(broker, raftGroupId)
         : StoreFailures.errorOf(
             failure, known.topic().name(), known.partition().partition(), broker.brokerId());
   }
@@ -161,8 +161,8 @@ public final class Partition {
    * BatchProposal#draft}.
    */
   public CompletableFuture<AppendOutcome> append(Append append) {
-    BatchProposal proposal = new BatchProposal(shared, groupId, append);
-    broker.groups().propose(groupId, proposal);
+    BatchProposal proposal = new BatchProposal(shared, raftGroupId, append);
+    broker.raft().propose(raftGroupId, proposal);
     return proposal.outcome;
   }
 
@@ -171,7 +171,7 @@ public final class Partition {
       String topic, int partition, OpenInPartitionsRequest request) {
     var proposal =
         new ProducerEpochProposal(topic, partition, request, shared.limits.producersMax());
-    broker.groups().propose(groupId, proposal);
+    broker.raft().propose(raftGroupId, proposal);
     return proposal.reply;
   }
 
@@ -179,7 +179,7 @@ public final class Partition {
   public CompletableFuture<KnownProducers> producers(
       int partition, ProducerStateQuery.Question question) {
     var query = new ProducerStateQuery(partition, question);
-    broker.groups().propose(groupId, query);
+    broker.raft().propose(raftGroupId, query);
     return query.reply;
   }
 
@@ -187,7 +187,7 @@ public final class Partition {
   public CompletableFuture<SealedPartition> seal(
       TopicImage topic, SealPartitionsRequest request, PartitionToSeal asked) {
     var proposal = new SealProposal(shared, topic, request, asked);
-    broker.groups().propose(groupId, proposal);
+    broker.raft().propose(raftGroupId, proposal);
     return proposal.reply;
   }
 }

@@ -10,8 +10,8 @@ import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.ReleasePlan;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.internal.v1.CloseTransactions;
 import dev.almadia.internal.v1.DecisionPart;
@@ -99,8 +99,8 @@ public final class PartitionTransactions {
                                     .addConfirmed(partition)
                                     .addAllReleased(released)
                                     .build())));
-    Later.run(broker, () -> each.forEach(one -> one.complete(none)), RELEASE_WAIT_MS);
-    return Later.all(each)
+    Async.schedule(broker, () -> each.forEach(one -> one.complete(none)), RELEASE_WAIT_MS);
+    return Async.all(each)
         .thenApply(
             all -> {
               DeliverResponse.Builder response = DeliverResponse.newBuilder();

@@ -21,7 +21,7 @@ public final class ProducerStateQuery implements PartitionProposal {
   private static final int COST_BYTES = 64;
 
   /**
-   * The query.
+   * A query names one producer, or a page of them.
    *
    * @param producerId one producer; empty to list several
    * @param after list only ids after this one

@@ -11,9 +11,9 @@ import java.util.Map;
  */
 public sealed interface ReadCursor {
   /** An index at or shortly before the entry with this offset; 0 if unknown. */
-  long indexOf(long groupId, long offset);
+  long indexOf(long raftGroupId, long offset);
 
-  void remember(long groupId, long offset, long index);
+  void remember(long raftGroupId, long offset, long index);
 
   /** The cursor of one partition in one stream. One thread at a time. */
   final class Single implements ReadCursor {
@@ -21,12 +21,12 @@ public sealed interface ReadCursor {
     private long nextIndex;
 
     @Override
-    public long indexOf(long groupId, long offset) {
+    public long indexOf(long raftGroupId, long offset) {
       return offset == nextOffset ? nextIndex : 0;
     }
 
     @Override
-    public void remember(long groupId, long offset, long index) {
+    public void remember(long raftGroupId, long offset, long index) {
       nextOffset = offset;
       nextIndex = index;
     }
@@ -37,18 +37,18 @@ public sealed interface ReadCursor {
     private static final int CURSORS_MAX = 16_384;
     private static final float LOAD = 0.75f;
 
-    private record Key(long groupId, long offset) {}
+    private record Key(long raftGroupId, long offset) {}
 
     private final Map<Key, Long> indexes = new LinkedHashMap<>(64, LOAD, true);
 
     @Override
-    public synchronized long indexOf(long groupId, long offset) {
-      return indexes.getOrDefault(new Key(groupId, offset), 0L);
+    public synchronized long indexOf(long raftGroupId, long offset) {
+      return indexes.getOrDefault(new Key(raftGroupId, offset), 0L);
     }
 
     @Override
-    public synchronized void remember(long groupId, long offset, long index) {
-      indexes.put(new Key(groupId, offset), index);
+    public synchronized void remember(long raftGroupId, long offset, long index) {
+      indexes.put(new Key(raftGroupId, offset), index);
       if (indexes.size() > CURSORS_MAX) {
         indexes.remove(indexes.keySet().iterator().next());
       }

@@ -25,38 +25,38 @@ public final class ReplicaDigests {
   }
 
   /** Hashes a range of the committed log. */
-  public CompletableFuture<DigestReplicaResponse> here(DigestReplicaRequest request) {
+  public CompletableFuture<DigestReplicaResponse> digestLocally(DigestReplicaRequest request) {
     return context.readPool().supply(() -> digest(request));
   }
 
   /** On the read pool: reads the whole range. */
   private DigestReplicaResponse digest(DigestReplicaRequest request) {
-    long groupId = request.getGroupId();
+    long raftGroupId = request.getGroupId();
     long from = request.getFromIndex();
     long to = request.getToIndex();
-    GroupView view = context.groups().view(groupId);
+    GroupView view = context.raft().view(raftGroupId);
     if (view == null || from < view.firstIndex() || to > view.commitIndex() || to < from) {
       throw notInLog(from, to);
     }
 
     try {
-      byte[] hash = store.digest(groupId, from, to);
+      byte[] hash = store.digest(raftGroupId, from, to);
       long firstOffset =
           from == view.firstIndex()
               ? view.logStartOffset()
-              : store.header(groupId, from - 1).nextOffset();
+              : store.header(raftGroupId, from - 1).nextOffset();
       return DigestReplicaResponse.newBuilder()
           .setDigest(HexFormat.of().formatHex(hash))
           .setEntries(to - from + 1)
           .setFirstOffset(firstOffset)
-          .setNextOffset(store.header(groupId, to).nextOffset())
+          .setNextOffset(store.header(raftGroupId, to).nextOffset())
           .build();
     } catch (StoreException e) {
       if (e.reason() == StoreException.Reason.NOT_FOUND) {
         // The log was cut meanwhile.
         throw notInLog(from, to);
       }
-      context.groups().report(groupId, e);
+      context.raft().report(raftGroupId, e);
       if (e.reason() == StoreException.Reason.EXHAUSTED) {
         throw new BrokerException(Errors.throttled("table of open files", 0));
       }
@@ -66,13 +66,13 @@ public final class ReplicaDigests {
               "Broker "
                   + context.brokerId()
                   + " cannot read group "
-                  + groupId
+                  + raftGroupId
                   + ": "
                   + e.getMessage(),
               "broker_id",
               context.brokerId(),
               "group_id",
-              groupId));
+              raftGroupId));
     }
   }
 

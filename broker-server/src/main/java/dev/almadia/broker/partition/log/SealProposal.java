@@ -101,8 +101,8 @@ final class SealProposal implements PartitionProposal {
   public void onSettled() {
     PartitionMachine known = Objects.requireNonNull(partition);
     String id = request.getProducerId();
-    for (int generation = 1; generation <= request.getGeneration(); generation++) {
-      report.addLastSequences(known.seals().of(generation).getLastSequencesOrDefault(id, 0));
+    for (int growthCount = 1; growthCount <= request.getGeneration(); growthCount++) {
+      report.addLastSequences(known.seals().of(growthCount).getLastSequencesOrDefault(id, 0));
     }
     ProducerState producer = known.producers().applied(id);
     long sealOffset = known.seals().of(request.getGeneration()).getNextOffset();

@@ -39,7 +39,7 @@ final class TransactionProposal<R> implements PartitionProposal {
   private static final int OVERHEAD_BYTES = 128;
 
   /**
-   * What differs between the kinds of entries.
+   * Each kind of entry implements this step.
    *
    * @param <R> the answer
    */
@@ -81,7 +81,7 @@ final class TransactionProposal<R> implements PartitionProposal {
 
   /** Proposes; any thread. */
   CompletableFuture<R> start() {
-    broker.groups().propose(partition, this);
+    broker.raft().propose(partition, this);
     return answer;
   }
 
@@ -175,7 +175,7 @@ final class TransactionProposal<R> implements PartitionProposal {
   @Override
   public void onSettled() {
     if (result == null) {
-      broker.groups().propose(partition, this);
+      broker.raft().propose(partition, this);
     } else {
       unlock.run();
       answer.complete(result.get());

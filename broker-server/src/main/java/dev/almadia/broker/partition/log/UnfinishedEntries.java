@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Only committed entries come here, so none gets stale. Any thread.
  */
 final class UnfinishedEntries {
-  private record Key(long groupId, long index) {}
+  private record Key(long raftGroupId, long index) {}
 
   private final long bytesMax;
 
@@ -27,8 +27,8 @@ final class UnfinishedEntries {
   }
 
   /** Keeps an entry, and drops the oldest ones beyond the limit. */
-  synchronized void keep(long groupId, Entry entry) {
-    if (entries.putIfAbsent(new Key(groupId, entry.index()), entry) == null) {
+  synchronized void keep(long raftGroupId, Entry entry) {
+    if (entries.putIfAbsent(new Key(raftGroupId, entry.index()), entry) == null) {
       bytes += entry.costBytes();
     }
     Iterator<Entry> oldest = entries.values().iterator();
@@ -39,8 +39,8 @@ final class UnfinishedEntries {
   }
 
   /** Removes and returns an entry; null if it is not here. */
-  synchronized @Nullable Entry take(long groupId, long index) {
-    Entry entry = entries.remove(new Key(groupId, index));
+  synchronized @Nullable Entry take(long raftGroupId, long index) {
+    Entry entry = entries.remove(new Key(raftGroupId, index));
     bytes -= entry == null ? 0 : entry.costBytes();
     return entry;
   }

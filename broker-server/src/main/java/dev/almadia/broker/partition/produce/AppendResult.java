@@ -47,7 +47,7 @@ public sealed interface AppendResult {
   /** The write failed. The error's reason says whether it may be in the log anyway. */
   record Failed(BrokerError error) implements AppendResult {}
 
-  /** What is known of a write that failed with this error (G7). */
+  /** Tells whether a write that failed with this error may be in the log (G7). */
   static WriteOutcome outcomeOf(BrokerError error) {
     return Statuses.isNotApplied(error)
         ? WriteOutcome.WRITE_OUTCOME_NOT_APPLIED

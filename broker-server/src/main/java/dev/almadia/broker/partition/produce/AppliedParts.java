@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Splits the result of a merged write into results per batch, in order. */
 public final class AppliedParts {
   /**
-   * A batch.
+   * One of the merged batches has these records and sequences.
    *
    * @param count number of its records
    * @param sequences of them, null if the producer has no name
@@ -20,7 +20,7 @@ public final class AppliedParts {
   public record Batch(int count, @Nullable Segment sequences) {}
 
   private final AppendResult.Applied applied;
-  private int place;
+  private int item;
   private long nextOffset;
   private int stagedRecords;
 
@@ -52,10 +52,10 @@ public final class AppliedParts {
 
   private PartitionResult next(Batch batch) {
     PartitionResult.Builder result = applied.appended().toBuilder().setRecordCount(batch.count());
-    if (place < applied.duplicateOffsets().size()) {
+    if (item < applied.duplicateOffsets().size()) {
       result
           .setOutcome(WriteOutcome.WRITE_OUTCOME_DUPLICATE)
-          .setFirstOffset(applied.duplicateOffsets().get(place))
+          .setFirstOffset(applied.duplicateOffsets().get(item))
           .setAppendTimeMs(0);
     } else if (result.getOutcome() == WriteOutcome.WRITE_OUTCOME_STAGED) {
       Receipt whole = Receipt.decode(result.getReceipt()).value();
@@ -69,7 +69,7 @@ public final class AppliedParts {
     if (sequences != null) {
       result.setFirstSequence(sequences.firstSequence()).setLastSequence(sequences.lastSequence());
     }
-    place++;
+    item++;
     return result.build();
   }
 }

@@ -4,8 +4,8 @@ package dev.almadia.broker.partition.produce;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.RetryBudget;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -27,7 +27,7 @@ final class BatchChecker<T> {
   private final Function<ProducedBatch, T> step;
 
   /**
-   * A check.
+   * Prepares a check.
    *
    * @param step works on the checked batch, on the same thread; it may inflate it
    */
@@ -51,7 +51,7 @@ final class BatchChecker<T> {
       if (budget.nextPauseMs() < 0) {
         next.accept(Decision.refuse(Errors.throttled("read pool", 0)));
       } else {
-        Later.run(broker, () -> run(budget, next), POOL_PAUSE_MS);
+        Async.schedule(broker, () -> run(budget, next), POOL_PAUSE_MS);
       }
     }
   }

@@ -31,7 +31,7 @@ final class BatchParts {
   private BatchParts() {}
 
   /**
-   * A part.
+   * These records of a batch go to one partition.
    *
    * @param recordIndexes numbers of its records in the request; empty if the caller named the
    *     partition, and so all of them
@@ -42,7 +42,7 @@ final class BatchParts {
      * The call that writes this part. After a growth, even a direct caller cannot know its leader.
      */
     CallContext callFor(TopicImage topic, CallContext call) {
-      return call.hop() == Hop.DIRECT && topic.generation() > 0 && recordIndexes.length > 0
+      return call.hop() == Hop.DIRECT && topic.growthCount() > 0 && recordIndexes.length > 0
           ? call.ofSession()
           : call;
     }
@@ -103,16 +103,16 @@ final class BatchParts {
         KeySplitter.hashes(
             records, batch.count(), Murmur2.hash(name, 0, name.length) & Integer.MAX_VALUE);
     int oldest = cuts.generationOf(claim.firstSequence());
-    int generations = topic.generation() - oldest + 1;
+    int growthCounts = topic.growthCount() - oldest + 1;
     for (int i = 0; i < slots.length; i++) {
       // A sequence that overflows is refused later.
-      int generation = Math.max(oldest, cuts.generationOf(claim.firstSequence() + i));
-      slots[i] = (slots[i] % topic.partitionsAt(generation)) * generations + generation - oldest;
+      int growthCount = Math.max(oldest, cuts.generationOf(claim.firstSequence() + i));
+      slots[i] = (slots[i] % topic.partitionsAt(growthCount)) * growthCounts + growthCount - oldest;
     }
-    return KeySplitter.split(records, slots, topic.partitions().size() * generations).stream()
+    return KeySplitter.split(records, slots, topic.partitions().size() * growthCounts).stream()
         .map(
             slot ->
-                new Part(slot.partition() / generations, batch.part(slot), slot.recordIndexes()))
+                new Part(slot.partition() / growthCounts, batch.part(slot), slot.recordIndexes()))
         .toList();
   }
 

@@ -11,8 +11,8 @@ import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.partition.log.AppendConditions;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -63,9 +63,9 @@ public final class BatchRouter {
           && topic.config().getDedupWindowMs() > 0;
     }
 
-    /** The generation that sealed partitions compare with theirs. */
-    int generation() {
-      return isDeduplicated() ? topic.generation() : AppendConditions.ANY_GENERATION;
+    /** The growth count that sealed partitions compare with theirs. */
+    int growthCount() {
+      return isDeduplicated() ? topic.growthCount() : AppendConditions.ANY_GROWTH_COUNT;
     }
   }
 
@@ -103,7 +103,7 @@ public final class BatchRouter {
     int count = topic.partitions().size();
     if (partition != null && (partition < 0 || partition >= count)) {
       next.accept(Decision.refuse(Errors.partitionNotFound(topic.name(), partition, count)));
-    } else if (topic.generation() == 0 || claim.check(1).isRefused()) {
+    } else if (topic.growthCount() == 0 || claim.check(1).isRefused()) {
       split(request, count, call, next);
     } else if (claim.isNamed() && partition != null) {
       after(
@@ -194,7 +194,7 @@ public final class BatchRouter {
       CompletableFuture<T> lookup,
       Consumer<T> step,
       Consumer<Decision<List<BatchParts.Part>>> next) {
-    Later.whenDone(
+    Async.whenDone(
         lookup,
         lookup.isDone() ? step : found -> offShard(() -> step.accept(found)),
         error -> next.accept(Decision.refuse(error)));
@@ -202,7 +202,7 @@ public final class BatchRouter {
 
   private void offShard(Runnable step) {
     if (!broker.readPool().maybeRun(step)) {
-      Later.run(broker, step, 0);
+      Async.schedule(broker, step, 0);
     }
   }
 

@@ -12,6 +12,5 @@ package dev.almadia.broker.partition.produce;
  */
 public record DataLimits(
     long produceBytesMax, long streamBytesMax, int streamBatchesMax, long retryMs) {
-  /** What a broker uses if nothing else is configured. */
   public static final DataLimits DEFAULT = new DataLimits(256L << 20, 16L << 20, 512, 5_000);
 }

@@ -3,7 +3,7 @@ package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.core.producer.EpochGenerations;
+import dev.almadia.broker.partition.core.producer.EpochGrowthCounts;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
 import dev.almadia.broker.partition.core.producer.ProducerErrors;
@@ -31,13 +31,13 @@ public final class GrownTopics {
   /** Entries of each cache. A miss costs one call to each leading broker. */
   private static final int CACHED_MAX = 10_000;
 
-  private record Generation(long topicId, int number) {
-    Generation(TopicImage topic) {
-      this(topic.topicId(), topic.generation());
+  private record Growth(long topicId, int number) {
+    Growth(TopicImage topic) {
+      this(topic.topicId(), topic.growthCount());
     }
   }
 
-  private record Instance(Generation generation, String producerId, long epoch) {}
+  private record Instance(Growth growthCount, String producerId, long epoch) {}
 
   /**
    * A producer's past.
@@ -51,7 +51,7 @@ public final class GrownTopics {
   private final Map<Instance, Past> producers = new ConcurrentHashMap<>();
 
   /** The sealed partitions that hold no record ids from before their seal any more. */
-  private final Map<Generation, Set<Integer>> withoutOlderIds = new ConcurrentHashMap<>();
+  private final Map<Growth, Set<Integer>> withoutOlderIds = new ConcurrentHashMap<>();
 
   public GrownTopics(SealCalls seals, OpenProducerHandler openings) {
     this.seals = seals;
@@ -61,7 +61,7 @@ public final class GrownTopics {
   /** Completes when the partition knows the epoch that the producer had before it was added. */
   CompletableFuture<?> introduce(
       TopicImage topic, ProducerClaim claim, int partition, CallContext call) {
-    return partition < topic.partitionsAt(EpochGenerations.opening(claim.epoch()))
+    return partition < topic.partitionsAt(EpochGrowthCounts.opening(claim.epoch()))
         ? CompletableFuture.completedFuture(null)
         : pastOf(topic, claim, call);
   }
@@ -79,7 +79,7 @@ public final class GrownTopics {
   }
 
   private CompletableFuture<Past> pastOf(TopicImage topic, ProducerClaim claim, CallContext call) {
-    Instance instance = new Instance(new Generation(topic), claim.producerId(), claim.epoch());
+    Instance instance = new Instance(new Growth(topic), claim.producerId(), claim.epoch());
     Past cached = producers.get(instance);
     if (cached != null) {
       return CompletableFuture.completedFuture(cached);
@@ -98,7 +98,7 @@ public final class GrownTopics {
 
   private static Past merge(TopicImage topic, List<SealedPartition> reports) {
     List<Long> last =
-        IntStream.range(0, topic.generation())
+        IntStream.range(0, topic.growthCount())
             .mapToObj(
                 growth ->
                     reports.stream()
@@ -133,7 +133,7 @@ public final class GrownTopics {
 
   /** Whether a partition may remember record ids from before the last growth. */
   boolean mayHoldOlderIds(TopicImage topic) {
-    return withoutOlderIds.getOrDefault(new Generation(topic), Set.of()).size()
+    return withoutOlderIds.getOrDefault(new Growth(topic), Set.of()).size()
         < olderPartitions(topic);
   }
 
@@ -156,8 +156,7 @@ public final class GrownTopics {
 
   private CompletableFuture<Void> findAmong(
       TopicImage topic, int count, RecordIds ids, int[] hashes, CallContext call) {
-    Set<Integer> cleared =
-        cache(withoutOlderIds, new Generation(topic), ConcurrentHashMap.newKeySet());
+    Set<Integer> cleared = cache(withoutOlderIds, new Growth(topic), ConcurrentHashMap.newKeySet());
     Map<Integer, List<Integer>> moved = new TreeMap<>();
     for (int id = 0; id < ids.size(); id++) {
       int hash = hashes[ids.position(id)];
@@ -192,7 +191,7 @@ public final class GrownTopics {
   }
 
   private static int olderPartitions(TopicImage topic) {
-    return topic.partitionsAt(topic.generation() - 1);
+    return topic.partitionsAt(topic.growthCount() - 1);
   }
 
   /** Returns the cached value, which is the given one if there was none. */

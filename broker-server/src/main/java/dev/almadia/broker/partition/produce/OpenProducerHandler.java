@@ -6,7 +6,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.core.producer.EpochGenerations;
+import dev.almadia.broker.partition.core.producer.EpochGrowthCounts;
 import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
@@ -14,8 +14,8 @@ import dev.almadia.broker.partition.core.producer.ProducerErrors;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.ProduceMeters;
 import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderFanOut;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.RetryBudget;
@@ -82,7 +82,7 @@ public final class OpenProducerHandler {
 
   private CompletableFuture<OpenProducerResponse> findAndOpen(
       OpenProducerRequest request, CallContext call) {
-    return Later.ifAccepted(
+    return Async.ifAccepted(
         ProducerClaim.checkId(request.getProducerId()),
         ok ->
             topics
@@ -120,19 +120,19 @@ public final class OpenProducerHandler {
   public CompletableFuture<OpenProducerResponse> open(
       TopicImage topic, OpenProducerRequest request, CallContext call) {
     List<Integer> partitions = ResolveOffsetsHandler.partitions(topic, request.getPartitionsList());
-    return Later.ifAccepted(
+    return Async.ifAccepted(
         checkPartitions(topic, partitions),
         ok ->
-            inGeneration(topic, partitions, firstTry(request), call)
+            inGrowthCount(topic, partitions, firstTry(request), call)
                 .thenCompose(first -> new EpochAttempts(topic, partitions, first, call).run()));
   }
 
   /**
-   * On a grown topic, seals the partitions and puts the {@link EpochGenerations} into the epoch.
+   * On a grown topic, seals the partitions and puts the {@link EpochGrowthCounts} into the epoch.
    */
-  private CompletableFuture<ProducerEpochEntry> inGeneration(
+  private CompletableFuture<ProducerEpochEntry> inGrowthCount(
       TopicImage topic, List<Integer> partitions, ProducerEpochEntry first, CallContext call) {
-    if (topic.generation() == 0) {
+    if (topic.growthCount() == 0) {
       return CompletableFuture.completedFuture(first);
     }
     return seals
@@ -142,11 +142,11 @@ public final class OpenProducerHandler {
               SealedPartition last =
                   Collections.max(reports, Comparator.comparingLong(SealedPartition::getEpoch));
               long base =
-                  EpochGenerations.base(
-                      topic.generation(),
+                  EpochGrowthCounts.base(
+                      topic.growthCount(),
                       last.getEpoch() == 0
-                          ? topic.generation()
-                          : EpochGenerations.first(last.getEpoch()));
+                          ? topic.growthCount()
+                          : EpochGrowthCounts.first(last.getEpoch()));
               // A retry keeps the epoch that its opening got before the growth.
               long epoch =
                   last.getSession() == first.session() ? last.getEpoch() : base + first.epoch();
@@ -158,7 +158,7 @@ public final class OpenProducerHandler {
   CompletableFuture<?> inherit(TopicImage topic, ProducerEpochEntry opening, CallContext call) {
     List<Integer> added =
         IntStream.range(
-                topic.partitionsAt(EpochGenerations.opening(opening.epoch())),
+                topic.partitionsAt(EpochGrowthCounts.opening(opening.epoch())),
                 topic.partitions().size())
             .boxed()
             .toList();
@@ -176,7 +176,7 @@ public final class OpenProducerHandler {
     return OpenInPartitionsRequest.newBuilder()
         .setTopic(topic.name())
         .setOpening(opening.toMessage())
-        .setGeneration(topic.generation());
+        .setGeneration(topic.growthCount());
   }
 
   /** Fences all instances of a producer by opening an epoch that none of them uses. */
@@ -226,10 +226,10 @@ public final class OpenProducerHandler {
     Decision<Ok> validId = ProducerClaim.checkId(id);
     if (!validId.isRefused()
         && (request.getOpening().getEpoch() < 1 || call.hop() != Hop.FORWARDED)) {
-      return Later.refused(
+      return Async.refused(
           Errors.invalid("opening", id, "must have an epoch, and come from a broker"));
     }
-    return Later.ifAccepted(
+    return Async.ifAccepted(
         validId,
         ok -> topics.find(request.getTopic(), call).thenCompose(topic -> openHere(topic, request)));
   }
@@ -238,10 +238,10 @@ public final class OpenProducerHandler {
       TopicImage topic, OpenInPartitionsRequest request) {
     Decision<Ok> valid = checkPartitions(topic, request.getPartitionsList());
     if (valid.isRefused()) {
-      return Later.refused(valid.error());
+      return Async.refused(valid.error());
     }
 
-    return Later.all(
+    return Async.all(
             request.getPartitionsList().stream()
                 .map(partition -> openIn(topic, partition, request))
                 .toList())
@@ -255,9 +255,9 @@ public final class OpenProducerHandler {
     if (!(route instanceof Route.Local local)) {
       return CompletableFuture.completedFuture(PartitionOpening.getDefaultInstance());
     }
-    return Later.ifAccepted(
+    return Async.ifAccepted(
         replicas.checkWritable(),
-        ok -> replicas.get(local.groupId()).openProducer(topic.name(), partition, request));
+        ok -> replicas.get(local.raftGroupId()).openProducer(topic.name(), partition, request));
   }
 
   /** One call, with all epochs that it tries. */
@@ -297,7 +297,7 @@ public final class OpenProducerHandler {
           OpenProducerResponse.newBuilder()
               .setProducerEpoch(opening.epoch())
               .setTopicId(topic.topicId());
-      int firstCount = topic.partitionsAt(EpochGenerations.first(opening.epoch()));
+      int firstCount = topic.partitionsAt(EpochGrowthCounts.first(opening.epoch()));
       long othersEpoch = 0;
       BrokerError refusal = null;
       for (Decision<PartitionOpening> answer : answers) {
@@ -311,7 +311,7 @@ public final class OpenProducerHandler {
         }
       }
       if (refusal != null) {
-        return Later.refused(refusal);
+        return Async.refused(refusal);
       }
       if (othersEpoch > 0) {
         return tryAbove(othersEpoch);
@@ -327,10 +327,10 @@ public final class OpenProducerHandler {
           || othersEpoch == Long.MAX_VALUE
           || pauseMs < 0
           || call.context().isCancelled()) {
-        return Later.refused(conflict);
+        return Async.refused(conflict);
       }
       opening = new ProducerEpochEntry(opening.producerId(), othersEpoch + 1, opening.session());
-      return Later.pause(broker, pauseMs).thenCompose(unused -> run());
+      return Async.pause(broker, pauseMs).thenCompose(unused -> run());
     }
   }
 
@@ -353,64 +353,64 @@ public final class OpenProducerHandler {
     }
 
     @Override
-    public Route route(int place) {
-      return leaders.route(topic, partitions.get(place), Hop.PROXY);
+    public Route route(int item) {
+      return leaders.route(topic, partitions.get(item), Hop.PROXY);
     }
 
     @Override
-    public CompletableFuture<List<Decision<PartitionOpening>>> here(List<Integer> places) {
-      return Later.all(
-          places.stream()
+    public CompletableFuture<List<Decision<PartitionOpening>>> runLocally(List<Integer> items) {
+      return Async.all(
+          items.stream()
               .map(
-                  place ->
-                      openIn(topic, partitions.get(place), opening)
+                  item ->
+                      openIn(topic, partitions.get(item), opening)
                           .handle(
                               (opened, thrown) ->
                                   opened == null
-                                      ? Decision.<PartitionOpening>refuse(Later.errorOf(thrown))
-                                      : decisionOf(place, opened)))
+                                      ? Decision.<PartitionOpening>refuse(Async.errorOf(thrown))
+                                      : decisionOf(item, opened)))
               .toList());
     }
 
     @Override
-    public CompletableFuture<List<Decision<PartitionOpening>>> there(
-        int brokerId, List<Integer> places) {
+    public CompletableFuture<List<Decision<PartitionOpening>>> forward(
+        int brokerId, List<Integer> items) {
       return leaders
           .forwarder()
           .unary(
               Leaders.at(brokerId, topic),
               OpeningServiceGrpc.getOpenInPartitionsMethod(),
               opening.toBuilder()
-                  .addAllPartitions(places.stream().map(partitions::get).toList())
+                  .addAllPartitions(items.stream().map(partitions::get).toList())
                   .build(),
               Forwarder.Effect.WRITE,
               call.deadline())
           .thenApply(
               answer ->
-                  IntStream.range(0, Math.min(places.size(), answer.getResultsCount()))
-                      .mapToObj(i -> decisionOf(places.get(i), answer.getResults(i)))
+                  IntStream.range(0, Math.min(items.size(), answer.getResultsCount()))
+                      .mapToObj(i -> decisionOf(items.get(i), answer.getResults(i)))
                       .toList());
     }
 
     /** An empty answer means that the leadership was lost or the outcome is unknown. */
-    private Decision<PartitionOpening> decisionOf(int place, PartitionOpening opened) {
+    private Decision<PartitionOpening> decisionOf(int item, PartitionOpening opened) {
       return opened.hasPosition() || opened.getCurrentEpoch() > 0
           ? Decision.accept(opened)
-          : Decision.refuse(noAnswer(place));
+          : Decision.refuse(noAnswer(item));
     }
 
     @Override
-    public BrokerError noAnswer(int place) {
-      return Errors.noLeader(topic.name(), partitions.get(place));
+    public BrokerError noAnswer(int item) {
+      return Errors.noLeader(topic.name(), partitions.get(item));
     }
 
     /** An opening is idempotent, so an unknown outcome is retried too. */
     @Override
-    public boolean isRetryable(BrokerError error, boolean isOfOther) {
+    public boolean isRetryable(BrokerError error, boolean wasForwarded) {
       if (GrowthSeals.isStale(error)) {
         return false;
       }
-      return isOfOther ? Retryable.isForRepeatable(error) : Retryable.is(error);
+      return wasForwarded ? Retryable.isForRepeatable(error) : Retryable.is(error);
     }
   }
 }

@@ -19,8 +19,8 @@ import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.partition.log.AppendOutcome;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.ProduceMeters;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.RetryBudget;
@@ -57,7 +57,7 @@ public final class PartitionAppender {
 
   // Set once, before the broker serves. The transaction services are built after this class.
   private BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> handleCheck =
-      (handle, call) -> Later.refused(TransactionErrors.unknownLog());
+      (handle, call) -> Async.refused(TransactionErrors.unknownLog());
 
   public PartitionAppender(Leaders leaders, LocalPartitions replicas) {
     this.leaders = leaders;
@@ -69,7 +69,7 @@ public final class PartitionAppender {
   /** Starts a write. */
   public void write(PartitionAppend part) {
     Write write = new Write(part);
-    Later.whenDone(
+    Async.whenDone(
         write.start(),
         result -> part.done().accept(write.ofWholeBatch(result)),
         error -> {
@@ -123,12 +123,12 @@ public final class PartitionAppender {
     }
 
     @Override
-    public long groupId() {
-      return part.topic().partitions().get(part.partition()).groupId();
+    public long raftGroupId() {
+      return part.topic().partitions().get(part.partition()).raftGroupId();
     }
 
     @Override
-    public boolean isRetryable(BrokerError error, boolean isOfOther) {
+    public boolean isRetryable(BrokerError error, boolean wasForwarded) {
       if (part.conditions().isStaged()
           && error.reason() == ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN) {
         // A staged copy counts only by its receipt, and nobody has one.
@@ -139,13 +139,16 @@ public final class PartitionAppender {
       }
       return Retryable.isOverload(error)
           ? part.waitsWhenOverloaded()
-          : LeaderCall.Steps.super.isRetryable(error, isOfOther);
+          : LeaderCall.Steps.super.isRetryable(error, wasForwarded);
     }
 
     @Override
-    public CompletableFuture<AppendResult> here(Route.Local local) {
+    public CompletableFuture<AppendResult> runLocally(Route.Local local) {
 
-      return replicas.get(local.groupId()).append(part.append()).thenCompose(this::afterValidation);
+      return replicas
+          .get(local.raftGroupId())
+          .append(part.append())
+          .thenCompose(this::afterValidation);
     }
 
     private CompletableFuture<AppendResult> afterValidation(AppendOutcome outcome) {
@@ -189,10 +192,10 @@ public final class PartitionAppender {
           .exceptionallyCompose(
               thrown -> {
                 long pauseMs =
-                    Retryable.isOverload(Later.errorOf(thrown)) ? budget.nextPauseMs() : -1;
+                    Retryable.isOverload(Async.errorOf(thrown)) ? budget.nextPauseMs() : -1;
                 return pauseMs < 0
                     ? CompletableFuture.failedFuture(thrown)
-                    : Later.pause(broker, pauseMs).thenCompose(unused -> onReadPool(work));
+                    : Async.pause(broker, pauseMs).thenCompose(unused -> onReadPool(work));
               });
     }
 
@@ -210,7 +213,7 @@ public final class PartitionAppender {
     }
 
     @Override
-    public CompletableFuture<AppendResult> there(int brokerId) {
+    public CompletableFuture<AppendResult> forward(int brokerId) {
       if (part.batch().form() == RecordForm.KAFKA) {
         return forwardKafka(brokerId, part).thenApply(this::resultOf);
       }
@@ -254,7 +257,7 @@ public final class PartitionAppender {
       int brokerId, PartitionAppend part) {
     AppendKafkaRequest request =
         AppendKafkaRequest.newBuilder()
-            .setGroupId(part.topic().partitions().get(part.partition()).groupId())
+            .setGroupId(part.topic().partitions().get(part.partition()).raftGroupId())
             .setBatches(ByteSlices.share(part.batch().records()))
             .setOldest(KafkaProducers.isOldest(part.conditions().producer()))
             .setSomeWithoutTimestamp(part.batch().someWithoutTimestamp())
@@ -296,8 +299,8 @@ public final class PartitionAppender {
     if (expected != AppendConditions.ANY) {
       request.setExpectedNextOffset(expected);
     }
-    if (part.conditions().generation() != AppendConditions.ANY_GENERATION) {
-      request.setGeneration(part.conditions().generation());
+    if (part.conditions().growthCount() != AppendConditions.ANY_GROWTH_COUNT) {
+      request.setGeneration(part.conditions().growthCount());
     }
     return request.build();
   }

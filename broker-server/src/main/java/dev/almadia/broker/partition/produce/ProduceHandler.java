@@ -12,8 +12,8 @@ import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.Segment;
 import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.partition.log.ProduceMeters;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -75,7 +75,7 @@ public final class ProduceHandler {
         requests.stream().mapToLong(OpaqueProduceRequest::getSerializedSize).sum(),
         call,
         () ->
-            Later.all(
+            Async.all(
                 requests.stream()
                     .map(request -> findAndProduce(request, revision, call))
                     .toList()));
@@ -96,7 +96,7 @@ public final class ProduceHandler {
     if (!budget.tryTake(ByteBudget.accountKey(call), bytes)) {
       BrokerError full = Errors.throttled("produce buffer", budget.bytesMax());
       meters.refused(full);
-      return Later.refused(full);
+      return Async.refused(full);
     }
     long takenNanos = broker.nanoTime();
     return work.get()
@@ -126,15 +126,15 @@ public final class ProduceHandler {
             request.hasExpectedNextOffset(),
             request.getTransaction(),
             ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config()));
-    int generation =
+    int growthCount =
         call.hop() == Hop.FORWARDED && request.hasGeneration()
             ? request.getGeneration()
-            : routed.generation();
+            : routed.growthCount();
     router.route(
         routed,
         call,
         decision ->
-            write(new ProduceCall(topic, request, claim, call, generation), decision, written));
+            write(new ProduceCall(topic, request, claim, call, growthCount), decision, written));
     return written;
   }
 
@@ -144,7 +144,7 @@ public final class ProduceHandler {
       OpaqueProduceRequest request,
       ProducerClaim claim,
       CallContext call,
-      int generation) {
+      int growthCount) {
     /** Whether another broker forwarded it with the sequences for one partition. */
     boolean isForwarded() {
       return call.hop() == Hop.FORWARDED && request.hasForwarded() && request.hasPartition();
@@ -188,28 +188,28 @@ public final class ProduceHandler {
     List<AppendConditions> all = parts.stream().map(conditions).toList();
     ResultCollector collector =
         new ResultCollector(parts, all, incoming.request().hasPartition(), reply);
-    for (int place = 0; place < parts.size(); place++) {
-      if (!collector.followsInPartition(place)) {
-        writeFrom(place, incoming, collector);
+    for (int item = 0; item < parts.size(); item++) {
+      if (!collector.followsInPartition(item)) {
+        writeFrom(item, incoming, collector);
       }
     }
   }
 
   /** Writes one partition's parts in turn. A batch that crosses a cut can have several. */
-  private void writeFrom(int place, ProduceCall incoming, ResultCollector collector) {
+  private void writeFrom(int item, ProduceCall incoming, ResultCollector collector) {
     Consumer<AppendResult> done =
         result -> {
-          collector.add(place, result);
+          collector.add(item, result);
           if (result instanceof AppendResult.Failed) {
-            for (int unsent = place + 1; collector.followsInPartition(unsent); unsent++) {
+            for (int unsent = item + 1; collector.followsInPartition(unsent); unsent++) {
               collector.add(unsent, result);
             }
-          } else if (collector.followsInPartition(place + 1)) {
-            writeFrom(place + 1, incoming, collector);
+          } else if (collector.followsInPartition(item + 1)) {
+            writeFrom(item + 1, incoming, collector);
           }
         };
     appender.write(
-        appendOf(incoming, collector.parts.get(place), collector.conditions.get(place), done));
+        appendOf(incoming, collector.parts.get(item), collector.conditions.get(item), done));
   }
 
   private static PartitionAppend appendOf(
@@ -221,7 +221,7 @@ public final class ProduceHandler {
         incoming.topic(),
         part.partition(),
         part.batch(),
-        conditions.routedIn(incoming.generation()),
+        conditions.routedIn(incoming.growthCount()),
         part.callFor(incoming.topic(), incoming.call()),
         false,
         done);
@@ -301,14 +301,14 @@ public final class ProduceHandler {
       this.missing = new AtomicInteger(parts.size());
     }
 
-    private boolean followsInPartition(int place) {
-      return place > 0
-          && place < parts.size()
-          && parts.get(place - 1).partition() == parts.get(place).partition();
+    private boolean followsInPartition(int item) {
+      return item > 0
+          && item < parts.size()
+          && parts.get(item - 1).partition() == parts.get(item).partition();
     }
 
-    private void add(int place, AppendResult result) {
-      results.set(place, result);
+    private void add(int item, AppendResult result) {
+      results.set(item, result);
       if (missing.decrementAndGet() == 0) {
         finish();
       }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * the stream's synchronization context.
  */
 final class ProduceLane {
-  /** Most bytes put together; larger entries bring nothing (performance.md §3). */
+  /** The most bytes that one entry merges. Larger entries are no faster. */
   private static final int MERGED_BYTES_MAX = 1 << 20;
 
   /** Most parts put together: each has sequences of its own beside its records. */
@@ -32,13 +32,13 @@ final class ProduceLane {
   /**
    * A part that waits.
    *
-   * @param place place of the part in its batch
+   * @param item place of the part in its batch
    * @param sequences of its records, null if the producer has no name
    * @param conditions its expected offset or its transaction
    */
   record Waiting(
       ProduceStreamSession.Batch of,
-      int place,
+      int item,
       BatchParts.Part part,
       ProducerWrite.@Nullable Part sequences,
       AppendConditions conditions) {
@@ -59,7 +59,7 @@ final class ProduceLane {
    * @param batch their records in one
    */
   record Write(List<Waiting> parts, ProducedBatch batch) {
-    /** The parts as their results are told. */
+    /** Describes the merged batches, so that the result can be split among them. */
     List<AppliedParts.Batch> batches() {
       return parts.stream()
           .map(one -> new AppliedParts.Batch(one.part().batch().count(), one.segment()))
@@ -84,7 +84,7 @@ final class ProduceLane {
       return numbering == null
           ? first
           : new AppendConditions(numbering.write(sequences()), first.expectedNextOffset())
-              .routedIn(first.generation());
+              .routedIn(first.growthCount());
     }
   }
 

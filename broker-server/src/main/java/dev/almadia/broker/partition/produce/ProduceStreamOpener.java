@@ -6,11 +6,11 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.core.producer.EpochGenerations;
+import dev.almadia.broker.partition.core.producer.EpochGrowthCounts;
 import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -46,10 +46,9 @@ public final class ProduceStreamOpener {
     this.openings = openings;
   }
 
-  /** Opens a stream. */
   CompletableFuture<Opened> open(OpaqueProduceStreamOpen request, CallContext call) {
     boolean isAttached = request.getProducerId().isEmpty() || request.getProducerEpoch() > 0;
-    return Later.ifAccepted(
+    return Async.ifAccepted(
         check(request),
         ok ->
             topics
@@ -99,8 +98,8 @@ public final class ProduceStreamOpener {
 
   private Opened attached(TopicImage topic, OpaqueProduceStreamOpen request, CallContext call) {
     long epoch = request.getProducerEpoch();
-    if (EpochGenerations.opening(epoch) > topic.generation()) {
-      throw new BrokerException(GrowthSeals.stale(topic.name(), topic.generation()));
+    if (EpochGrowthCounts.opening(epoch) > topic.growthCount()) {
+      throw new BrokerException(GrowthSeals.stale(topic.name(), topic.growthCount()));
     }
     ProduceStreamOpened.Builder answer = answer(topic).setProducerEpoch(epoch);
     if (epoch > 0) {
@@ -109,7 +108,7 @@ public final class ProduceStreamOpener {
           call.isOfJavaClient() || request.getProducerId().startsWith(ProducerClaim.TRANSIENT);
       answer.setPartitions(
           topic.partitionsAt(
-              keepsFirst ? EpochGenerations.first(epoch) : EpochGenerations.opening(epoch)));
+              keepsFirst ? EpochGrowthCounts.first(epoch) : EpochGrowthCounts.opening(epoch)));
     }
     return new Opened(
         topic,

@@ -9,9 +9,9 @@ import dev.almadia.broker.partition.core.producer.ProducerErrors;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
 import dev.almadia.broker.partition.log.AppendConditions;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.QuotaGate;
@@ -142,11 +142,11 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   /** The waiting request for budget; null if there is none. */
   private ByteBudget.@Nullable Turn turn;
 
-  /** The topic's generation at the last batch; used by the event loop that brings batches. */
-  private int routedGeneration;
+  /** The topic's growth count at the last batch; used by the event loop that brings batches. */
+  private int routedGrowthCount;
 
-  /** The generation that the client has heard of. */
-  private int announcedGeneration;
+  /** The growth count that the client has heard of. */
+  private int announcedGrowthCount;
 
   /** Routes the first batch after a growth, once no batch is pending; null if none waits. */
   private @Nullable Runnable afterDrain;
@@ -191,7 +191,9 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
           if (message != null) {
             send(ProduceStreamResponse.newBuilder().setGoingAway(message).build());
           }
-          if (opened != null && !ended && newestTopic(opened).generation() > announcedGeneration) {
+          if (opened != null
+              && !ended
+              && newestTopic(opened).growthCount() > announcedGrowthCount) {
             announce(opened, ProduceStreamResponse.newBuilder().setWindow(window.current()));
           }
           sendAcks();
@@ -244,7 +246,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     }
     openReceived = true;
     taking = true;
-    Later.whenDone(
+    Async.whenDone(
         opener.open(request, call),
         found -> sync.execute(() -> opened(found)),
         error -> sync.execute(() -> end(error)));
@@ -270,8 +272,8 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
 
   private void announce(ProduceStreamOpener.Opened known, ProduceStreamResponse.Builder message) {
     TopicImage topic = newestTopic(known);
-    announcedGeneration = topic.generation();
-    send(message.setPartitions(announcedGeneration == 0 ? 0 : topic.partitions().size()).build());
+    announcedGrowthCount = topic.growthCount();
+    send(message.setPartitions(announcedGrowthCount == 0 ? 0 : topic.partitions().size()).build());
   }
 
   /** Checks a batch against the topic's current limits. */
@@ -283,13 +285,13 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
         () ->
             routing.route(
                 known, present, batch, routed -> sync.execute(() -> take(known, batch, routed)));
-    if (present.generation() == routedGeneration) {
+    if (present.growthCount() == routedGrowthCount) {
       route.run();
       return;
     }
     // A seal may still refuse a pending batch. Its resend would go to other partitions, and count
     // as a duplicate there if this batch had overtaken it.
-    routedGeneration = present.generation();
+    routedGrowthCount = present.growthCount();
     sync.execute(
         () -> {
           afterDrain = route;
@@ -442,7 +444,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
 
   private void written(ProduceLane.Write write, AppendResult result) {
     List<List<PartitionResult>> results = AppliedParts.of(result, write.batches());
-    int place = 0;
+    int item = 0;
     for (ProduceLane.Waiting waiting : write.parts()) {
       Batch batch = waiting.of();
       if (result instanceof AppendResult.Failed failed) {
@@ -450,7 +452,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
         failFrom(batch.order);
       } else {
         batch.results.set(
-            waiting.place(), results.get(place++).stream().map(waiting.part()::inRequest).toList());
+            waiting.item(), results.get(item++).stream().map(waiting.part()::inRequest).toList());
       }
       partEnded(batch);
     }
@@ -500,7 +502,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       if (restMs == 0) {
         budget.giveBack(account, batch.bytes);
       } else {
-        Later.run(broker, () -> budget.giveBack(account, batch.bytes), restMs);
+        Async.schedule(broker, () -> budget.giveBack(account, batch.bytes), restMs);
       }
     }
   }
@@ -532,7 +534,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     }
     requestWithinWindow();
     if (afterDrain != null && !isOver() && pending.isEmpty()) {
-      Later.run(broker, afterDrain, 0);
+      Async.schedule(broker, afterDrain, 0);
       afterDrain = null;
     }
     if (!ended && halfClosed && !taking && pending.isEmpty()) {

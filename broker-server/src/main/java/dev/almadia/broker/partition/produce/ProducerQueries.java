@@ -9,7 +9,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.ProducerStateQuery;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.LeaderFanOut;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.TopicLookup;
@@ -62,7 +62,7 @@ public final class ProducerQueries {
   public CompletableFuture<GetProducerResponse> get(GetProducerRequest request, CallContext call) {
     Decision<Ok> validId = ProducerClaim.checkId(request.getProducerId());
     if (validId.isRefused()) {
-      return Later.refused(validId.error());
+      return Async.refused(validId.error());
     }
     ProducerStateQuery.Question question =
         new ProducerStateQuery.Question(request.getProducerId(), "", 1);
@@ -85,7 +85,7 @@ public final class ProducerQueries {
       ListProducersRequest request, CallContext call) {
     int asked = request.getPageSize();
     return asked < 0
-        ? Later.refused(Errors.invalid("page_size", String.valueOf(asked), "must not be negative"))
+        ? Async.refused(Errors.invalid("page_size", String.valueOf(asked), "must not be negative"))
         : topics
             .find(request.getTopic(), call)
             .thenCompose(
@@ -138,12 +138,12 @@ public final class ProducerQueries {
   public CompletableFuture<ReadProducersResponse> readHere(
       ReadProducersRequest request, CallContext call) {
     if (call.hop() != Hop.FORWARDED || request.getPartitionsCount() == 0) {
-      return Later.refused(Errors.invalid("partitions", "", "must be named, by a broker"));
+      return Async.refused(Errors.invalid("partitions", "", "must be named, by a broker"));
     }
     ProducerStateQuery.Question question =
         new ProducerStateQuery.Question(
             request.getProducerId(), request.getAfter(), request.getLimit());
-    return Later.all(
+    return Async.all(
             request.getPartitionsList().stream()
                 .map(partition -> readIn(request.getTopic(), partition, question))
                 .toList())
@@ -154,11 +154,11 @@ public final class ProducerQueries {
   private CompletableFuture<KnownProducers> readIn(
       String topic, int partition, ProducerStateQuery.Question question) {
     return leaders.router().route(topic, partition, Hop.FORWARDED) instanceof Route.Local local
-        ? replicas.get(local.groupId()).producers(partition, question)
+        ? replicas.get(local.raftGroupId()).producers(partition, question)
         : CompletableFuture.completedFuture(KnownProducers.getDefaultInstance());
   }
 
-  /** What each partition of the topic knows; fails if one does not tell. */
+  /** Asks each partition of the topic, and fails if one does not answer. */
   private CompletableFuture<List<KnownProducers>> ask(
       TopicImage topic, ProducerStateQuery.Question question, CallContext call) {
     return LeaderFanOut.start(
@@ -187,8 +187,8 @@ public final class ProducerQueries {
     }
 
     @Override
-    public CompletableFuture<List<Decision<KnownProducers>>> here(List<Integer> partitions) {
-      return Later.all(
+    public CompletableFuture<List<Decision<KnownProducers>>> runLocally(List<Integer> partitions) {
+      return Async.all(
           partitions.stream()
               .map(
                   partition ->
@@ -198,7 +198,7 @@ public final class ProducerQueries {
     }
 
     @Override
-    public CompletableFuture<List<Decision<KnownProducers>>> there(
+    public CompletableFuture<List<Decision<KnownProducers>>> forward(
         int brokerId, List<Integer> partitions) {
       return leaders
           .forwarder()

@@ -13,7 +13,7 @@ import java.util.List;
  * combined and split. Immutable.
  */
 final class RecordOutcomes {
-  /** What all results have in common. */
+  /** All results share the fields of this template. */
   private final PartitionResult template;
 
   private final long[] offsets;

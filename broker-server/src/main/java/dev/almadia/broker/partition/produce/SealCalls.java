@@ -7,8 +7,8 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.GrowthRules;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderFanOut;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.TopicLookup;
@@ -66,12 +66,12 @@ public final class SealCalls {
   /** Handles another broker's call for partitions that this broker leads. */
   public CompletableFuture<SealPartitionsResponse> sealHere(
       SealPartitionsRequest request, CallContext call) {
-    int generation = request.getGeneration();
-    if (call.hop() != Hop.FORWARDED || generation < 1 || generation > GrowthRules.GROWTHS_MAX) {
-      return Later.refused(
+    int growthCount = request.getGeneration();
+    if (call.hop() != Hop.FORWARDED || growthCount < 1 || growthCount > GrowthRules.GROWTHS_MAX) {
+      return Async.refused(
           Errors.invalid(
               "generation",
-              String.valueOf(generation),
+              String.valueOf(growthCount),
               "must be that of a grown topic, and come from a broker"));
     }
     return topics.find(request.getTopic(), call).thenCompose(topic -> sealAll(topic, request));
@@ -79,7 +79,7 @@ public final class SealCalls {
 
   private CompletableFuture<SealPartitionsResponse> sealAll(
       TopicImage topic, SealPartitionsRequest request) {
-    return Later.all(
+    return Async.all(
             request.getPartitionsList().stream()
                 .map(asked -> sealOne(topic, request, asked))
                 .toList())
@@ -89,12 +89,11 @@ public final class SealCalls {
   private CompletableFuture<SealedPartition> sealOne(
       TopicImage topic, SealPartitionsRequest request, PartitionToSeal asked) {
     if (!(leaders.route(topic, asked.getPartition(), Hop.FORWARDED) instanceof Route.Local local)) {
-      return Later.refused(Errors.noLeader(topic.name(), asked.getPartition()));
+      return Async.refused(Errors.noLeader(topic.name(), asked.getPartition()));
     }
-    return replicas.get(local.groupId()).seal(topic, request, asked);
+    return replicas.get(local.raftGroupId()).seal(topic, request, asked);
   }
 
-  /** The steps of one call. */
   private final class InPartitions implements LeaderFanOut.Steps<SealedPartition> {
     private final TopicImage topic;
     private final String producerId;
@@ -107,41 +106,41 @@ public final class SealCalls {
     }
 
     @Override
-    public Route route(int place) {
-      return leaders.route(topic, partitions.get(place).getPartition(), Hop.PROXY);
+    public Route route(int item) {
+      return leaders.route(topic, partitions.get(item).getPartition(), Hop.PROXY);
     }
 
     @Override
-    public CompletableFuture<List<Decision<SealedPartition>>> here(List<Integer> places) {
-      return sealAll(topic, requestOf(places)).thenApply(InPartitions::accepted);
+    public CompletableFuture<List<Decision<SealedPartition>>> runLocally(List<Integer> items) {
+      return sealAll(topic, requestOf(items)).thenApply(InPartitions::accepted);
     }
 
     /** Counts as a read: a failure must not make the caller's unsent write look uncertain. */
     @Override
-    public CompletableFuture<List<Decision<SealedPartition>>> there(
-        int brokerId, List<Integer> places) {
+    public CompletableFuture<List<Decision<SealedPartition>>> forward(
+        int brokerId, List<Integer> items) {
       return leaders
           .forwarder()
           .unary(
               Leaders.at(brokerId, topic),
               OpeningServiceGrpc.getSealPartitionsMethod(),
-              requestOf(places),
+              requestOf(items),
               Forwarder.Effect.READ,
               broker.deadlineAfter(leaders.retryMs() / 2))
           .thenApply(InPartitions::accepted);
     }
 
     @Override
-    public BrokerError noAnswer(int place) {
-      return Errors.noLeader(topic.name(), partitions.get(place).getPartition());
+    public BrokerError noAnswer(int item) {
+      return Errors.noLeader(topic.name(), partitions.get(item).getPartition());
     }
 
-    private SealPartitionsRequest requestOf(List<Integer> places) {
+    private SealPartitionsRequest requestOf(List<Integer> items) {
       return SealPartitionsRequest.newBuilder()
           .setTopic(topic.name())
-          .setGeneration(topic.generation())
+          .setGeneration(topic.growthCount())
           .setProducerId(producerId)
-          .addAllPartitions(places.stream().map(partitions::get).toList())
+          .addAllPartitions(items.stream().map(partitions::get).toList())
           .build();
     }
 

@@ -10,7 +10,7 @@ import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
 import dev.almadia.broker.partition.log.AppendConditions;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueProduceStreamBatch;
 import java.util.List;
@@ -25,9 +25,9 @@ final class StreamRouting {
    * A checked batch.
    *
    * @param topic the image that it was routed by
-   * @param generation see {@link AppendConditions}
+   * @param growthCount see {@link AppendConditions}
    */
-  record Routed(TopicImage topic, int generation, Decision<List<BatchParts.Part>> parts) {}
+  record Routed(TopicImage topic, int growthCount, Decision<List<BatchParts.Part>> parts) {}
 
   private final ProduceStreamContext streaming;
   private final CallContext call;
@@ -49,13 +49,14 @@ final class StreamRouting {
     }
     Consumer<BrokerError> refuse =
         error ->
-            next.accept(new Routed(topic, AppendConditions.ANY_GENERATION, Decision.refuse(error)));
-    Later.whenDone(
+            next.accept(
+                new Routed(topic, AppendConditions.ANY_GROWTH_COUNT, Decision.refuse(error)));
+    Async.whenDone(
         streaming.topics().withPartition(topic, batch.getPartition(), call),
         newer -> {
           if (batch.getPartition() >= newer.partitions().size()
               && batch.getPartition() < batch.getKnownPartitions()) {
-            refuse.accept(GrowthSeals.stale(topic.name(), newer.generation()));
+            refuse.accept(GrowthSeals.stale(topic.name(), newer.growthCount()));
           } else {
             routeNow(stream, newer, batch, next);
           }
@@ -80,7 +81,7 @@ final class StreamRouting {
             && !batch.hasExpectedNextOffset()
             && batch.getTransaction().isEmpty()
             && topic.config().getDedupWindowMs() > 0;
-    boolean isNamed = batch.hasPartition() && !(isByKey && topic.generation() > 0);
+    boolean isNamed = batch.hasPartition() && !(isByKey && topic.growthCount() > 0);
     var request =
         new BatchRouter.Request(
             topic,
@@ -91,10 +92,10 @@ final class StreamRouting {
             batch.hasExpectedNextOffset(),
             ByteString.EMPTY,
             null);
-    int generation = isByKey ? topic.generation() : request.generation();
+    int growthCount = isByKey ? topic.growthCount() : request.growthCount();
     streaming
         .router()
-        .route(request, call, parts -> next.accept(new Routed(topic, generation, parts)));
+        .route(request, call, parts -> next.accept(new Routed(topic, growthCount, parts)));
   }
 
   static Decision<Ok> takeSequences(
@@ -127,6 +128,6 @@ final class StreamRouting {
     return Decision.accept(
         expects
             ? new AppendConditions(null, sent.getExpectedNextOffset())
-            : AppendConditions.NONE.routedIn(routed.generation()));
+            : AppendConditions.NONE.routedIn(routed.growthCount()));
   }
 }

@@ -4,8 +4,8 @@ package dev.almadia.broker.partition.read;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.partition.log.ReadCursor;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.v1.FetchRequest;
@@ -35,7 +35,7 @@ public final class FetchHandler {
   public CompletableFuture<OpaqueFetchResponse> fetch(FetchRequest request, CallContext call) {
     Decision<Ok> valid = ReadChecks.check(request);
     if (valid.isRefused()) {
-      return Later.refused(valid.error());
+      return Async.refused(valid.error());
     }
     // A wait for min_offset is not cut short, because that would wrongly refuse the fetch.
     if (request.getMaxWaitMs() <= 0 || request.hasMinOffset()) {

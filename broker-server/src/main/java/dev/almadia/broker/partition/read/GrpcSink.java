@@ -81,7 +81,7 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
     RecordFilter.Passed passed =
         filter.pick(
             plain.records(),
-            new RecordFilter.Wanted(
+            new RecordFilter.Range(
                 (int) Math.max(0, scan.nextOffset() - stored.firstOffset()),
                 (int) Math.min(stored.count(), scan.range().endOffset() - stored.firstOffset()),
                 scan.range().recordsMax() - scan.records(),

@@ -3,8 +3,8 @@ package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
@@ -69,7 +69,7 @@ public final class LeaderEndOffsets {
   CompletableFuture<End> endOf(Source partition, long ageNanosMax) {
     Query query;
     synchronized (this) {
-      Query last = queries.get(partition.groupId());
+      Query last = queries.get(partition.raftGroupId());
       long now = broker.nanoTime();
       if (last != null
           && now - last.askedNanos() < ageNanosMax
@@ -77,14 +77,14 @@ public final class LeaderEndOffsets {
         return last.answer();
       }
       query = new Query(now, new CompletableFuture<>());
-      queries.put(partition.groupId(), query);
+      queries.put(partition.raftGroupId(), query);
     }
     ask(partition, query);
     return query.answer();
   }
 
   /** A partition and its Raft group. */
-  record Source(String topic, long topicId, int number, long groupId) {}
+  record Source(String topic, long topicId, int number, long raftGroupId) {}
 
   /** Uses its own context, because other readers may wait for the same response. */
   private void ask(Source partition, Query query) {
@@ -92,7 +92,7 @@ public final class LeaderEndOffsets {
         Context.ROOT.withDeadline(broker.deadlineAfter(ANSWER_MS_MAX), broker.timers());
     Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
     CallContext call = CallContext.detached(Caller.SYSTEM, context).about(partition.topicId());
-    Later.whenDone(
+    Async.whenDone(
         resolver.resolveAll(partition.topic(), List.of(partition.number()), latest, call),
         ends -> {
           context.close();

@@ -8,8 +8,8 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.Scan;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.raft.shard.GroupView;
@@ -47,12 +47,12 @@ final class LocalFetch {
 
   LocalFetch(
       PartitionReads reads,
-      long groupId,
+      long raftGroupId,
       PartitionReader.Read read,
       Deadline waitUntil,
       Predicate<GroupView> mayServe) {
     this.broker = reads.leaders().broker();
-    this.partition = reads.partitions().get(groupId);
+    this.partition = reads.partitions().get(raftGroupId);
     this.filterLane = reads.partitions().filterLane();
     this.spec = read.spec();
     this.read = read;
@@ -120,7 +120,7 @@ final class LocalFetch {
 
   /** Continues if a linearizable view shows that the partition reaches this offset. */
   private void confirmEnd(long endOffset) {
-    Later.whenDone(
+    Async.whenDone(
         partition.confirmLeader(),
         view -> {
           Decision<Ok> inRange =
@@ -183,7 +183,7 @@ final class LocalFetch {
   }
 
   private void run(ReadPool pool, Runnable step) {
-    Later.whenDone(
+    Async.whenDone(
         partition.read(
             pool,
             () -> {

@@ -6,8 +6,8 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderFanOut;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.ReadPool;
@@ -38,7 +38,7 @@ public record OffsetLookup(BrokerContext broker, LocalPartitions partitions) {
    * @param <R> its answer
    */
   public interface Protocol<Q, R> {
-    long groupId(Q query);
+    long raftGroupId(Q query);
 
     Route route(Q query, Hop hop);
 
@@ -72,19 +72,19 @@ public record OffsetLookup(BrokerContext broker, LocalPartitions partitions) {
           }
 
           @Override
-          public CompletableFuture<List<Decision<R>>> here(List<Integer> items) {
+          public CompletableFuture<List<Decision<R>>> runLocally(List<Integer> items) {
             return findLocally(
-                items.stream().map(queries::get).toList(), protocol::groupId, protocol::answer);
+                items.stream().map(queries::get).toList(), protocol::raftGroupId, protocol::answer);
           }
 
           @Override
-          public CompletableFuture<List<Decision<R>>> there(int brokerId, List<Integer> items) {
+          public CompletableFuture<List<Decision<R>>> forward(int brokerId, List<Integer> items) {
             return protocol.forward(brokerId, items.stream().map(queries::get).toList());
           }
 
           @Override
           public BrokerError noAnswer(int item) {
-            return LeaderReads.noLeader(broker, protocol.groupId(queries.get(item)));
+            return LeaderReads.noLeader(broker, protocol.raftGroupId(queries.get(item)));
           }
         });
   }
@@ -92,20 +92,20 @@ public record OffsetLookup(BrokerContext broker, LocalPartitions partitions) {
   /** Answers queries for partitions that this broker should lead. The future never fails. */
   <Q, R> CompletableFuture<List<Decision<R>>> findLocally(
       List<Q> queries,
-      ToLongFunction<Q> groupId,
+      ToLongFunction<Q> raftGroupId,
       BiFunction<Q, Leader, CompletableFuture<R>> answer) {
     List<CompletableFuture<Decision<R>>> answers = new ArrayList<>();
     for (List<Q> some : Lists.partition(queries, LANE_QUERIES)) {
       ReadPool lane = broker.readPool().newLane();
       for (Q query : some) {
-        Partition partition = partitions.get(groupId.applyAsLong(query));
+        Partition partition = partitions.get(raftGroupId.applyAsLong(query));
         answers.add(
-            Later.decided(
+            Async.decided(
                 partition
                     .confirmLeader()
                     .thenCompose(view -> answer.apply(query, new Leader(partition, view, lane)))));
       }
     }
-    return Later.all(answers);
+    return Async.all(answers);
   }
 }

@@ -5,8 +5,8 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.DataLosses;
 import dev.almadia.broker.partition.log.ReadCursor;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.raft.shard.GroupView;
@@ -134,7 +134,7 @@ public final class PartitionPoller {
     polled.seek(offset);
     long bytesMax = Math.min(limits.bytesMax(), permit.bytesMax());
     int waitMs = permit.isTurn() ? 0 : limits.waitMs();
-    Later.whenDone(
+    Async.whenDone(
         polled.read(new PartitionReader.Limits(limits.recordsMax(), bytesMax, waitMs)),
         response -> executor.execute(() -> end(() -> onRead(polled, response, listener))),
         error -> executor.handOff(() -> end(() -> onError(polled, error, listener))));
@@ -150,7 +150,7 @@ public final class PartitionPoller {
     GroupView view =
         topic == null || spec.getPartition() >= topic.partitions().size()
             ? null
-            : broker.groups().view(topic.partitions().get(spec.getPartition()).groupId());
+            : broker.raft().view(topic.partitions().get(spec.getPartition()).raftGroupId());
     return view == null ? 0 : view.highWatermark();
   }
 

@@ -10,8 +10,8 @@ import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.log.Scan;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.RetryBudget;
@@ -194,36 +194,38 @@ public final class PartitionReader {
     }
 
     private @Nullable GroupView localFollower() {
-      GroupView view = broker.groups().view(topic.partitions().get(spec.getPartition()).groupId());
+      GroupView view =
+          broker.raft().view(topic.partitions().get(spec.getPartition()).raftGroupId());
       return view == null || view.role() == Role.LEADER ? null : view;
     }
 
     @Override
-    public CompletableFuture<OpaqueFetchResponse> here(Route.Local local) {
-      long groupId = local.groupId();
+    public CompletableFuture<OpaqueFetchResponse> runLocally(Route.Local local) {
+      long raftGroupId = local.raftGroupId();
       CompletableFuture<OpaqueFetchResponse> read =
           needsLeader || localFollower() == null
               ? readLocal(
-                  groupId, waitUntil, view -> view.role() == Role.LEADER && view.confirmed())
-              : readFollower(groupId)
+                  raftGroupId, waitUntil, view -> view.role() == Role.LEADER && view.confirmed())
+              : readFollower(raftGroupId)
                   .exceptionallyCompose(
                       thrown -> {
                         needsLeader = true;
                         return start();
                       });
       return read.thenApply(
-          response -> response.toBuilder().setHint(leaders.router().hint(groupId)).build());
+          response -> response.toBuilder().setHint(leaders.router().hint(raftGroupId)).build());
     }
 
     private CompletableFuture<OpaqueFetchResponse> readLocal(
-        long groupId, Deadline until, Predicate<GroupView> mayServe) {
-      return new LocalFetch(reads, groupId, this, until, mayServe).start();
+        long raftGroupId, Deadline until, Predicate<GroupView> mayServe) {
+      return new LocalFetch(reads, raftGroupId, this, until, mayServe).start();
     }
 
     /** Waits only while the leader's end offset is fresh enough, then asks for it again. */
-    private CompletableFuture<OpaqueFetchResponse> readFollower(long groupId) {
+    private CompletableFuture<OpaqueFetchResponse> readFollower(long raftGroupId) {
       var partition =
-          new LeaderEndOffsets.Source(topic.name(), topic.topicId(), spec.getPartition(), groupId);
+          new LeaderEndOffsets.Source(
+              topic.name(), topic.topicId(), spec.getPartition(), raftGroupId);
       return reads
           .leaderEnds()
           .endOf(partition, stalenessNanosMax())
@@ -232,21 +234,21 @@ public final class PartitionReader {
                 long neededOffset = Math.max(end.endOffset(), spec.getMinOffset());
                 long freshMs = (stalenessNanosMax() - ageNanos(end)) / NANOS_PER_MS;
                 Deadline until = waitUntil.minimum(broker.deadlineAfter(freshMs));
-                return readLocal(groupId, until, view -> view.highWatermark() >= neededOffset)
-                    .thenCompose(response -> onFollowerRead(groupId, ageNanos(end), response));
+                return readLocal(raftGroupId, until, view -> view.highWatermark() >= neededOffset)
+                    .thenCompose(response -> onFollowerRead(raftGroupId, ageNanos(end), response));
               });
     }
 
     private CompletableFuture<OpaqueFetchResponse> onFollowerRead(
-        long groupId, long ageNanos, OpaqueFetchResponse response) {
+        long raftGroupId, long ageNanos, OpaqueFetchResponse response) {
       boolean isOver = waitUntil.isExpired() || call.context().isCancelled();
       if (response.getEmptyReason() == EmptyReason.EMPTY_REASON_CAUGHT_UP && !isOver) {
         seek(response.getNextOffset());
-        return readFollower(groupId);
+        return readFollower(raftGroupId);
       }
       if (ageNanos > stalenessNanosMax()) {
         // The read took so long that its result is too stale.
-        return Later.refused(Errors.noLeader(topic.name(), spec.getPartition()));
+        return Async.refused(Errors.noLeader(topic.name(), spec.getPartition()));
       }
       long ageMs = Math.max(1, (ageNanos + NANOS_PER_MS - 1) / NANOS_PER_MS);
       return CompletableFuture.completedFuture(
@@ -262,7 +264,7 @@ public final class PartitionReader {
     }
 
     @Override
-    public CompletableFuture<OpaqueFetchResponse> there(int brokerId) {
+    public CompletableFuture<OpaqueFetchResponse> forward(int brokerId) {
       long waitMs = Math.max(0, waitUntil.timeRemaining(TimeUnit.MILLISECONDS));
       long bytesMax = limits.bytesMax();
       if (call.clientBytesMax() > 0) {
@@ -290,9 +292,9 @@ public final class PartitionReader {
 
     /** Corruption is retried, because a leader with a damaged log hands over if it can. */
     @Override
-    public boolean isRetryable(BrokerError error, boolean isOfOther) {
+    public boolean isRetryable(BrokerError error, boolean wasForwarded) {
       return !Retryable.isOverload(error)
-          && (LeaderCall.Steps.super.isRetryable(error, isOfOther)
+          && (LeaderCall.Steps.super.isRetryable(error, wasForwarded)
               || error.reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION);
     }
 
@@ -321,13 +323,13 @@ public final class PartitionReader {
     }
 
     /** The range and limits for reading the local log from an offset. */
-    Scan.Range range(long groupId, long offset) {
+    Scan.Range range(long raftGroupId, long offset) {
       long sendBytes =
           call.clientBytesMax() > 0 ? call.clientBytesMax() : GrpcServers.SEND_BYTES_MAX;
       long bytes = limits.bytesMax() == 0 ? BYTES_DEFAULT : limits.bytesMax();
       return new Scan.Range(
           offset,
-          cursor.indexOf(groupId, offset),
+          cursor.indexOf(raftGroupId, offset),
           endOffsetOf(spec),
           limits.recordsMax() == 0 ? Long.MAX_VALUE : limits.recordsMax(),
           Math.max(

@@ -5,8 +5,8 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.log.Backlog;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderFanOut;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.RetryBudget;
@@ -54,7 +54,7 @@ public final class PositionLookup {
   public record Query(PartitionOfTopic partition, Position position, boolean measured) {
     private WantedPlace message() {
       return WantedPlace.newBuilder()
-          .setGroupId(partition.partition().groupId())
+          .setGroupId(partition.partition().raftGroupId())
           .setPosition(position)
           .setMeasured(measured)
           .build();
@@ -85,13 +85,13 @@ public final class PositionLookup {
         : found.value();
   }
 
-  private static List<Decision<FoundPlace>> decisionsOf(List<FoundPlace> places) {
-    return places.stream()
+  private static List<Decision<FoundPlace>> decisionsOf(List<FoundPlace> results) {
+    return results.stream()
         .map(
-            place ->
-                place.hasFailure()
-                    ? Decision.<FoundPlace>refuse(Statuses.errorOf(place.getFailure()))
-                    : Decision.accept(place))
+            result ->
+                result.hasFailure()
+                    ? Decision.<FoundPlace>refuse(Statuses.errorOf(result.getFailure()))
+                    : Decision.accept(result))
         .toList();
   }
 
@@ -102,7 +102,7 @@ public final class PositionLookup {
 
   /** Finds a topic, and also waits briefly for a partition that may just have been added. */
   public CompletableFuture<Decision<TopicImage>> topic(String name, int partition) {
-    return Later.decided(topics.find(name, partition, CallContext.current()));
+    return Async.decided(topics.find(name, partition, CallContext.current()));
   }
 
   /** Serves another broker's look-up for partitions that this broker leads. */
@@ -154,8 +154,8 @@ public final class PositionLookup {
     }
 
     @Override
-    public long groupId(Query query) {
-      return query.partition().partition().groupId();
+    public long raftGroupId(Query query) {
+      return query.partition().partition().raftGroupId();
     }
 
     @Override

@@ -6,8 +6,8 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderFanOut;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.TopicLookup;
@@ -50,7 +50,7 @@ public final class ResolveOffsetsHandler {
       ResolveOffsetsRequest request, CallContext call) {
     Decision<Ok> valid = Positions.check("position", request.getPosition());
     return valid.isRefused()
-        ? Later.refused(valid.error())
+        ? Async.refused(valid.error())
         : topics
             .find(request.getTopic(), request.getPartitionsList(), call)
             .thenCompose(topic -> resolve(topic, request, call));
@@ -61,7 +61,7 @@ public final class ResolveOffsetsHandler {
     List<Integer> partitions = partitions(topic, request.getPartitionsList());
     Decision<Ok> distinct = checkDistinct(partitions);
     if (distinct.isRefused()) {
-      return Later.refused(distinct.error());
+      return Async.refused(distinct.error());
     }
     return lookup
         .find(
@@ -102,15 +102,15 @@ public final class ResolveOffsetsHandler {
       TopicImage topic, List<Integer> partitions, List<Decision<ResolvedOffset>> offsets) {
     TopicImage now = broker.image().topic(topic.name());
     if (now != null && now.topicId() != topic.topicId()) {
-      return Later.refused(TopicNames.notFound(broker.image(), topic.name()));
+      return Async.refused(TopicNames.notFound(broker.image(), topic.name()));
     }
     ResolveOffsetsResponse.Builder response = ResolveOffsetsResponse.newBuilder();
-    for (int place = 0; place < offsets.size(); place++) {
-      Decision<ResolvedOffset> found = offsets.get(place);
+    for (int item = 0; item < offsets.size(); item++) {
+      Decision<ResolvedOffset> found = offsets.get(item);
       response.addOffsets(
           found.isRefused()
               ? ResolvedOffset.newBuilder()
-                  .setPartition(partitions.get(place))
+                  .setPartition(partitions.get(item))
                   .setFailure(Statuses.toFailure(found.error()))
                   .build()
               : found.value());
@@ -118,7 +118,6 @@ public final class ResolveOffsetsHandler {
     return CompletableFuture.completedFuture(response.build());
   }
 
-  /** The partitions named, or all. */
   public static List<Integer> partitions(TopicImage topic, List<Integer> named) {
     return named.isEmpty() ? IntStream.range(0, topic.partitions().size()).boxed().toList() : named;
   }
@@ -133,8 +132,8 @@ public final class ResolveOffsetsHandler {
   private record ResolveOffsets(Leaders leaders, TopicImage topic, Position position, Caller caller)
       implements OffsetLookup.Protocol<Integer, ResolvedOffset> {
     @Override
-    public long groupId(Integer partition) {
-      return topic.partitions().get(partition).groupId();
+    public long raftGroupId(Integer partition) {
+      return topic.partitions().get(partition).raftGroupId();
     }
 
     @Override
@@ -151,7 +150,7 @@ public final class ResolveOffsetsHandler {
               () -> Positions.resolve(position, view, leader.partition()))
           .thenCompose(
               offset ->
-                  Later.ifAccepted(
+                  Async.ifAccepted(
                       Positions.checkRange(topic.name(), partition, offset, view),
                       ok ->
                           CompletableFuture.completedFuture(

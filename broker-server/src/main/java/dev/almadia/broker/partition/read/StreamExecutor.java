@@ -3,8 +3,8 @@ package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import io.grpc.SynchronizationContext;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -40,12 +40,12 @@ public final class StreamExecutor {
   /** Runs a step on the read pool. A shard uses this, as queued steps may send many records. */
   public void handOff(Runnable step) {
     if (!broker.readPool().maybeRun(() -> execute(step))) {
-      Later.run(broker, () -> execute(step), 1);
+      Async.schedule(broker, () -> execute(step), 1);
     }
   }
 
   /** Runs a retry after a pause with jitter. */
   public void afterBackoff(Runnable step) {
-    Later.run(broker, () -> execute(step), BACKOFF_MS / 2 + broker.random(BACKOFF_MS));
+    Async.schedule(broker, () -> execute(step), BACKOFF_MS / 2 + broker.random(BACKOFF_MS));
   }
 }

@@ -6,7 +6,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.routing.Later;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -80,7 +80,7 @@ public final class SubscribeHandler {
       fail(out, valid.error());
       return;
     }
-    Later.whenDone(
+    Async.whenDone(
         reads
             .topics()
             .find(request.getTopic(), request.getPartitionsList(), call)

@@ -116,7 +116,7 @@ final class SubscribeSession {
       return;
     }
     int count = topic.partitions().size();
-    if (topic.generation() > 0 && count > grownTo) {
+    if (topic.growthCount() > 0 && count > grownTo) {
       grownTo = count;
       partitions.forEach(partition -> partition.owesProgress = true);
     }
@@ -228,7 +228,6 @@ final class SubscribeSession {
     }
   }
 
-  /** One subscribed partition. */
   private final class Partition implements PartitionPoller.Listener {
     private final PartitionPoller poller;
     private final int number;

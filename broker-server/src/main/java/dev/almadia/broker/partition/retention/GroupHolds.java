@@ -49,18 +49,21 @@ final class GroupHolds {
     this.nanoTime = nanoTime;
   }
 
-  /** What is kept of a partition for the group that its topic waits for. */
+  /**
+   * Returns the records of a partition that are kept for the consumer group that its topic waits
+   * for.
+   */
   RetentionHold of(PartitionOfTopic partition) {
     TopicConfig config = partition.topic().config();
     String group = config.getRetentionGroup();
     if (group.isEmpty()) {
       return RetentionHold.NONE;
     }
-    PartitionId place =
+    PartitionId id =
         new PartitionId(partition.topic().topicId(), partition.partition().partition());
     long bytes = config.getRetentionGroupMaxBytes();
     return new RetentionHold(
-        progress(group).offsets().getOrDefault(place, 0L), bytes < 0 ? Long.MAX_VALUE : bytes);
+        progress(group).offsets().getOrDefault(id, 0L), bytes < 0 ? Long.MAX_VALUE : bytes);
   }
 
   private Progress progress(String group) {

@@ -13,8 +13,8 @@ import dev.almadia.broker.partition.core.retention.PartitionLog;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
@@ -56,11 +56,11 @@ public final class PartitionTrims {
     this.partitions = partitions;
   }
 
-  /** Starts it; to be called on the thread of the call's handler. */
+  /** Starts the trim. Call it on the thread of the call's handler. */
   public CompletableFuture<TrimPartitionResponse> start(TrimPartitionRequest request) {
     Decision<Ok> checked = check(request);
     return checked.isRefused()
-        ? Later.refused(checked.error())
+        ? Async.refused(checked.error())
         : new Trim(request, CallContext.current()).start();
   }
 
@@ -102,7 +102,7 @@ public final class PartitionTrims {
               thrown -> {
                 BrokerError error = Statuses.errorOf(thrown);
                 return asked != null && error != null && Retryable.is(error)
-                    ? Later.refused(unknown())
+                    ? Async.refused(unknown())
                     : CompletableFuture.failedFuture(thrown);
               });
     }
@@ -113,7 +113,7 @@ public final class PartitionTrims {
     }
 
     @Override
-    public CompletableFuture<TrimPartitionResponse> there(int brokerId) {
+    public CompletableFuture<TrimPartitionResponse> forward(int brokerId) {
       TopicImage topic = context.image().topic(request.getTopic());
       // A lost answer does not matter: it may be asked for again.
       return forwarder.unary(
@@ -125,8 +125,8 @@ public final class PartitionTrims {
     }
 
     @Override
-    public CompletableFuture<TrimPartitionResponse> here(Route.Local local) {
-      Partition partition = partitions.get(local.groupId());
+    public CompletableFuture<TrimPartitionResponse> runLocally(Route.Local local) {
+      Partition partition = partitions.get(local.raftGroupId());
       return partition
           .confirmLeader()
           .thenCompose(view -> partition.read(context.readPool(), () -> find(partition, view)))
@@ -149,7 +149,7 @@ public final class PartitionTrims {
         }
         return TrimPoint.before(log, before);
       } catch (StoreException e) {
-        context.groups().report(view.groupId(), e);
+        context.raft().report(view.groupId(), e);
         throw e;
       }
     }
@@ -170,10 +170,10 @@ public final class PartitionTrims {
       }
       long pauseMs = view == null || view.role() != Role.LEADER ? -1 : budget.nextPauseMs();
       if (pauseMs < 0) {
-        return Later.refused(notNow());
+        return Async.refused(notNow());
       }
       partition.trims().trim(cut);
-      return Later.pause(context, pauseMs).thenCompose(unused -> advance(partition, cut));
+      return Async.pause(context, pauseMs).thenCompose(unused -> advance(partition, cut));
     }
 
     private TrimPartitionResponse answer(TrimPoint cut) {

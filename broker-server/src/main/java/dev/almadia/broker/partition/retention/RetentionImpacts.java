@@ -52,17 +52,17 @@ public final class RetentionImpacts {
   }
 
   /**
-   * What these settings would remove from a topic. Partitions whose leader does not respond are
-   * listed as unknown.
+   * Measures what these settings would remove from a topic. Partitions whose leader does not
+   * respond are listed as unknown.
    */
   public CompletableFuture<RetentionImpact> of(TopicImage topic, TopicConfig config) {
     Map<Integer, MeasureRetentionRequest.Builder> asked = new TreeMap<>();
     for (PartitionImage partition : topic.partitions()) {
-      int leader = router.leaderOf(partition.groupId()).brokerId();
+      int leader = router.leaderOf(partition.raftGroupId()).brokerId();
       if (leader != 0) {
         asked
             .computeIfAbsent(leader, id -> MeasureRetentionRequest.newBuilder().setConfig(config))
-            .addGroupIds(partition.groupId());
+            .addGroupIds(partition.raftGroupId());
       }
     }
     Map<Long, PartitionImpact> found = new ConcurrentHashMap<>();
@@ -85,7 +85,7 @@ public final class RetentionImpacts {
   private static RetentionImpact sum(TopicImage topic, Map<Long, PartitionImpact> found) {
     RetentionImpact.Builder sum = RetentionImpact.newBuilder();
     for (PartitionImage partition : topic.partitions()) {
-      PartitionImpact impact = found.get(partition.groupId());
+      PartitionImpact impact = found.get(partition.raftGroupId());
       if (impact == null) {
         sum.addUnknownPartitions(partition.partition());
       } else if (impact.getRecords() > 0) {
@@ -100,7 +100,7 @@ public final class RetentionImpacts {
   private CompletableFuture<MeasureRetentionResponse> ask(
       int brokerId, MeasureRetentionRequest request) {
     return brokerId == context.brokerId()
-        ? here(request)
+        ? measureLocally(request)
         : forwarder.unary(
             Forwarder.Destination.of(brokerId),
             BrokerServiceGrpc.getMeasureRetentionMethod(),
@@ -109,32 +109,34 @@ public final class RetentionImpacts {
             context.deadlineAfter(CALL_MS));
   }
 
-  /** What would be removed from the requested partitions that this broker leads. */
-  public CompletableFuture<MeasureRetentionResponse> here(MeasureRetentionRequest request) {
+  /** Measures the requested partitions that this broker leads. */
+  public CompletableFuture<MeasureRetentionResponse> measureLocally(
+      MeasureRetentionRequest request) {
     return context.readPool().supply(() -> measure(request));
   }
 
   private MeasureRetentionResponse measure(MeasureRetentionRequest request) {
     RetentionLimits limits = RetentionLimits.of(request.getConfig());
     Map<Long, PartitionImpact> impacts = new HashMap<>();
-    List<Long> groups = request.getGroupIdsList();
-    for (long groupId : groups) {
-      GroupView view = context.groups().view(groupId);
+    List<Long> raftGroups = request.getGroupIdsList();
+    for (long raftGroupId : raftGroups) {
+      GroupView view = context.raft().view(raftGroupId);
       if (view == null || view.role() != Role.LEADER || !view.confirmed()) {
         continue;
       }
       try {
-        TrimPoint cut = partitions.get(groupId).trims().beyond(view, limits, RetentionHold.NONE);
+        TrimPoint cut =
+            partitions.get(raftGroupId).trims().beyond(view, limits, RetentionHold.NONE);
         impacts.put(
-            groupId,
+            raftGroupId,
             PartitionImpact.newBuilder()
                 .setLogStartOffset(cut.startOffset())
                 .setRecords(cut.records())
                 .setBytes(cut.bytes())
                 .build());
       } catch (StoreException e) {
-        context.groups().report(groupId, e);
-        LOG.debug("group {} cannot be measured", groupId, e);
+        context.raft().report(raftGroupId, e);
+        LOG.debug("Raft group {} cannot be measured", raftGroupId, e);
       }
     }
     return MeasureRetentionResponse.newBuilder().putAllImpacts(impacts).build();

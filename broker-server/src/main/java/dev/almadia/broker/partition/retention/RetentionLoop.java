@@ -125,8 +125,8 @@ public final class RetentionLoop {
     }
     MetadataImage image = broker.image();
     List<GroupView> due = new ArrayList<>();
-    for (GroupView view : broker.groups().views()) {
-      if (view.groupId() < MetadataImage.FIRST_PARTITION_GROUP) {
+    for (GroupView view : broker.raft().views()) {
+      if (view.groupId() < MetadataImage.FIRST_PARTITION_RAFT_GROUP) {
         continue;
       }
       PartitionOfTopic partition = image.partitionOf(view.groupId());
@@ -193,9 +193,9 @@ public final class RetentionLoop {
       }
     } catch (StoreException e) {
       if (e.reason() != StoreException.Reason.NOT_FOUND) {
-        broker.groups().report(view.groupId(), e);
+        broker.raft().report(view.groupId(), e);
         cooldown(view, true);
-        LOG.error("group {} cannot be read, and is not trimmed", view.groupId(), e);
+        LOG.error("Raft group {} cannot be read, and is not trimmed", view.groupId(), e);
       }
     }
   }
@@ -216,7 +216,7 @@ public final class RetentionLoop {
     trims.increment();
     records.increment((double) trim.records());
     bytes.increment((double) trim.bytes());
-    LOG.debug("group {} is trimmed to {}", view.groupId(), trim);
+    LOG.debug("Raft group {} is trimmed to {}", view.groupId(), trim);
   }
 
   private LogTrims logOf(GroupView view) {

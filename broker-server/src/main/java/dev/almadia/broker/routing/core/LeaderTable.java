@@ -10,9 +10,8 @@ public interface LeaderTable {
    */
   record Leader(int brokerId, long term) {}
 
-  /** Nobody known. */
   Leader NONE = new Leader(0, 0);
 
-  /** Leader of the group; {@link #NONE} if none is known. */
-  Leader leaderOf(long groupId);
+  /** Leader of the Raft group; {@link #NONE} if none is known. */
+  Leader leaderOf(long raftGroupId);
 }

@@ -5,11 +5,11 @@ import dev.almadia.broker.core.BrokerError;
 
 /** The destination of a call about one partition or the metadata. */
 public sealed interface Route {
-  /** Here: this broker leads the group and may serve. */
-  record Local(long groupId, long term) implements Route {}
+  /** Here: this broker leads the Raft group and may serve. */
+  record Local(long raftGroupId, long term) implements Route {}
 
   /** On another broker, which is thought to lead. */
-  record Forward(int brokerId, long groupId) implements Route {}
+  record Forward(int brokerId, long raftGroupId) implements Route {}
 
   /** There is no leader now, but a retry may find one. A call that cannot wait gets the error. */
   record NoLeader(BrokerError error) implements Route {}

@@ -45,7 +45,7 @@ public final class Router {
    * A router of this broker.
    *
    * @param self this broker's id
-   * @param views the local replica's view of a group, null if there is none
+   * @param views the local replica's view of a Raft group, null if there is none
    */
   public Router(
       int self,
@@ -69,18 +69,18 @@ public final class Router {
       return new Route.Refused(
           Errors.partitionNotFound(topic, partition, found.partitions().size()));
     }
-    return routeGroup(topic, partition, found.partitions().get(partition).groupId(), hop);
+    return routeRaftGroup(topic, partition, found.partitions().get(partition).raftGroupId(), hop);
   }
 
   /** Where a call that changes metadata is done. */
   public Route routeMetadata(Hop hop) {
-    return routeGroup(METADATA, 0, MetadataImage.METADATA_GROUP, hop);
+    return routeRaftGroup(METADATA, 0, MetadataImage.METADATA_GROUP, hop);
   }
 
-  /** The leader of a group as far as known here; {@link LeaderTable#NONE} if none is. */
-  public LeaderTable.Leader leaderOf(long groupId) {
-    LeaderTable.Leader told = leaders.leaderOf(groupId);
-    GroupView view = views.apply(groupId);
+  /** The leader of a Raft group as far as known here; {@link LeaderTable#NONE} if none is. */
+  public LeaderTable.Leader leaderOf(long raftGroupId) {
+    LeaderTable.Leader told = leaders.leaderOf(raftGroupId);
+    GroupView view = views.apply(raftGroupId);
     if (view == null || view.term() < told.term()) {
       return told;
     }
@@ -91,8 +91,8 @@ public final class Router {
   }
 
   /** The leader as a hint for clients; the default instance if none is known. */
-  public RoutingHint hint(long groupId) {
-    LeaderTable.Leader leader = leaderOf(groupId);
+  public RoutingHint hint(long raftGroupId) {
+    LeaderTable.Leader leader = leaderOf(raftGroupId);
     if (leader.brokerId() == 0) {
       return RoutingHint.getDefaultInstance();
     }
@@ -108,7 +108,7 @@ public final class Router {
     Map<Integer, PartitionLeader.Builder> byBroker = new TreeMap<>();
     int count = Math.min(topic.partitions().size(), LISTED_PARTITIONS_MAX);
     for (int partition = 0; partition < count; partition++) {
-      int brokerId = leaderOf(topic.partitions().get(partition).groupId()).brokerId();
+      int brokerId = leaderOf(topic.partitions().get(partition).raftGroupId()).brokerId();
       if (brokerId != 0) {
         byBroker
             .computeIfAbsent(
@@ -120,19 +120,19 @@ public final class Router {
     return byBroker.values().stream().map(PartitionLeader.Builder::build).toList();
   }
 
-  private Route routeGroup(String topic, int partition, long groupId, Hop hop) {
-    GroupView view = views.apply(groupId);
+  private Route routeRaftGroup(String topic, int partition, long raftGroupId, Hop hop) {
+    GroupView view = views.apply(raftGroupId);
     if (view != null && view.role() == Role.LEADER) {
       return view.confirmed()
-          ? new Route.Local(groupId, view.term())
+          ? new Route.Local(raftGroupId, view.term())
           : new Route.NoLeader(Errors.noLeader(topic, partition));
     }
-    LeaderTable.Leader leader = leaderOf(groupId);
+    LeaderTable.Leader leader = leaderOf(raftGroupId);
     if (leader.brokerId() == 0 || leader.brokerId() == self) {
       return new Route.NoLeader(Errors.noLeader(topic, partition));
     }
     return switch (hop) {
-      case PROXY -> new Route.Forward(leader.brokerId(), groupId);
+      case PROXY -> new Route.Forward(leader.brokerId(), raftGroupId);
       case DIRECT -> new Route.Refused(notLeader(topic, partition, leader));
       case FORWARDED -> new Route.NoLeader(notLeader(topic, partition, leader));
     };

@@ -22,7 +22,7 @@ final class FailureDelay {
   private static final int DELAYED_MAX = 10_000;
 
   private final SecurityRuntime runtime;
-  private final Semaphore places = new Semaphore(DELAYED_MAX);
+  private final Semaphore permits = new Semaphore(DELAYED_MAX);
 
   // Both under this object's lock.
   private final Map<String, Integer> failures = new HashMap<>();
@@ -44,7 +44,7 @@ final class FailureDelay {
 
   /** Counts a failure, and runs its refusal now or later. */
   void refuse(String host, Runnable refusal) {
-    if (maybeCount(host) || !places.tryAcquire()) {
+    if (maybeCount(host) || !permits.tryAcquire()) {
       refusal.run();
       return;
     }
@@ -52,7 +52,7 @@ final class FailureDelay {
     var unused =
         runtime.schedule(
             () -> {
-              places.release();
+              permits.release();
               refusal.run();
             },
             DELAY_MS);

@@ -40,9 +40,9 @@ public final class OidcLogin {
   private final Issuer issuer;
   private final Executor worker;
   private final SecurityRuntime runtime;
-  private final Semaphore places = new Semaphore(PENDING_MAX);
+  private final Semaphore permits = new Semaphore(PENDING_MAX);
 
-  /** Worker only. */
+  /** Only the worker thread uses it. */
   private long nextWarningMs = Long.MIN_VALUE;
 
   OidcLogin(SecurityConfig.Jwt config, Issuer issuer, Executor worker, SecurityRuntime runtime) {
@@ -101,7 +101,7 @@ public final class OidcLogin {
   }
 
   private <T> CompletableFuture<T> ask(Callable<T> request) {
-    if (!places.tryAcquire()) {
+    if (!permits.tryAcquire()) {
       return CompletableFuture.failedFuture(
           new BrokerException(Errors.throttled("queue of logins", PENDING_MAX)));
     }
@@ -118,7 +118,7 @@ public final class OidcLogin {
             }
             throw CredentialProblem.LOGIN_FAILED.exception();
           } finally {
-            places.release();
+            permits.release();
           }
         },
         worker);

@@ -43,7 +43,7 @@ public final class ConnectionLimits {
     this.perAddressMax = perAddressMax == 0 ? Integer.MAX_VALUE : perAddressMax;
   }
 
-  /** As many connections as the heap and this share of the file descriptors allow. */
+  /** Returns as many connections as the heap and this share of the file descriptors allow. */
   static int automatic(int files) {
     return (int) Math.min(files, Runtime.getRuntime().maxMemory() / CONNECTION_HEAP_BYTES);
   }

@@ -5,8 +5,8 @@ import com.google.protobuf.Message;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Later;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.tls.CertificateNames;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -80,12 +80,12 @@ public final class AccessGate {
     this.broker = broker;
     this.access = broker.access();
     graceUntil = broker.deadlineAfter(0);
-    Later.run(broker, this::tick, TICK_MS);
+    Async.schedule(broker, this::tick, TICK_MS);
   }
 
   private void tick() {
     if (!broker.isStopping()) {
-      Later.run(broker, this::tick, TICK_MS);
+      Async.schedule(broker, this::tick, TICK_MS);
     }
 
     if (!access.isEnforced()) {

@@ -52,7 +52,7 @@ record AccessRule(Descriptors.MethodDescriptor method, List<Clause> clauses) {
   }
 
   /**
-   * One line.
+   * A rule has one clause for each line.
    *
    * @param needs one of them is enough
    */

@@ -128,12 +128,12 @@ final class RuleCheck {
         : verifyPartition(needs, receipt.value().partition());
   }
 
-  private Decision<Ok> verifyPartition(List<Permission> needs, long groupId) {
+  private Decision<Ok> verifyPartition(List<Permission> needs, long raftGroupId) {
     MetadataImage image = broker.image();
-    if (image.isDeleted(groupId)) {
+    if (image.isDeleted(raftGroupId)) {
       return Decision.ok();
     }
-    MetadataImage.PartitionOfTopic partition = image.partitionOf(groupId);
+    MetadataImage.PartitionOfTopic partition = image.partitionOf(raftGroupId);
     if (partition == null) {
       return Decision.refuse(TransactionErrors.unknownLog());
     }

@@ -12,7 +12,6 @@ import java.util.zip.CRC32C;
  */
 @SuppressWarnings("ArrayRecordComponent") // equality of slices is never asked for
 public record ByteSlice(byte[] array, int offset, int length) {
-  /** No bytes. */
   public static final ByteSlice EMPTY = new ByteSlice(new byte[0], 0, 0);
 
   /** Checks the bounds. */
@@ -20,7 +19,6 @@ public record ByteSlice(byte[] array, int offset, int length) {
     java.util.Objects.checkFromIndexSize(offset, length, array.length);
   }
 
-  /** All of an array. */
   public static ByteSlice of(byte[] array) {
     return new ByteSlice(array, 0, array.length);
   }

@@ -78,7 +78,7 @@ public final class WireReader {
     return !problem.isEmpty();
   }
 
-  /** What is wrong; empty if nothing is. */
+  /** Describes the malformed input; it is empty if there was none. */
   public String problem() {
     return problem;
   }

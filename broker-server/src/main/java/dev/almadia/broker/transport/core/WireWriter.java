@@ -24,7 +24,6 @@ public final class WireWriter {
     return 1 + (Long.SIZE - 1 - Long.numberOfLeadingZeros(value | 1)) / 7;
   }
 
-  /** A number. */
   public void varint(long value) {
     reserve(VARINT_BYTES_MAX);
     long rest = value;
@@ -80,12 +79,11 @@ public final class WireWriter {
     return at;
   }
 
-  /** What is written, not to be changed after. */
+  /** Returns the written bytes without a copy, so nothing may be written afterwards. */
   public ByteSlice slice() {
     return new ByteSlice(out, 0, at);
   }
 
-  /** What is written, in an array of its length. */
   public byte[] toByteArray() {
     return at == out.length ? out : Arrays.copyOf(out, at);
   }

@@ -94,7 +94,7 @@ public record CallContext(
         hop, isChecksummed, requestedBy, clientBytesMax, topicId, connection, caller, shorter);
   }
 
-  /** The same for a session, which passes on whatever its client asks for. */
+  /** Returns the context of a session, which forwards whatever its client asks for. */
   public CallContext ofSession() {
     return new CallContext(
         Hop.PROXY, false, requestedBy, clientBytesMax, 0, connection, caller, context);

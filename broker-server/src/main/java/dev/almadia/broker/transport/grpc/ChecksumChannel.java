@@ -113,7 +113,7 @@ public final class ChecksumChannel extends ManagedChannel {
     }
   }
 
-  /** What comes back of one call. One thread at a time. */
+  /** Receives the responses of one call, on one thread at a time. */
   private final class Answers<R> extends ClientCall.Listener<InputStream> {
     private final MethodDescriptor<?, R> method;
     private final MessageChecksum checksum;

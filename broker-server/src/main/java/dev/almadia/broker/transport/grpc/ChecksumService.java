@@ -75,7 +75,7 @@ final class ChecksumService {
         });
   }
 
-  /** What a call brings. One thread at a time. */
+  /** Receives the requests of one call, on one thread at a time. */
   private static final class Requests<Q> extends ServerCall.Listener<InputStream> {
     private final Call<Q, ?> answers;
     private final @Nullable MessageChecksum checksum;

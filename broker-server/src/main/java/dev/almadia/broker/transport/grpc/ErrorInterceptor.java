@@ -33,7 +33,7 @@ final class ErrorInterceptor implements ServerInterceptor {
   private final IncidentLog incidents = new IncidentLog(LOG);
 
   /**
-   * An interceptor.
+   * Creates the interceptor.
    *
    * @param admission checks whether a method of the public API may be called now
    */

@@ -48,7 +48,7 @@ public final class Forwarder {
   static final Metadata.Key<String> REQUESTED_BY =
       Metadata.Key.of("almadia-requested-by", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** What a forwarded call waits for at most if the caller set no deadline. */
+  /** A forwarded call waits this long if its caller set no deadline. */
   private static final long DEFAULT_DEADLINE_MS = 30_000;
 
   private static final long RETRY_AFTER_MS = 50;
@@ -119,7 +119,7 @@ public final class Forwarder {
   }
 
   /**
-   * Forwards.
+   * Forwards a unary call.
    *
    * @param deadline of the caller's call, null if it has none
    * @return fails with a {@link BrokerException}; completed on a transport thread, so what follows

@@ -103,7 +103,7 @@ public final class GrpcServers {
   private final int callsPerConnectionMax;
 
   /**
-   * Makes servers.
+   * Prepares the servers of a broker.
    *
    * @param admission checks whether a method of the public API may be called now
    * @param callsPerConnectionMax calls at once on one connection of a client

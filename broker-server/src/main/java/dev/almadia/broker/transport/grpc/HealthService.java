@@ -22,7 +22,7 @@ public final class HealthService {
   private final BooleanSupplier isReady;
 
   /**
-   * The service.
+   * Creates the service.
    *
    * @param services those of the public port
    * @param isReady whether the broker serves clients

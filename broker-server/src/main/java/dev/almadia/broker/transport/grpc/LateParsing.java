@@ -19,7 +19,7 @@ final class LateParsing {
   private LateParsing() {}
 
   /**
-   * The same service; requests are parsed when the interceptors of the server have seen them.
+   * Wraps a service, so that requests are parsed after the server's interceptors have seen them.
    *
    * @param messageBytesMax larger ones are refused before they are parsed
    */

@@ -37,7 +37,7 @@ final class MessageChecksum {
   /** Number of the field. Two bytes as a tag, and far above what any message will ever need. */
   static final int FIELD = 2047;
 
-  /** What it adds to a message: tag and fixed32. */
+  /** The checksum adds a tag and a fixed32 to a message. */
   static final int BYTES = 6;
 
   /** Number of a call on its channel. */
@@ -131,7 +131,6 @@ final class MessageChecksum {
     return crc;
   }
 
-  /** The message with its checksum. */
   InputStream add(InputStream message) {
     return new Outgoing(message);
   }

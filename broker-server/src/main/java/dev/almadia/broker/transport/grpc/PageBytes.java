@@ -61,7 +61,7 @@ public final class PageBytes {
     return fits(item, 0);
   }
 
-  /** The same for an item that brings further bytes onto the page. */
+  /** Tells whether an item fits together with the further bytes that it brings. */
   public boolean fits(MessageLite item, int extraBytes) {
     long more = 1L + extraBytes + CodedOutputStream.computeMessageSizeNoTag(item);
     boolean isFirst = bytes == 0;

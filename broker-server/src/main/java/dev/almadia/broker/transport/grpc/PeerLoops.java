@@ -27,27 +27,27 @@ public final class PeerLoops implements AutoCloseable {
 
   private final boolean isEpoll = Epoll.isAvailable();
   private final int count;
-  private final EventLoops group;
+  private final EventLoops loops;
   private final List<ManagedChannel> channels = new ArrayList<>();
   private boolean closed;
 
   /** Each thread starts with its first task. */
   public PeerLoops(String threadName, int count) {
     this.count = count;
-    group =
+    loops =
         new EventLoops(
             count, threadName, isEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
   }
 
   /** The loop of all connections; null if there are several loops. */
   public @Nullable EventLoop onlyLoop() {
-    return count == 1 ? group.next() : null;
+    return count == 1 ? loops.next() : null;
   }
 
   NettyServerBuilder serve(NettyServerBuilder server) {
     return server
-        .bossEventLoopGroup(group)
-        .workerEventLoopGroup(group)
+        .bossEventLoopGroup(loops)
+        .workerEventLoopGroup(loops)
         .channelType(isEpoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
   }
 
@@ -55,7 +55,7 @@ public final class PeerLoops implements AutoCloseable {
   public synchronized ManagedChannel open(NettyChannelBuilder builder) {
     ManagedChannel channel =
         builder
-            .eventLoopGroup(group)
+            .eventLoopGroup(loops)
             .channelType(isEpoll ? EpollSocketChannel.class : NioSocketChannel.class)
             .build();
     if (closed) {
@@ -84,7 +84,7 @@ public final class PeerLoops implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    group.end();
+    loops.end();
   }
 
   /** Returns the channels that were opened until now. */

@@ -36,9 +36,9 @@ final class RawMethods {
   private RawMethods() {}
 
   /**
-   * The same method. A server must read each request at once. A client owns each response and must
-   * close it: on a new channel, gRPC may call the listener after it has closed the transport's
-   * stream.
+   * Returns the method with raw messages. A server must read each request at once. A client owns
+   * each response and must close it: on a new channel, gRPC may call the listener after it has
+   * closed the transport's stream.
    */
   static MethodDescriptor<InputStream, InputStream> of(MethodDescriptor<?, ?> method) {
     MethodDescriptor<InputStream, InputStream> known = KNOWN.get(method);

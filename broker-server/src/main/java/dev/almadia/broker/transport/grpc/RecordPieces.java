@@ -63,7 +63,7 @@ final class RecordPieces {
     return field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
   }
 
-  private static @Nullable Place placeIn(Message prototype) {
+  private static @Nullable Place positionIn(Message prototype) {
     return prototype instanceof OpaqueProduceRequest
         ? UNARY
         : prototype instanceof OpaqueProduceStreamRequest ? ON_STREAM : null;
@@ -76,27 +76,27 @@ final class RecordPieces {
    * @throws IOException if no parser would take it
    */
   static byte[] join(Message prototype, byte[] message) throws IOException {
-    Place place = placeIn(prototype);
-    if (place == null) {
+    Place position = positionIn(prototype);
+    if (position == null) {
       return message;
     }
     RecordPieces pieces = new RecordPieces(message);
-    pieces.collect(place);
+    pieces.collect(position);
     ByteArrayOutputStream joined = pieces.joined;
-    return joined == null ? message : withRecords(message, place, pieces.contentTag, joined);
+    return joined == null ? message : withRecords(message, position, pieces.contentTag, joined);
   }
 
   /** Goes over the message, or the part of it that the stream is limited to. */
-  private void collect(@Nullable Place place) throws IOException {
+  private void collect(@Nullable Place position) throws IOException {
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (place == null && (tag == RECORDS_TAG || tag == COMPRESSED_TAG)) {
+      if (position == null && (tag == RECORDS_TAG || tag == COMPRESSED_TAG)) {
         take(tag, in.readRawVarint32());
-      } else if (place != null && tag == place.tag()) {
+      } else if (position != null && tag == position.tag()) {
         int limit = in.pushLimit(in.readRawVarint32());
-        collect(place.within());
+        collect(position.within());
         in.popLimit(limit);
       } else {
-        if (place != null && tag == place.otherTag()) {
+        if (position != null && tag == position.otherTag()) {
           forget();
         }
         if (!in.skipField(tag)) {
@@ -130,15 +130,15 @@ final class RecordPieces {
 
   /** Appends the joined records to the message. A parser merges fields and keeps the last value. */
   private static byte[] withRecords(
-      byte[] message, Place place, int contentTag, ByteArrayOutputStream joined)
+      byte[] message, Place position, int contentTag, ByteArrayOutputStream joined)
       throws IOException {
     int batchBytes = fieldBytes(contentTag, joined.size());
-    Place within = place.within();
+    Place within = position.within();
     int bytes = within == null ? batchBytes : fieldBytes(within.tag(), batchBytes);
-    byte[] whole = new byte[message.length + fieldBytes(place.tag(), bytes)];
+    byte[] whole = new byte[message.length + fieldBytes(position.tag(), bytes)];
     CodedOutputStream out = CodedOutputStream.newInstance(whole);
     out.writeRawBytes(message);
-    beginField(out, place.tag(), bytes);
+    beginField(out, position.tag(), bytes);
     if (within != null) {
       beginField(out, within.tag(), batchBytes);
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Answers calls of methods that this server does not have, with a reason. Any thread. */
 final class UnknownMethods extends HandlerRegistry {
-  /** The same for all of them: metrics have a row for each method. */
+  /** All unknown methods share one name, because each name would get its own metrics. */
   private static final MethodDescriptor<InputStream, InputStream> ANY =
       MethodDescriptor.<InputStream, InputStream>newBuilder()
           .setType(MethodDescriptor.MethodType.UNKNOWN)

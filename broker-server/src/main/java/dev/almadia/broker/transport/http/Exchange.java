@@ -71,7 +71,7 @@ final class Exchange implements Executor {
     return headers;
   }
 
-  /** It is cancelled when the response has left or the connection has closed. */
+  /** The context is cancelled when the response has left or the connection has closed. */
   Context context() {
     return context;
   }
@@ -93,7 +93,7 @@ final class Exchange implements Executor {
     held.merge(quota, amount, Integer::sum);
   }
 
-  /** Any thread. */
+  /** Any thread may call it. */
   boolean holds(Quota quota) {
     return held.containsKey(quota);
   }

@@ -353,13 +353,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Any thread. */
+  /** Any thread may call it. */
   boolean isInCall() {
     Exchange current = exchange;
     return current != null && current.holds(capacity.calls);
   }
 
-  /** Any thread. */
+  /** Any thread may call it. */
   ScheduledExecutorService timers() {
     return channel.eventLoop();
   }

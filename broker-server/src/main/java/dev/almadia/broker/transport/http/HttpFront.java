@@ -57,7 +57,7 @@ public final class HttpFront implements AutoCloseable {
   private int port;
 
   /**
-   * What the port serves.
+   * The port serves this content.
    *
    * @param metrics the page in Prometheus' text format; the argument asks for legacy names too
    * @param health the checks of each page below /health/, by name; they must not block
@@ -81,7 +81,7 @@ public final class HttpFront implements AutoCloseable {
     capacity = new Capacity(limits, workers);
     routes =
         new Routes(
-            new Doors(access, content.security().access()::isEnforced),
+            new OriginPolicy(access, content.security().access()::isEnforced),
             new MonitoringRoutes(content, scraper, new Quota("queue of scrapes", SCRAPES_MAX)),
             content);
   }

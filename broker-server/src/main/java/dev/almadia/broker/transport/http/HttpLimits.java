@@ -24,7 +24,7 @@ public record HttpLimits(
           new Bytes(GrpcServers.PUBLIC_READ_BYTES_MAX, 64 << 20, 64 << 20),
           new Times(5_000, 30_000, 120_000, 60_000, 15_000, 1_000));
 
-  /** The same limits, lowered in proportion if so many file descriptors are not enough for them. */
+  /** Lowers the limits in proportion, if so many file descriptors are not enough for them. */
   public HttpLimits within(int files) {
     int connections = Math.min(connectionsMax, files / 2);
     return new HttpLimits(

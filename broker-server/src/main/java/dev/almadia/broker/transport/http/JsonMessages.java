@@ -114,9 +114,9 @@ final class JsonMessages {
         }
       }
     } catch (IOException e) {
-      Matcher place =
+      Matcher location =
           Pattern.compile(" at line \\d+ column \\d+").matcher(String.valueOf(e.getMessage()));
-      throw invalid(type, "the JSON is malformed" + (place.find() ? place.group() : ""));
+      throw invalid(type, "the JSON is malformed" + (location.find() ? location.group() : ""));
     }
   }
 

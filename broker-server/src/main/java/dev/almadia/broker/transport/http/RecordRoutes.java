@@ -161,11 +161,11 @@ final class RecordRoutes {
   }
 
   private static HttpFailure malformed(long line, String problem) {
-    String place = line == 0 ? "The body" : "Line " + line + " of the body";
+    String subject = line == 0 ? "The body" : "Line " + line + " of the body";
     return HttpFailure.of(
         BrokerError.of(
             ErrorReason.ERROR_REASON_MALFORMED_RECORDS,
-            place
+            subject
                 + " is invalid, so nothing was stored: "
                 + problem
                 + (line == 0 ? "" : " (with ?format=values, each line is stored as it is)"),

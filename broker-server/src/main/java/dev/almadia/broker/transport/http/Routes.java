@@ -10,7 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the handler of a request. All paths but health and metrics pass the doors. Any thread. */
+/**
+ * Finds the handler of a request. All paths but health and metrics pass the origins. Any thread.
+ */
 final class Routes {
   /**
    * Routes without credentials take small bodies only, so strangers cannot fill the buffer for
@@ -26,7 +28,7 @@ final class Routes {
    */
   record Route(CompletableFuture<?> admission, Runnable handler) {}
 
-  private final Doors doors;
+  private final OriginPolicy origins;
   private final HttpSecurity security;
   private final MonitoringRoutes monitoring;
   private final Supplier<List<ServerServiceDefinition>> services;
@@ -38,9 +40,9 @@ final class Routes {
   // Set by the thread that stops the broker.
   private volatile @Nullable BrokerError refusal;
 
-  Routes(Doors doors, MonitoringRoutes monitoring, HttpFront.Content content) {
+  Routes(OriginPolicy origins, MonitoringRoutes monitoring, HttpFront.Content content) {
     this.security = content.security();
-    this.doors = doors;
+    this.origins = origins;
     this.monitoring = monitoring;
     this.services = content.services();
   }
@@ -67,7 +69,7 @@ final class Routes {
       return page;
     }
     Runnable handler = apiHandler(exchange);
-    doors.admit(exchange.request(), exchange.headers(), exchange.connection().session() != null);
+    origins.admit(exchange.request(), exchange.headers(), exchange.connection().session() != null);
     if (isPreflight) {
       return new Route(
           HttpSecurity.ADMITTED, () -> exchange.respond(HttpResponseStatus.NO_CONTENT));
@@ -90,7 +92,7 @@ final class Routes {
   private Runnable apiHandler(Exchange exchange) {
     String path = exchange.request().path();
     if (path.equals("/console/access.json")) {
-      return () -> new LoginRoutes(exchange, security).describe(doors.mode());
+      return () -> new LoginRoutes(exchange, security).describe(origins.mode());
     }
     if (path.startsWith(LoginRoutes.PREFIX)) {
       return () -> new LoginRoutes(exchange, security).serve();
@@ -115,14 +117,14 @@ final class Routes {
 
   private synchronized Rpcs rpcs() {
     if (rpcs == null) {
-      rpcs = new Rpcs(services.get(), doors);
+      rpcs = new Rpcs(services.get(), origins);
     }
     return rpcs;
   }
 
   private synchronized ConsoleFiles console() {
     if (console == null) {
-      console = new ConsoleFiles(doors.mode(), this::rpcs);
+      console = new ConsoleFiles(origins.mode(), this::rpcs);
     }
     return console;
   }

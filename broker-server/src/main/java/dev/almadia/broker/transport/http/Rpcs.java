@@ -17,10 +17,10 @@ import java.util.Objects;
  */
 final class Rpcs {
   private final Map<String, Rpc> methods = new LinkedHashMap<>();
-  private final Doors doors;
+  private final OriginPolicy origins;
 
-  Rpcs(List<ServerServiceDefinition> services, Doors doors) {
-    this.doors = doors;
+  Rpcs(List<ServerServiceDefinition> services, OriginPolicy origins) {
+    this.origins = origins;
     for (ServerServiceDefinition service : services) {
       var schema =
           (ProtoServiceDescriptorSupplier)
@@ -55,7 +55,7 @@ final class Rpcs {
           fullName
               + " streams in both directions and needs the gRPC port; over HTTP use Produce, Fetch, Subscribe and CommitOffsets");
     }
-    doors.admit(rpc);
+    origins.admit(rpc);
     return rpc;
   }
 }

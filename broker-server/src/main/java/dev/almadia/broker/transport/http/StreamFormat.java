@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 enum StreamFormat {
   /** One JSON message per line. */
   LINES("application/x-ndjson"),
-  /** Server-sent events. */
+  /** Messages are sent as server-sent events. */
   EVENTS("text/event-stream"),
   /** Connect's frames with JSON messages. */
   CONNECT_JSON("application/connect+json"),

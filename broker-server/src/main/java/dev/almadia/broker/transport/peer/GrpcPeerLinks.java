@@ -82,7 +82,7 @@ public final class GrpcPeerLinks implements PeerNetwork {
   }
 
   /**
-   * The same over another network.
+   * Creates the links on a given network.
    *
    * @param channels makes a new channel to an address; it is shut down with its link
    */

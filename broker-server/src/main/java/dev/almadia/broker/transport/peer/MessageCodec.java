@@ -70,7 +70,7 @@ final class MessageCodec {
   }
 
   /**
-   * The message.
+   * Decodes a message.
    *
    * @param fromBroker broker that sent it
    * @param toBroker this broker

@@ -113,7 +113,7 @@ final class OutboundPeer {
     later(this::attempt, 0);
   }
 
-  /** Any thread. */
+  /** Any thread may call it. */
   boolean send(Lane lane, List<PeerFrame> frames, long bytes) {
     Attempt attempt = current;
     if (attempt == null) {
@@ -189,7 +189,7 @@ final class OutboundPeer {
         HELLO_TIMEOUT_MS);
   }
 
-  /** Timer thread. */
+  /** Runs on the timer thread. */
   private void ended(Attempt attempt, Status status) {
     if (current != attempt) {
       return;

@@ -40,7 +40,7 @@ public final class PeerFailureDetector {
   // Written by the timer thread, read by any.
   private volatile boolean cutOff;
 
-  /** What is known of another broker. The turns are the timer thread's. */
+  /** Tracks another broker. The timer thread runs its turns. */
   private static final class Peer {
     // Set by whoever hears or sends, taken back by the timer thread. A lost update costs one turn.
     private volatile boolean heard;

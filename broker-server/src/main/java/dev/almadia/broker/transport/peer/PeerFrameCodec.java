@@ -43,9 +43,7 @@ public final class PeerFrameCodec {
   /** Messages after which a frame is closed; bounds its header to about 4 MiB. */
   static final int FRAME_MESSAGES = 20_000;
 
-  /** What a frame held. */
   public sealed interface Decoded {
-    /** A sound batch. */
     record Sound(PeerBatch batch) implements Decoded {}
 
     /** Bytes that are not what the sender sent; nothing of them may be used. */
@@ -156,10 +154,10 @@ public final class PeerFrameCodec {
     }
   }
 
-  /** Heartbeats in columns: a group costs a few bytes. */
+  /** Heartbeats in columns: a Raft group costs a few bytes. */
   private static final class BeatColumns {
     private final Beats.Builder columns;
-    private long lastGroup;
+    private long lastRaftGroup;
     private boolean laterLives;
 
     BeatColumns(boolean answers) {
@@ -170,11 +168,11 @@ public final class PeerFrameCodec {
       Message message = beat.message();
       int fromLife = ReplicaId.life(message.from());
       int toLife = ReplicaId.life(message.to());
-      columns.addGroupIdDeltas(beat.groupId() - lastGroup).addTerms(message.term());
+      columns.addGroupIdDeltas(beat.groupId() - lastRaftGroup).addTerms(message.term());
       columns.addIndexes(index).addReadRounds(readRound);
       columns.addFromLives(fromLife).addToLives(toLife);
       laterLives |= fromLife != 0 || toLife != 0;
-      lastGroup = beat.groupId();
+      lastRaftGroup = beat.groupId();
     }
 
     void addTo(PeerHeader.Builder header) {
@@ -269,9 +267,9 @@ public final class PeerFrameCodec {
         throw new IllegalArgumentException("columns of unequal length");
       }
       boolean hasLives = beats.getFromLivesCount() > 0;
-      long group = 0;
+      long raftGroup = 0;
       for (int row = 0; row < count; row++) {
-        group += beats.getGroupIdDeltas(row);
+        raftGroup += beats.getGroupIdDeltas(row);
         long term = beats.getTerms(row);
         long index = beats.getIndexes(row);
         long readRound = beats.getReadRounds(row);
@@ -279,7 +277,7 @@ public final class PeerFrameCodec {
         int meant = ReplicaId.of(to, hasLives ? beats.getToLives(row) : 0);
         messages.add(
             new GroupMessage(
-                group,
+                raftGroup,
                 beats.getAnswers()
                     ? new Message.HeartbeatResponse(sender, meant, term, index, readRound)
                     : new Message.Heartbeat(sender, meant, term, index, readRound)));

@@ -17,7 +17,7 @@ public interface PeerNetwork extends PeerLinks, AutoCloseable {
   /** Whether all streams with the broker are up. */
   boolean isConnected(int brokerId);
 
-  /** What has to be served on the internal port for them. */
+  /** The internal port must serve these services. */
   List<BindableService> services();
 
   /** Closes all streams at once. */

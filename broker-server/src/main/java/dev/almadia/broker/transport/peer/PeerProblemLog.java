@@ -22,7 +22,7 @@ final class PeerProblemLog {
   private final LongSupplier nanoTime;
   private final Map<Endpoint, Reported> reported = new HashMap<>();
 
-  /** What was said last of an address, and when. */
+  /** Remembers the last logged problem of an address. */
   private record Reported(String problem, long nanos) {}
 
   PeerProblemLog(int brokerId, LongSupplier nanoTime) {

@@ -69,13 +69,12 @@ final class PeerServer implements BindableService {
         answers);
   }
 
-  /** What the two kinds of streams differ in. */
+  /** The two kinds of streams differ in these functions. */
   private record Shape<Q, R>(
       Function<Q, @Nullable PeerHello> helloOf,
       Function<Q, @Nullable PeerFrame> frameOf,
       Function<PeerHello, R> answer) {}
 
-  /** One stream. */
   final class Inbound<Q, R> implements StreamObserver<Q>, InboundStream {
     private final PeerState.Part part;
     private final Shape<Q, R> shape;

@@ -47,7 +47,7 @@ class ClusterControllerTest {
           event(cluster);
         }
         cluster.step();
-        assertThat(cluster.image.partitionsByGroup().values())
+        assertThat(cluster.image.partitionsByRaftGroup().values())
             .as("seed %d", seed)
             .allMatch(ClusterControllerTest::isSound);
       }
@@ -174,7 +174,7 @@ class ClusterControllerTest {
             cluster.image,
             Commands.targets(
                     Commands.target(
-                        MetadataImage.FIRST_PARTITION_GROUP,
+                        MetadataImage.FIRST_PARTITION_RAFT_GROUP,
                         List.of(replicas.get(0), replicas.get(1), named)))
                 .build());
     cluster.kill(named);
@@ -193,7 +193,7 @@ class ClusterControllerTest {
 
   /** A broker that is to get a partition and does not hold it yet; 0 if there is none. */
   private static int newcomer(ToyCluster cluster) {
-    for (PartitionOfTopic placed : cluster.image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : cluster.image.partitionsByRaftGroup().values()) {
       if (!placed.partition().isSettled()) {
         var brokers = ProgressCalculator.newcomers(placed.partition(), cluster.facts());
         if (!brokers.isEmpty()) {
@@ -267,7 +267,7 @@ class ClusterControllerTest {
 
   /** A replica that votes, of a group that can do without it. */
   private static void findDamage(ToyCluster cluster) {
-    for (PartitionOfTopic placed : cluster.image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : cluster.image.partitionsByRaftGroup().values()) {
       List<Integer> target = placed.partition().target();
       if (placed.partition().isSettled() && target.size() > 2) {
         var unused =
@@ -277,7 +277,7 @@ class ClusterControllerTest {
                         LoseReplicas.newBuilder()
                             .addReplicas(
                                 LostReplica.newBuilder()
-                                    .setGroupId(placed.partition().groupId())
+                                    .setGroupId(placed.partition().raftGroupId())
                                     .setReplicaId(target.get(cluster.random.nextInt(3)))
                                     .setIsVoting(true)))
                     .build());
@@ -343,12 +343,12 @@ class ClusterControllerTest {
           .noneMatch(blocker -> blocker.getCode().equals("CHANGE_UNDER_WAY"));
       stuck.add(operation.brokerId());
     }
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       List<Integer> replicas = placed.partition().replicas();
       String what = "seed " + seed + ": " + placed.resource() + " " + placed.partition();
       assertThat(placed.partition().isSettled()).as(what).isTrue();
       assertThat(placed.partition().leaving()).as(what).isEmpty();
-      assertThat(cluster.configs().get(placed.partition().groupId()).voters())
+      assertThat(cluster.configs().get(placed.partition().raftGroupId()).voters())
           .as(what)
           .containsExactlyInAnyOrderElementsOf(placed.partition().target());
       boolean isStuck = replicas.stream().anyMatch(stuck::contains);
@@ -366,7 +366,7 @@ class ClusterControllerTest {
           .as(what)
           .noneMatch(broker -> broker == null || broker.isDecommissioning());
       if (image.isActive(placed.partition().preferredLeader())) {
-        assertThat(cluster.leaders().get(placed.partition().groupId()))
+        assertThat(cluster.leaders().get(placed.partition().raftGroupId()))
             .as(what)
             .isEqualTo(placed.partition().preferredLeader());
       }

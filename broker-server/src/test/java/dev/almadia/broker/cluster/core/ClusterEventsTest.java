@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** What is told of the difference of two sights of the cluster. */
 class ClusterEventsTest {
-  private static final long GROUP = MetadataImage.FIRST_PARTITION_GROUP;
+  private static final long GROUP = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
 
   private final MetadataImage three = Images.formed(3);
 

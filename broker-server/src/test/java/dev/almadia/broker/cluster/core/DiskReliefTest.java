@@ -69,7 +69,7 @@ class DiskReliefTest {
   }
 
   private long replicasOn(int broker) {
-    return cluster.image.partitionsByGroup().values().stream()
+    return cluster.image.partitionsByRaftGroup().values().stream()
         .filter(placed -> placed.partition().wants(broker))
         .count();
   }

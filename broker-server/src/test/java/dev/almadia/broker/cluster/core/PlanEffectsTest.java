@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class PlanEffectsTest {
   private final MetadataImage image = Images.with(Images.brokers(4), "t", 12, 3);
   private final Map<Long, Long> sizes =
-      Maps.toMap(image.partitionsByGroup().keySet(), group -> 1_000L);
+      Maps.toMap(image.partitionsByRaftGroup().keySet(), group -> 1_000L);
   private final AdminPlanner planner =
       new AdminPlanner(
           image, ClusterFactsOf.allConnected(image), new AdminPlanner.Caller("test", 0), sizes);

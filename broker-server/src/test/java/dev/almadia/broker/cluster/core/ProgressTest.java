@@ -105,7 +105,7 @@ class ProgressTest {
     for (var move : image.runningOperations().get(0).moves()) {
       image =
           Images.apply(
-              image, Commands.targets(Commands.target(move.groupId(), move.after())).build());
+              image, Commands.targets(Commands.target(move.raftGroupId(), move.after())).build());
     }
     return partitions();
   }
@@ -114,7 +114,7 @@ class ProgressTest {
     return Images.apply(
         image,
         Commands.settled(
-                partition.groupId(), partition.targetRevision(), partition.target(), List.of())
+                partition.raftGroupId(), partition.targetRevision(), partition.target(), List.of())
             .build());
   }
 
@@ -129,7 +129,7 @@ class ProgressTest {
       }
     }
     reports.put(
-        placed.groupId(),
+        placed.raftGroupId(),
         new RaftGroupReport(
             voters.get(0),
             new GroupConfig(voters, List.of(), List.of(), 1),

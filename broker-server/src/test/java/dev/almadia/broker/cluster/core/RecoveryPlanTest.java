@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** What unsafe recovery would do and lose. */
 class RecoveryPlanTest {
-  private static final long GROUP = MetadataImage.FIRST_PARTITION_GROUP;
+  private static final long GROUP = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
   private static final GroupConfig FIVE = GroupConfig.ofVoters(List.of(1, 2, 3, 4, 5));
   private static final GroupConfig THREE = GroupConfig.ofVoters(List.of(1, 2, 3));
 
@@ -29,23 +29,23 @@ class RecoveryPlanTest {
     seen.put(0L, List.of(at(1, FIVE, 3, 10), at(2, FIVE, 3, 10), at(5, FIVE, 3, 10)));
     seen.put(GROUP, List.of(at(1, THREE, 1, 1), at(2, THREE, 1, 1)));
 
-    assertThat(plan(3, 4).groups()).isEmpty();
+    assertThat(plan(3, 4).raftGroups()).isEmpty();
   }
 
   @Test
   void theReplicaWithTheGreatestLastEntryGoesOnWithAllThatAreLeft() {
     seen.put(0L, List.of(at(1, FIVE, 3, 90), at(2, FIVE, 4, 10)));
 
-    RecoveryPlan.RaftGroup group = plan(3, 4, 5).groups().get(0);
+    RecoveryPlan.RaftGroup group = plan(3, 4, 5).raftGroups().get(0);
 
-    assertThat(group.groupId()).isZero();
+    assertThat(group.raftGroupId()).isZero();
     assertThat(group.survivor()).isEqualTo(at(2, FIVE, 4, 10));
     assertThat(group.voters()).containsExactly(1, 2);
     assertThat(group.loss())
         .contains("[3, 4, 5]", "broker 2 has not got", "index 10 of term 4")
         .doesNotContain("\n");
     seen.put(0L, List.of(at(1, FIVE, 4, 90), at(2, FIVE, 4, 10)));
-    assertThat(plan(3, 4, 5).groups().get(0).survivor()).isEqualTo(at(1, FIVE, 4, 90));
+    assertThat(plan(3, 4, 5).raftGroups().get(0).survivor()).isEqualTo(at(1, FIVE, 4, 90));
   }
 
   @Test
@@ -53,7 +53,7 @@ class RecoveryPlanTest {
     GroupConfig joint = new GroupConfig(List.of(1, 2, 4), List.of(1, 2, 3), List.of(), 7);
     seen.put(GROUP, List.of(at(1, joint, 2, 5), at(4, joint, 2, 5)));
 
-    assertThat(plan(2, 3).groups())
+    assertThat(plan(2, 3).raftGroups())
         .singleElement()
         .satisfies(group -> assertThat(group.voters()).containsExactly(1, 4));
   }
@@ -63,7 +63,7 @@ class RecoveryPlanTest {
     seen.put(
         GROUP, List.of(at(4, GroupConfig.UNKNOWN, 9, 99), at(5, THREE, 9, 99), at(3, THREE, 2, 5)));
 
-    RecoveryPlan.RaftGroup group = plan(1, 2).groups().get(0);
+    RecoveryPlan.RaftGroup group = plan(1, 2).raftGroups().get(0);
 
     assertThat(group.survivor()).isEqualTo(at(3, THREE, 2, 5));
     assertThat(group.voters()).containsExactly(3);
@@ -75,7 +75,7 @@ class RecoveryPlanTest {
     GroupConfig config = GroupConfig.ofVoters(List.of(1, next, 3));
     seen.put(GROUP, List.of(at(1, config, 2, 5), at(2, THREE, 1, 50)));
 
-    RecoveryPlan.RaftGroup group = plan(3).groups().get(0);
+    RecoveryPlan.RaftGroup group = plan(3).raftGroups().get(0);
 
     assertThat(group.survivor()).isEqualTo(at(1, config, 2, 5));
     assertThat(group.voters()).containsExactly(1);
@@ -86,7 +86,7 @@ class RecoveryPlanTest {
     List<Integer> replicas = image.topic("t").partitions().get(0).replicas();
     RecoveryPlan plan = RecoveryPlan.of(image, new TreeSet<>(replicas), seen);
 
-    assertThat(plan.groups())
+    assertThat(plan.raftGroups())
         .singleElement()
         .satisfies(
             group -> {

@@ -117,12 +117,12 @@ final class ToyCluster {
       var unused = apply(late.remove());
     }
     for (HandOver handOver : actions.handOvers()) {
-      Integer leader = leaders.get(handOver.groupId());
+      Integer leader = leaders.get(handOver.raftGroupId());
       if (leader != null
           && leader == handOver.fromBrokerId()
-          && isVoter(handOver.groupId(), handOver.toBrokerId())
+          && isVoter(handOver.raftGroupId(), handOver.toBrokerId())
           && alive.contains(handOver.toBrokerId())) {
-        leaders.put(handOver.groupId(), handOver.toBrokerId());
+        leaders.put(handOver.raftGroupId(), handOver.toBrokerId());
       }
     }
     alive.retainAll(image.brokers().keySet());
@@ -157,22 +157,22 @@ final class ToyCluster {
   private boolean hasMajority(PartitionImage partition, List<Integer> voters) {
     long there =
         voters.stream()
-            .filter(id -> isThere(partition.groupId(), id, ReplicaId.broker(id)))
+            .filter(id -> isThere(partition.raftGroupId(), id, ReplicaId.broker(id)))
             .count();
     return there * 2 > voters.size();
   }
 
   private void groupsFollow() {
-    configs.keySet().retainAll(image.partitionsByGroup().keySet());
-    leaders.keySet().retainAll(image.partitionsByGroup().keySet());
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    configs.keySet().retainAll(image.partitionsByRaftGroup().keySet());
+    leaders.keySet().retainAll(image.partitionsByRaftGroup().keySet());
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       follow(placed.partition());
     }
     settleMetadata();
   }
 
   private void follow(PartitionImage partition) {
-    long group = partition.groupId();
+    long group = partition.raftGroupId();
     GroupConfig config =
         configs.computeIfAbsent(
             group,
@@ -226,7 +226,7 @@ final class ToyCluster {
     return isMinority
         && alive.containsAll(image.brokers().keySet())
         && image.metadataGroup().isSettled()
-        && image.partitionsByGroup().values().stream()
+        && image.partitionsByRaftGroup().values().stream()
             .allMatch(placed -> placed.partition().isSettled());
   }
 

@@ -146,7 +146,7 @@ class CoordinatorBytesTest {
       apply(toy, "g" + random.nextInt(4), randomChange(random));
 
       byte[] checkpoint = toy.machine.checkpoint();
-      GroupMachine restored = toy.restart(checkpoint).machine;
+      CoordinatorMachine restored = toy.restart(checkpoint).machine;
       assertThat(toy.machine.groupBytes())
           .isGreaterThanOrEqualTo(checkpoint.length)
           .isEqualTo(restored.groupBytes());

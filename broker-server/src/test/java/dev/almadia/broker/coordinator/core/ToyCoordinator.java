@@ -26,14 +26,14 @@ import java.util.List;
 import java.util.Objects;
 
 /** A coordinator whose commands are committed as soon as they are proposed. */
-final class ToyCoordinator implements GroupListener {
+final class ToyCoordinator implements CoordinatorListener {
   static final String GROUP = "billing";
   static final long ORDERS = 5;
 
   /** Groups that changed, in order. */
   final List<String> changes = new ArrayList<>();
 
-  final GroupMachine machine = new GroupMachine(this);
+  final CoordinatorMachine machine = new CoordinatorMachine(this);
 
   /** Milliseconds since 1970 that commands are stamped with. */
   long timeMs = 1_000;

@@ -29,7 +29,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class MembershipCommandsTest {
-  private static final long GROUP = MetadataImage.FIRST_PARTITION_GROUP;
+  private static final long GROUP = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
 
   private MetadataImage image = formed(3);
 
@@ -289,7 +289,7 @@ class MembershipCommandsTest {
   @Test
   void brokersThatAreGivenUpLoseAllAndComeBackOnlyWithOtherDisks() {
     image = Images.with(image, "t", 1, 3);
-    long groups = image.nextGroupId();
+    long groups = image.nextRaftGroupId();
     MetadataCommand.Builder recovery =
         MetadataCommand.newBuilder()
             .setStartRecovery(
@@ -312,7 +312,7 @@ class MembershipCommandsTest {
     assertThat(image.runningOperations())
         .singleElement()
         .satisfies(one -> assertThat(one.kind()).isEqualTo(OperationKind.RECOVER));
-    assertThat(image.nextGroupId()).isEqualTo(groups);
+    assertThat(image.nextRaftGroupId()).isEqualTo(groups);
     assertRefused(
         ErrorReason.ERROR_REASON_BROKER_DECOMMISSIONED,
         MetadataCommand.newBuilder()

@@ -85,7 +85,7 @@ class MetadataImagesTest {
             PartitionImage.created(0, 1024, List.of(1, 2), image.revision()),
             PartitionImage.created(1, 1025, List.of(2, 3), image.revision()));
     assertThat(image.partitionOf(1025).topic()).isSameAs(topic);
-    assertThat(image.nextGroupId()).isEqualTo(1026);
+    assertThat(image.nextRaftGroupId()).isEqualTo(1026);
   }
 
   @Test
@@ -146,8 +146,8 @@ class MetadataImagesTest {
     apply(delete("a", 0));
     apply(create("a", List.of(List.of(1))));
 
-    assertThat(image.topic("a").partitions().get(0).groupId()).isEqualTo(1025);
-    assertThat(image.partitionsByGroup().keySet()).containsExactly(1025L);
+    assertThat(image.topic("a").partitions().get(0).raftGroupId()).isEqualTo(1025);
+    assertThat(image.partitionsByRaftGroup().keySet()).containsExactly(1025L);
   }
 
   @Test
@@ -248,7 +248,7 @@ class MetadataImagesTest {
     }
     long perCommandMs = (System.nanoTime() - start) / 50 / 1_000_000;
 
-    assertThat(image.partitionsByGroup()).hasSize(10_050);
+    assertThat(image.partitionsByRaftGroup()).hasSize(10_050);
     assertThat(perCommandMs).as("milliseconds of one command").isLessThan(50);
   }
 
@@ -261,12 +261,12 @@ class MetadataImagesTest {
               for (int i = 0; i < topic.partitions().size(); i++) {
                 PartitionImage partition = topic.partitions().get(i);
                 assertThat(partition.partition()).isEqualTo(i);
-                assertThat(owners.put(partition.groupId(), name)).isNull();
-                assertThat(image.partitionOf(partition.groupId()).topic()).isSameAs(topic);
-                assertThat(partition.groupId()).isLessThan(image.nextGroupId());
+                assertThat(owners.put(partition.raftGroupId(), name)).isNull();
+                assertThat(image.partitionOf(partition.raftGroupId()).topic()).isSameAs(topic);
+                assertThat(partition.raftGroupId()).isLessThan(image.nextRaftGroupId());
               }
             });
-    assertThat(image.partitionsByGroup().keySet()).isEqualTo(owners.keySet());
+    assertThat(image.partitionsByRaftGroup().keySet()).isEqualTo(owners.keySet());
   }
 
   private static List<MetadataCommand> randomHistory(Random random, int length) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class RouterTest {
-  private static final long GROUP = MetadataImage.FIRST_PARTITION_GROUP;
+  private static final long GROUP = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
 
   private final MetadataImage image = Images.with(Images.brokers(3), "orders", 1, 3);
   private final Map<Long, LeaderTable.Leader> told = new HashMap<>();

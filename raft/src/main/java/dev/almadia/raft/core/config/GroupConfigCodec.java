@@ -64,7 +64,7 @@ public final class GroupConfigCodec {
   }
 
   /**
-   * The configuration.
+   * Decodes a configuration.
    *
    * @throws NewerVersionException if it is of a newer version
    * @throws IllegalArgumentException if the bytes are not one

@@ -48,7 +48,7 @@ public record LogStart(EntryId id, long nextOffset, long maxTimestampMs) {
   }
 
   /**
-   * The place.
+   * Decodes a log start.
    *
    * @throws NewerVersionException if it is of a newer version
    * @throws IllegalArgumentException if the bytes are not one

@@ -50,7 +50,7 @@ final class AccessFaults {
     for (SimBroker broker : active.cluster().brokers()) {
       RunningBroker running = broker.running();
       if (running != null
-          && LeaderReads.ledGroups(running).contains(MetadataImage.METADATA_GROUP)) {
+          && LeaderReads.ledRaftGroups(running).contains(MetadataImage.METADATA_GROUP)) {
         return broker.id();
       }
     }

@@ -71,7 +71,6 @@ final class DiskFaults {
             .that(LOSES_UNSYNCED, NEEDS_LASTING_PROCESSES));
   }
 
-  /** One disk is slow. */
   private static Fault slowDisk(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     long millis = random.pick(PAUSES_MILLIS);
@@ -87,13 +86,13 @@ final class DiskFaults {
         "disk of " + FaultShape.text(broker) + " stalls", active -> stall(active, broker));
   }
 
-  /** What begins in a stall is done when the stall is over, so the pause gets shorter. */
+  /** A write that begins during a stall ends with it, so later writes wait less. */
   private static void stall(ActiveFault active, int broker) {
     active.slowDisk(broker, active.leftMillis());
     active.later(STEPS_MILLIS, () -> stall(active, broker));
   }
 
-  /** What a leader alone still writes is replaced by others. */
+  /** A leader goes on writing alone, and its successor replaces those entries. */
   private static Fault overtakenDisk(SimRandom random, FaultShape shape) {
     long slowMillis = random.between(200L, 2_000L);
     int cutPercent = random.between(40, 80);
@@ -117,14 +116,12 @@ final class DiskFaults {
     }
   }
 
-  /** One write fails. */
   private static Fault writeFails(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     return Fault.of(
         "a write of " + FaultShape.text(broker) + " fails", active -> active.failWrite(broker));
   }
 
-  /** One sync fails. */
   private static Fault syncFails(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     return Fault.of(

@@ -43,7 +43,7 @@ public final class FaultKinds {
   }
 
   /**
-   * Those with these names, in the order of {@link #all}.
+   * Selects kinds by name, in the order of {@link #all}.
    *
    * @throws IllegalArgumentException if there is no such kind
    */

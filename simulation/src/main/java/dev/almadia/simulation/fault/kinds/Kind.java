@@ -24,7 +24,6 @@ record Kind(
     Set<Trait> traits,
     BiFunction<SimRandom, FaultShape, Fault> drawing)
     implements FaultKind {
-  /** What {@link FaultKind} asks of the consequences. */
   enum Trait {
     RESTARTS_BROKERS,
     LOSES_UNSYNCED,

@@ -61,7 +61,6 @@ final class LinkFaults {
             .withBrokers(2));
   }
 
-  /** One link is slow. */
   private static Fault slowLink(SimRandom random, FaultShape shape) {
     List<Integer> two = shape.two(random);
     long millis = random.pick(DELAYS_MILLIS);

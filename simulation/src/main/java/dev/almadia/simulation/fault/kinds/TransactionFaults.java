@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.fault.kinds;
 
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.internal.v1.DecisionServiceGrpc;
@@ -78,8 +78,8 @@ final class TransactionFaults {
       if (running == null) {
         continue;
       }
-      for (long groupId : LeaderReads.ledGroups(running)) {
-        GroupMachine machine = running.groupMachines().machineOf(groupId);
+      for (long groupId : LeaderReads.ledRaftGroups(running)) {
+        CoordinatorMachine machine = running.coordinatorMachines().machineOf(groupId);
         if (machine != null) {
           machine
               .transactions()

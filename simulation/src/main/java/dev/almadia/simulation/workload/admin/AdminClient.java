@@ -55,7 +55,7 @@ public final class AdminClient implements WorkloadClient {
   private int underWay;
 
   /**
-   * An administrator.
+   * Creates the client.
    *
    * @param topics names that he has from the start
    */
@@ -248,7 +248,7 @@ public final class AdminClient implements WorkloadClient {
         failure -> {});
   }
 
-  /** As with writes, the name is not used again while this may still reach another topic. */
+  /** The name is not used again while this call may still reach another topic. */
   private void changeWindow(KnownTopic topic) {
     long millis = caller.random().pick(NEW_WINDOWS_MILLIS);
     topic.writeBegins();

@@ -173,7 +173,7 @@ public final class ClusterAdminClient implements WorkloadClient {
     int count = caller.random().between(1, 3);
     for (int i = 0; i < count; i++) {
       PartitionOfTopic placed = anyPartition();
-      if (placed != null && moved.add(placed.partition().groupId())) {
+      if (placed != null && moved.add(placed.partition().raftGroupId())) {
         addMove(request, placed);
       }
     }
@@ -205,7 +205,7 @@ public final class ClusterAdminClient implements WorkloadClient {
   }
 
   private @Nullable PartitionOfTopic anyPartition() {
-    List<PartitionOfTopic> all = List.copyOf(image().partitionsByGroup().values());
+    List<PartitionOfTopic> all = List.copyOf(image().partitionsByRaftGroup().values());
     return all.isEmpty() ? null : caller.random().pick(all);
   }
 
@@ -266,7 +266,9 @@ public final class ClusterAdminClient implements WorkloadClient {
     return () -> unexplained == null;
   }
 
-  /** What runs without such a reason, as it was told last; null if nothing does. */
+  /**
+   * Returns an operation that was last reported as running without a reason; null if there is none.
+   */
   public @Nullable String unexplained() {
     return unexplained;
   }

@@ -22,7 +22,7 @@ public final class LogTrimmer implements WorkloadClient {
   private final long session;
 
   /**
-   * A cutter.
+   * Creates the client.
    *
    * @param pauseMillis between two cuts, on average
    */
@@ -55,7 +55,7 @@ public final class LogTrimmer implements WorkloadClient {
       return;
     }
     int partition = caller.random().below(topic.partitions());
-    long groupId = image.partitions().get(partition).groupId();
+    long groupId = image.partitions().get(partition).raftGroupId();
     for (SimBroker broker : cluster.brokers()) {
       RunningBroker running = broker.running();
       GroupView view = running == null ? null : running.node().view(groupId);

@@ -56,7 +56,7 @@ public final class TopicProbe {
   private int asking;
 
   /**
-   * Questions.
+   * Creates the probe.
    *
    * @param brokers the healthy ones that are asked
    */
@@ -74,7 +74,6 @@ public final class TopicProbe {
     return asking == 0;
   }
 
-  /** One broker. */
   private final class Asking implements SubscribeCall.Listener {
     private final int broker;
     private final String name;

@@ -39,7 +39,7 @@ public final class FilterProbe implements ConsumeCall.Listener {
   private static final String WANTED = "a";
   private static final long DEADLINE_MILLIS = 5_000;
 
-  /** That a group serves is asked by others. */
+  /** Other probes check that groups serve, so this one gives up after this time. */
   private static final long PATIENCE_MILLIS = 15_000;
 
   private final Caller caller;
@@ -49,7 +49,7 @@ public final class FilterProbe implements ConsumeCall.Listener {
   private boolean done;
 
   /**
-   * A question.
+   * Creates the probe.
    *
    * @param brokers healthy ones
    */

@@ -63,7 +63,6 @@ public final class GroupDrain {
     return complete && member.isIdle();
   }
 
-  /** What kept it from being done. */
   public String lastProblem() {
     return "group " + terms.group() + ": " + lastProblem;
   }

@@ -50,7 +50,7 @@ public final class GroupMemberClient implements WorkloadClient, MemberStream.Own
       int revokeTimeoutMillis,
       int resumeWindowMillis,
       long streamMillisMax) {
-    /** One that does all that it should, for as long as it is needed. */
+    /** This member follows all rules and never leaves. */
     static final Style STEADY = new Style(true, 10_000, 1 << 20, 0, 0, 0, 1, 1, 0, 0, 0);
 
     public static Style draw(SimRandom random) {

@@ -36,7 +36,7 @@ public final class GroupProbe {
   private boolean done;
 
   /**
-   * Questions.
+   * Creates the probe.
    *
    * @param brokers healthy ones
    */

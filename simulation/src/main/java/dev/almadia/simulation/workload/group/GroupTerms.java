@@ -29,7 +29,6 @@ public record GroupTerms(
     boolean atMostOnce,
     boolean fromEnd,
     boolean isReset) {
-  /** Copies. */
   public GroupTerms {
     topics = List.copyOf(topics);
   }
@@ -57,7 +56,6 @@ public record GroupTerms(
     return new Ownership.Terms(atMostOnce, !fromEnd);
   }
 
-  /** What each member opens its stream with. */
   ConsumeOpen.Builder open() {
     Position.Builder start =
         fromEnd

@@ -71,12 +71,12 @@ final class MemberPartition {
     expectFrom(startOffset);
   }
 
-  /** As the broker names it. */
+  /** Returns the broker's id of this partition session. */
   long sessionId() {
     return tenure.partitionSession();
   }
 
-  /** As the history names it. */
+  /** Returns the history's id of this partition session. */
   long session() {
     return session;
   }
@@ -104,7 +104,7 @@ final class MemberPartition {
     return nextOffset != committedOffset;
   }
 
-  /** What it has got is being committed. */
+  /** Notes that the received records are being committed. */
   void commits() {
     committedOffset = nextOffset;
   }

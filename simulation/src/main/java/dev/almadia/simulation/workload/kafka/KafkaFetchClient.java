@@ -49,7 +49,6 @@ public final class KafkaFetchClient implements WorkloadClient {
   private final boolean deletes;
   private boolean busy;
 
-  /** One partition of a fetch. */
   private record Part(PartitionId id, long offset, Recorder.Begun<Read> begun) {}
 
   /**
@@ -85,7 +84,7 @@ public final class KafkaFetchClient implements WorkloadClient {
       return;
     }
     if (deletes && random.chance(0.05)) {
-      deleteRecords(topic.partition(0), image.partitions().get(0).groupId());
+      deleteRecords(topic.partition(0), image.partitions().get(0).raftGroupId());
       return;
     }
     FetchKafkaRequest.Builder request =
@@ -102,7 +101,7 @@ public final class KafkaFetchClient implements WorkloadClient {
               : Math.max(0, caller.world().acknowledgedEnd(id) - random.below(3));
       request
           .addReadsBuilder()
-          .setGroupId(image.partitions().get(partition).groupId())
+          .setGroupId(image.partitions().get(partition).raftGroupId())
           .setOffset(offset)
           .setMaxBytes(random.pick(BYTES));
       parts.add(

@@ -133,7 +133,7 @@ public final class KafkaProducerClient implements WorkloadClient {
       nextSequences.put(id, sequence + batch.count());
       request =
           AppendKafkaRequest.newBuilder()
-              .setGroupId(partition.groupId())
+              .setGroupId(partition.raftGroupId())
               .setBatches(ByteSlices.share(KafkaBatches.bytesOf(batch)))
               .build();
     }

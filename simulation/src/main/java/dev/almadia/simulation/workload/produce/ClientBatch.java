@@ -20,7 +20,7 @@ interface ClientBatch {
   /** Sequence of the first record, 0 if they have none. */
   long firstSequence();
 
-  /** What is still to be sent. */
+  /** Returns the records that are still to be sent. */
   RecordBatch batch();
 
   /**
@@ -33,10 +33,14 @@ interface ClientBatch {
   /** All that was sent last failed so, and this is known of it. */
   void failed(CallError problem, Outcome outcome);
 
-  /** The same, to be sent beside this one over another broker; null if it is sent once only. */
+  /**
+   * Returns a copy to send through another broker at the same time; null if the batch is sent once.
+   */
   @Nullable ClientBatch twin();
 
-  /** What to send in the place of what failed. This one is not used any more if it is another. */
+  /**
+   * Returns the batch to send after a failure. If that is another one, this one is not used again.
+   */
   ClientBatch again();
 
   /** Nothing more is sent: what is not applied stays as it is known. */

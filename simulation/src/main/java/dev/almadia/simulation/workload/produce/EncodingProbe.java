@@ -47,7 +47,7 @@ public final class EncodingProbe {
   private boolean done;
 
   /**
-   * A question.
+   * Creates the probe.
    *
    * @param brokers healthy ones
    */

@@ -34,7 +34,7 @@ public final class Events implements BatchSource {
   private final RecordMaker maker;
   private final Codec codec;
 
-  /** What was sent, by topic id, the newest last. */
+  /** Holds the sent events by topic id, the newest last. */
   private final SortedMap<Long, List<List<Event>>> sent = new TreeMap<>();
 
   public Events(Caller caller) {

@@ -57,7 +57,7 @@ public final class IdempotentStreamClient implements WorkloadClient {
   private final Style style;
   private final Pace pace;
 
-  /** What is to be sent again first, in order. */
+  /** These batches are resent first, in order. */
   private final Deque<InFlightBatch> again = new ArrayDeque<>();
 
   /** Streams that others have taken the place of. */
@@ -143,7 +143,7 @@ public final class IdempotentStreamClient implements WorkloadClient {
     }
   }
 
-  /** What waits for another opening; topics that are gone are left. */
+  /** Returns sequences that wait for another opening, and abandons those of deleted topics. */
   private @Nullable SequenceTracker inDoubt() {
     for (SequenceTracker one : producer.numberings.values()) {
       if (one.isInDoubt()) {
@@ -190,7 +190,7 @@ public final class IdempotentStreamClient implements WorkloadClient {
       call.send(batch);
     }
 
-    /** As a producer does that does not know that another one took its place. */
+    /** Writes like a producer that does not know that it was replaced. */
     private void writeOn() {
       if (call.hasRoom(style.windowBatches())) {
         InFlightBatch batch = producer.newBatch(numbering);

@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * partition, because each partition's part is atomic and the batch is not.
  */
 public final class InFlightBatch implements ClientBatch {
-  /** Who chooses the partition. */
   public enum Choice {
     /** The client names it. */
     NAMED,
@@ -42,7 +41,7 @@ public final class InFlightBatch implements ClientBatch {
   }
 
   /**
-   * What the batch is for.
+   * Describes how a batch is sent.
    *
    * @param kind for the counts
    * @param choice who chooses the partition
@@ -67,7 +66,7 @@ public final class InFlightBatch implements ClientBatch {
    */
   public record Numbers(String producerId, long firstSequence) {}
 
-  /** What goes to one partition. */
+  /** Holds the records for one partition. */
   private static final class Part {
     private final List<Value> values = new ArrayList<>();
     private final List<Integer> indexes = new ArrayList<>();
@@ -342,7 +341,7 @@ public final class InFlightBatch implements ClientBatch {
     }
   }
 
-  /** It is sent by a producer that was opened again since: nothing of it must ever be applied. */
+  /** Marks the batch as sent by a fenced producer, so none of it may ever be applied. */
   void fence() {
     fenced = true;
   }
@@ -429,7 +428,6 @@ public final class InFlightBatch implements ClientBatch {
     }
   }
 
-  /** What an acknowledgement stands for. */
   static Produce.Durability durabilityOf(PartitionResult result) {
     return result.getDurability() == Durability.DURABILITY_QUORUM_BUFFERED
         ? Produce.Durability.BUFFERED

@@ -38,7 +38,7 @@ public final class RecordIdProbe {
   private boolean done;
 
   /**
-   * Questions.
+   * Creates the probe.
    *
    * @param brokers healthy ones
    */

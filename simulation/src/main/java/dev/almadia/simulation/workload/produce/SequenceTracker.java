@@ -50,7 +50,7 @@ final class SequenceTracker {
     return topic;
   }
 
-  /** The same numbers for a stream that another one has taken the place of. */
+  /** Copies the sequences for a stream that was replaced. */
   SequenceTracker copy() {
     SequenceTracker copy = new SequenceTracker(caller, topic, producerId, choice);
     copy.next.putAll(next);
@@ -102,7 +102,7 @@ final class SequenceTracker {
     }
   }
 
-  /** What is done behind something that is not stays: on a stream nothing may be left out. */
+  /** A finished batch after an unfinished one is kept, because a stream may leave no gap. */
   private void forgetDone() {
     for (InFlightBatch batch : open) {
       if (batch.isDone()) {
@@ -211,7 +211,7 @@ final class SequenceTracker {
         });
   }
 
-  /** What is acknowledged from memory may be lost, and numbers with it. */
+  /** Sequences are not judged on buffered topics, which may lose acknowledged records. */
   private boolean isJudged() {
     return topic.isOnlyOne() && topic.isSynced();
   }
@@ -222,7 +222,7 @@ final class SequenceTracker {
     }
   }
 
-  /** What a producer that keeps to the rules must never hear. */
+  /** Reports errors that a producer which follows the rules must never get. */
   void check(CallError problem, boolean mayBeFenced, String where) {
     boolean isWrongNumber =
         problem.is("SEQUENCE_GAP")

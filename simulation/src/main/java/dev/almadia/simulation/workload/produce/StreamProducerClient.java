@@ -52,7 +52,7 @@ public final class StreamProducerClient implements WorkloadClient {
   private final Pace pace;
   private final long lastingSession;
 
-  /** What failed and is to be sent again, in order. */
+  /** These batches failed and are resent, in order. */
   private final Deque<ClientBatch> again = new ArrayDeque<>();
 
   private @Nullable ProduceStreamCall<ClientBatch> stream;

@@ -133,7 +133,6 @@ public final class FetchClient implements WorkloadClient {
     };
   }
 
-  /** One call. */
   private final class Fetching {
     private final KnownTopic from;
     private final PartitionId where;

@@ -40,7 +40,7 @@ public final class FinalReads {
   private String lastProblem = "nothing was tried";
 
   /**
-   * Final reads.
+   * Prepares the reads.
    *
    * @param brokers the healthy ones
    */
@@ -63,7 +63,6 @@ public final class FinalReads {
     return done;
   }
 
-  /** What kept it from being done. */
   public String lastProblem() {
     return lastProblem;
   }
@@ -81,7 +80,6 @@ public final class FinalReads {
     return new Caller.Ask(method, caller.random().pick(brokers), DEADLINE_MILLIS, false);
   }
 
-  /** One partition. */
   private final class Reading {
     private final PartitionId partition;
     private final List<Seen> records = new ArrayList<>();

@@ -63,7 +63,7 @@ public final class ReplicaLogs {
             NOBODY,
             NOBODY,
             call -> ReplicaLog.begun(call, topic.partition(partition.partition()), broker.id()))
-        .complete(log -> log.answered(records(partition.groupId(), broker)));
+        .complete(log -> log.answered(records(partition.raftGroupId(), broker)));
   }
 
   private List<Seen> records(long groupId, SimBroker broker) {

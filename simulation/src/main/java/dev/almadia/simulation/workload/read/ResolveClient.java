@@ -34,7 +34,7 @@ public final class ResolveClient implements WorkloadClient {
   private int underWay;
 
   /**
-   * A client.
+   * Creates the client.
    *
    * @param pauseMillis between two calls, on average
    */

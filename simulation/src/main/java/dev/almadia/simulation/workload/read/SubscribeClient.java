@@ -158,7 +158,7 @@ public final class SubscribeClient implements WorkloadClient, SubscribeCall.List
     }
   }
 
-  /** Of a name that was used again nobody knows which incarnation answers. */
+  /** If a name was reused, nobody knows which incarnation of the topic answers. */
   private boolean isDoubtful() {
     KnownTopic from = topic;
     boolean doubtful = from == null || !from.isOnlyOne();

@@ -50,7 +50,7 @@ public final class SubscriptionDrain implements SubscribeCall.Listener {
   private String lastProblem = "nothing was tried";
 
   /**
-   * A drain.
+   * Prepares the drain.
    *
    * @param brokers the healthy ones
    */
@@ -68,7 +68,6 @@ public final class SubscriptionDrain implements SubscribeCall.Listener {
     return done;
   }
 
-  /** What kept it from being done. */
   public String lastProblem() {
     return lastProblem;
   }

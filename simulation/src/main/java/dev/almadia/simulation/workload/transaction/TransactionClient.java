@@ -27,7 +27,6 @@ final class TransactionClient {
   private static final int LATE_MILLIS_MAX = 4_000;
   private static final int COMMITS_MAX = 3;
 
-  /** What a client's transactions do. */
   enum Role {
     /** Writes to any partitions. */
     WRITER,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.transaction;
 
-import dev.almadia.broker.coordinator.core.GroupMachine;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.history.PartitionId;
 import dev.almadia.raft.shard.GroupView;
@@ -21,7 +21,7 @@ record TransactionLeftovers(SimCluster cluster) {
         continue;
       }
       for (GroupView view : running.node().views()) {
-        GroupMachine coordinator = running.groupMachines().machineOf(view.groupId());
+        CoordinatorMachine coordinator = running.coordinatorMachines().machineOf(view.groupId());
         boolean isStaged =
             running.partitions().transactions().summary(view.groupId()).entries() > 0;
         if (isStaged
@@ -43,7 +43,7 @@ record TransactionLeftovers(SimCluster cluster) {
         Objects.requireNonNull(cluster.image().topic(partition.topic()))
             .partitions()
             .get(partition.partition())
-            .groupId();
+            .raftGroupId();
     for (int broker : brokers) {
       StoredGroup stored = cluster.broker(broker).disk().find(groupId);
       if (stored != null

@@ -72,7 +72,6 @@ public final class LagHistory {
     }
   }
 
-  /** The series of a group's lag. */
   public List<HistorySeries> of(String group, long nowMs) {
     Rings rings = histories.getOrDefault(group, new Rings());
     return List.of(

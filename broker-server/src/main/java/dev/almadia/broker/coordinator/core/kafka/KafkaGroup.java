@@ -264,7 +264,6 @@ public final class KafkaGroup {
     }
   }
 
-  /** Handles Heartbeat. */
   public GroupCode heartbeat(KafkaGroupRequest request, long nowMs) {
     GroupCode error = checkSender(request);
     if (error != GroupCode.NONE) {
@@ -295,7 +294,6 @@ public final class KafkaGroup {
         : error;
   }
 
-  /** Handles LeaveGroup. */
   public KafkaGroupResponse leave(KafkaLeave leave, long nowMs) {
     KafkaGroupResponse.Builder response = KafkaGroupResponse.newBuilder();
     leave.getMembersList().forEach(identity -> response.addItemErrors(remove(identity).number()));

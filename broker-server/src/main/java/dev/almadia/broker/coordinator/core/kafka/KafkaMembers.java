@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * The members of a {@link KafkaGroup}, their leader, and their common protocols. Shard thread only.
  */
 final class KafkaMembers {
-  /** Oldest first. */
+  /** The map has the oldest member first. */
   private final Map<String, KafkaMember> byId = new LinkedHashMap<>();
 
   private final Map<String, KafkaMember> byInstanceId = new HashMap<>();
@@ -122,7 +122,7 @@ final class KafkaMembers {
     return !joined.isEmpty();
   }
 
-  /** Those of a member's protocols that all members support. */
+  /** Returns the member's protocols that all other members support too. */
   Set<String> commonProtocols(KafkaMemberRecord record) {
     Set<String> common = new HashSet<>();
     record.getProtocolsList().forEach(protocol -> common.add(protocol.getName()));

@@ -36,7 +36,6 @@ public enum ResourceKind {
     };
   }
 
-  /** A binding's patterns of this kind. */
   public List<String> patternsOf(Binding binding) {
     return switch (this) {
       case TOPIC -> binding.getTopicPatternsList();

@@ -73,7 +73,6 @@ public final class Roles {
     };
   }
 
-  /** Whether the role includes the permission. */
   public static boolean includes(AccessRole role, Permission permission) {
     return PERMISSIONS.getOrDefault(role, Set.of()).contains(permission);
   }

@@ -40,7 +40,6 @@ public enum Feature {
     this.level = level;
   }
 
-  /** Its name in the API. */
   public String apiName() {
     return apiName;
   }

@@ -37,7 +37,7 @@ final class BrokerLoads {
     }
   }
 
-  /** What a partition adds to the brokers of its replicas. */
+  /** A partition adds this load to each broker that has one of its replicas. */
   record Load(Counts topic, long bytes) {}
 
   /** Loads of all brokers of the image by their targets; {@code sizes} has bytes by Raft group. */
@@ -57,7 +57,7 @@ final class BrokerLoads {
     all = new Counts(ids.length);
     bytes = new long[ids.length];
     follows = new int[ids.length][ids.length];
-    for (PartitionOfTopic placed : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       count(loadOf(placed), placed.partition().replicas(), 1);
     }
   }
@@ -65,7 +65,7 @@ final class BrokerLoads {
   Load loadOf(PartitionOfTopic placed) {
     return new Load(
         topics.computeIfAbsent(placed.topic().topicId(), id -> new Counts(ids.length)),
-        sizes.getOrDefault(placed.partition().groupId(), 0L));
+        sizes.getOrDefault(placed.partition().raftGroupId(), 0L));
   }
 
   /** Place of a broker, below 0 if it is not known. */
@@ -73,7 +73,6 @@ final class BrokerLoads {
     return Arrays.binarySearch(ids, brokerId);
   }
 
-  /** Which of all brokers are in the collection. */
   boolean[] marked(Collection<Integer> brokerIds) {
     boolean[] marks = new boolean[ids.length];
     for (int broker = 0; broker < ids.length; broker++) {

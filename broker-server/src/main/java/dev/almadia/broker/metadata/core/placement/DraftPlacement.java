@@ -16,13 +16,13 @@ import java.util.stream.IntStream;
 final class DraftPlacement {
   /** One partition. The first of its replicas is the preferred leader. */
   static final class Partition {
-    final long groupId;
+    final long raftGroupId;
     final BrokerLoads.Load load;
     final List<Integer> before;
     List<Integer> replicas;
 
-    private Partition(long groupId, BrokerLoads.Load load, List<Integer> replicas) {
-      this.groupId = groupId;
+    private Partition(long raftGroupId, BrokerLoads.Load load, List<Integer> replicas) {
+      this.raftGroupId = raftGroupId;
       this.load = load;
       this.before = replicas;
       this.replicas = replicas;
@@ -40,14 +40,13 @@ final class DraftPlacement {
     loads = new BrokerLoads(image, sizes);
     this.usable = loads.marked(usable);
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .forEach(
-            (group, one) ->
+            (raftGroup, one) ->
                 partitions.add(
-                    new Partition(group, loads.loadOf(one), one.partition().replicas())));
+                    new Partition(raftGroup, loads.loadOf(one), one.partition().replicas())));
   }
 
-  /** These partitions, topic by topic. */
   static Collection<List<Partition>> byTopic(List<Partition> partitions) {
     Map<BrokerLoads.Counts, List<Partition>> topics = new LinkedHashMap<>();
     partitions.forEach(

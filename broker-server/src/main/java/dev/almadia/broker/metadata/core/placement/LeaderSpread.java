@@ -46,7 +46,7 @@ public final class LeaderSpread {
     }
     spread(draft, orphans);
     Map<Long, Integer> successors = new HashMap<>();
-    orphans.forEach(one -> successors.put(one.groupId, one.replicas.get(0)));
+    orphans.forEach(one -> successors.put(one.raftGroupId, one.replicas.get(0)));
     return successors;
   }
 

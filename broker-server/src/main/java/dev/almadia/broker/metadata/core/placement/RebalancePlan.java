@@ -42,7 +42,7 @@ public final class RebalancePlan {
   }
 
   /**
-   * The moves, by group.
+   * The moves, by Raft group.
    *
    * @param usable brokers that take part; what others hold stays
    * @param sizes bytes by Raft group, as far as known
@@ -54,7 +54,7 @@ public final class RebalancePlan {
     RebalancePlan plan = new RebalancePlan(draft, movesMax);
     List<Partition> sized =
         draft.partitions.stream()
-            .filter(one -> sizes.containsKey(one.groupId))
+            .filter(one -> sizes.containsKey(one.raftGroupId))
             .sorted(Comparator.comparingLong(one -> one.load.bytes()))
             .toList();
     draft.partitions.forEach(one -> plan.repeat(() -> plan.improveZones(one)));
@@ -71,7 +71,7 @@ public final class RebalancePlan {
     return draft.partitions.stream()
         .filter(one -> !one.before.equals(one.replicas))
         .limit(movesMax)
-        .map(one -> new Move(one.groupId, one.before, one.replicas))
+        .map(one -> new Move(one.raftGroupId, one.before, one.replicas))
         .toList();
   }
 

@@ -51,7 +51,7 @@ public final class TopicCommands {
 
   /** The number of Raft group ids reserved for coordinators. */
   public static final int COORDINATORS_MAX =
-      (int) (MetadataImage.FIRST_PARTITION_GROUP - MetadataImage.FIRST_COORDINATOR_GROUP);
+      (int) (MetadataImage.FIRST_PARTITION_RAFT_GROUP - MetadataImage.FIRST_COORDINATOR_RAFT_GROUP);
 
   private static final List<String> PATHS =
       List.of(
@@ -70,7 +70,7 @@ public final class TopicCommands {
   private TopicCommands() {}
 
   /**
-   * What a new topic has to fit into.
+   * A new topic must fit these limits.
    *
    * @param partitionsMax partitions that the cluster may have
    * @param isReachable whether a broker can be reached now
@@ -111,7 +111,7 @@ public final class TopicCommands {
 
   /**
    * Creates the topic whose partitions keep the consumer groups. Its number of partitions never
-   * changes: it says where a group is. Refused while brokers that hold the metadata are not
+   * changes: it says where a Raft group is. Refused while brokers that hold the metadata are not
    * registered yet: it would have too few replicas for good.
    */
   public static Decision<MetadataCommand> createCoordinators(
@@ -224,7 +224,7 @@ public final class TopicCommands {
   }
 
   private static Decision<Ok> checkRoom(MetadataImage image, int partitions, int partitionsMax) {
-    int current = image.partitionsByGroup().size();
+    int current = image.partitionsByRaftGroup().size();
     return partitions > partitionsMax - current
         ? Decision.refuse(TopicErrors.partitionLimit(partitions, current, partitionsMax))
         : Decision.ok();
@@ -404,7 +404,6 @@ public final class TopicCommands {
         .anyMatch(path -> path.equals("config") || path.startsWith("config.retention_"));
   }
 
-  /** Deletes a topic. */
   public static Decision<MetadataCommand> delete(
       MetadataImage image, DeleteTopicRequest request, long nowMs) {
     return findWithEtag(image, request.getTopic(), request.getEtag())

@@ -19,7 +19,6 @@ import java.util.TreeSet;
 
 /** Defaults and limits of a topic's settings. */
 public final class TopicConfigs {
-  /** Default of max.batch.bytes. */
   public static final long MAX_BATCH_BYTES_DEFAULT = 1 << 20;
 
   /** Maximum of max.batch.bytes. */

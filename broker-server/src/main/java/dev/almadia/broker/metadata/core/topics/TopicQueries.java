@@ -23,7 +23,6 @@ import java.util.function.Predicate;
 public final class TopicQueries {
   private TopicQueries() {}
 
-  /** One topic. */
   public static Decision<TopicImage> topic(MetadataImage image, String name) {
     TopicImage topic = image.topic(name);
     if (topic != null) {
@@ -33,7 +32,6 @@ public final class TopicQueries {
         .then(ok -> Decision.refuse(TopicNames.notFound(image, name)));
   }
 
-  /** One partition. */
   public static Decision<PartitionOfTopic> partition(
       MetadataImage image, String name, int partition) {
     Decision<TopicImage> found = topic(image, name);
@@ -88,7 +86,7 @@ public final class TopicQueries {
     if (sizeCheck.isRefused()) {
       return Decision.refuse(sizeCheck.error());
     }
-    PartitionPlace after = PartitionPlace.parse(request.getPageToken());
+    PartitionCursor after = PartitionCursor.parse(request.getPageToken());
     if (after == null) {
       return Decision.refuse(PageRules.badToken(request.getPageToken()));
     }
@@ -105,7 +103,7 @@ public final class TopicQueries {
   }
 
   private static Page<PartitionOfTopic> page(
-      Collection<TopicImage> topics, PartitionPlace after, int size, Predicate<String> isVisible) {
+      Collection<TopicImage> topics, PartitionCursor after, int size, Predicate<String> isVisible) {
     List<PartitionOfTopic> items = new ArrayList<>();
     for (TopicImage topic : topics) {
       if (!isVisible.test(topic.name())) {
@@ -125,7 +123,7 @@ public final class TopicQueries {
 
   /** Token of the page that starts after this partition. */
   public static String tokenAfter(PartitionOfTopic last) {
-    return new PartitionPlace(last.topic().name(), last.partition().partition()).token();
+    return new PartitionCursor(last.topic().name(), last.partition().partition()).token();
   }
 
   private static int pageSize(int wanted) {

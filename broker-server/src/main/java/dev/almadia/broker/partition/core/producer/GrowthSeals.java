@@ -9,8 +9,8 @@ import dev.almadia.v1.ErrorReason;
 /**
  * The seals of a partition, derived from its log. One thread.
  *
- * <p>A topic's generation counts its growths. A seal ends the writes and openings of brokers that
- * know only a lower generation. What those brokers have written is then final, so a broker that
+ * <p>A topic's growth count counts its growths. A seal ends the writes and openings of brokers that
+ * know only a lower growth count. What those brokers have written is then final, so a broker that
  * routes a resend can ask for it.
  */
 public final class GrowthSeals {
@@ -19,45 +19,45 @@ public final class GrowthSeals {
   private SealState state = SealState.getDefaultInstance();
 
   /**
-   * The highest generation that was drafted or applied. It is never rolled back: the topic has
+   * The highest growth count that was drafted or applied. It is never rolled back: the topic has
    * grown, even if the seal is lost.
    */
   private int newest;
 
   /** The error for a broker that has not heard of a growth. Clients retry it. */
-  public static BrokerError stale(String topic, int generation) {
+  public static BrokerError stale(String topic, int growthCount) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_NO_LEADER,
         "Topic '" + topic + "' has new partitions that this call did not know yet; try again",
         "topic",
         topic,
         STALE,
-        generation);
+        growthCount);
   }
 
-  /** Whether an error is {@link #stale}. A retry with the same generation is useless. */
+  /** Whether an error is {@link #stale}. A retry with the same growth count is useless. */
   public static boolean isStale(BrokerError error) {
     return error.metadata().containsKey(STALE);
   }
 
-  /** Whether the leader refuses this generation. */
-  public boolean refuses(int generation) {
-    return generation < newest;
+  /** Whether the leader refuses this growth count. */
+  public boolean refuses(int growthCount) {
+    return growthCount < newest;
   }
 
-  /** Refuses lower generations from now on, and returns whether the log still needs the seal. */
-  public boolean draft(int generation) {
-    newest = Math.max(newest, generation);
-    return generation > applied();
+  /** Refuses lower growth counts from now on, and returns whether the log still needs the seal. */
+  public boolean draft(int growthCount) {
+    newest = Math.max(newest, growthCount);
+    return growthCount > applied();
   }
 
-  void apply(int generation, long nextOffset, PartitionProducers producers) {
-    if (generation > applied()) {
+  void apply(int growthCount, long nextOffset, PartitionProducers producers) {
+    if (growthCount > applied()) {
       restore(
           state.toBuilder()
               .addSeals(
                   Seal.newBuilder()
-                      .setGeneration(generation)
+                      .setGeneration(growthCount)
                       .setNextOffset(nextOffset)
                       .putAllLastSequences(producers.lastRoutedSequences()))
               .build());
@@ -70,10 +70,10 @@ public final class GrowthSeals {
         : state.getSeals(state.getSealsCount() - 1).getGeneration();
   }
 
-  /** The applied seal that ended the generations below this one. */
-  public Seal of(int generation) {
+  /** The applied seal that ended the growth counts below this one. */
+  public Seal of(int growthCount) {
     return state.getSealsList().stream()
-        .filter(seal -> seal.getGeneration() >= generation)
+        .filter(seal -> seal.getGeneration() >= growthCount)
         .findFirst()
         .orElseThrow();
   }

@@ -78,7 +78,6 @@ public final class KafkaProducers {
     return producerId.startsWith(PREFIX);
   }
 
-  /** Kafka's id of a producer. */
   static long numberOf(String producerId) {
     return Long.parseLong(producerId.substring(PREFIX.length()));
   }

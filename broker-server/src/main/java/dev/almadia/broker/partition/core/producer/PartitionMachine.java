@@ -36,7 +36,6 @@ public final class PartitionMachine implements StateMachine {
   // Written by the shard thread, read by whoever counts.
   private volatile int producerCount;
   private volatile int recordIdCount;
-  // Likewise.
   private volatile long loggedBytes;
 
   /**

@@ -19,7 +19,6 @@ public record ProducerEpochEntry(String producerId, long epoch, long session) {
     }
   }
 
-  /** As a message between brokers. */
   public ProducerOpening toMessage() {
     return ProducerOpening.newBuilder()
         .setProducerId(producerId)
@@ -38,7 +37,6 @@ public record ProducerEpochEntry(String producerId, long epoch, long session) {
         message.getProducerId(), message.getEpoch(), message.getSession());
   }
 
-  /** As payload of an entry. */
   public byte[] encode() {
     return PartitionControl.newBuilder().setProducerOpening(toMessage()).build().toByteArray();
   }

@@ -43,7 +43,6 @@ public final class ProducerStamps {
     end = bytes.end();
   }
 
-  /** Encodes a stamp. */
   // hot path
   public static ByteSlice encode(ProducerStamp stamp) {
     WireWriter out = new WireWriter(HEAD_BYTES + stamp.segments().size() * RANGE_BYTES);

@@ -78,7 +78,6 @@ final class ProducerTable {
     return last;
   }
 
-  /** What is known of a producer. */
   ProducerState state(String producerId) {
     return kindOf(producerId).getOrDefault(producerId, ProducerState.NEW);
   }

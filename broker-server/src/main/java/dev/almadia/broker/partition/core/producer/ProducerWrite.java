@@ -17,7 +17,7 @@ import java.util.List;
 public record ProducerWrite(
     String producerId, long epoch, boolean routed, long completeFrom, List<Part> parts) {
   /**
-   * What comes from one batch.
+   * One batch contributes these sequences.
    *
    * @param segment its sequences
    * @param previousSequence the sequence that the partition must have before it, 0 if it does not

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamNumbering {
   /**
-   * Whose stream it is.
+   * A stream belongs to one epoch of a producer.
    *
    * @param topic name of the topic
    * @param producerId name of the producer

@@ -157,7 +157,7 @@ public final class BatchChecks {
             sound.ids()));
   }
 
-  /** The same records, as protobuf writes them. */
+  /** Returns the records as protobuf would write them. */
   private static ByteSlice reserialized(ByteSlice records) {
     try {
       ByteBuffer bytes = ByteBuffer.wrap(records.array(), records.offset(), records.length());

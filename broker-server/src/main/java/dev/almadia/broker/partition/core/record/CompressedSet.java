@@ -26,7 +26,6 @@ public record CompressedSet(int codecNumber, ByteSlice data, int count, long unc
 
   /** The result of reading. */
   public sealed interface Reading {
-    /** The message. */
     record Sound(CompressedSet set) implements Reading {}
 
     /** The bytes are no such message. */

@@ -38,7 +38,6 @@ public final class KafkaBatches {
     return KafkaBatch.split(bytes.array(), bytes.offset(), bytes.length());
   }
 
-  /** The bytes of a batch. */
   public static ByteSlice bytesOf(KafkaBatch batch) {
     return new ByteSlice(batch.array(), batch.arrayOffset(), batch.sizeBytes());
   }
@@ -77,7 +76,7 @@ public final class KafkaBatches {
    * Writes offsets, leader epoch and append time into the batches of an entry that is not sealed
    * yet.
    */
-  public static void place(byte[] payload, long topicId) {
+  public static void assignOffsets(byte[] payload, long topicId) {
     StoredBatches.Stored stored = StoredBatches.read(payload);
     long offset = stored.firstOffset();
     for (KafkaBatch batch : split(stored.records())) {

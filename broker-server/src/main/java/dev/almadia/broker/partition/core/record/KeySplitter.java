@@ -71,10 +71,10 @@ public final class KeySplitter {
   private static List<Part> copyParts(
       ByteSlice set, int[] target, int[] ends, int[] recordsPer, int[] bytesPer) {
     List<Part> parts = new ArrayList<>();
-    int[] placeOf = new int[recordsPer.length];
+    int[] partOf = new int[recordsPer.length];
     for (int partition = 0; partition < recordsPer.length; partition++) {
       if (recordsPer[partition] > 0) {
-        placeOf[partition] = parts.size();
+        partOf[partition] = parts.size();
         ByteSlice bytes = ByteSlice.of(new byte[bytesPer[partition]]);
         parts.add(new Part(partition, bytes, new int[recordsPer[partition]]));
       }
@@ -84,7 +84,7 @@ public final class KeySplitter {
     int start = set.offset();
     for (int i = 0; i < target.length; i++) {
       int partition = target[i];
-      Part part = parts.get(placeOf[partition]);
+      Part part = parts.get(partOf[partition]);
       int length = ends[i] - start;
       System.arraycopy(set.array(), start, part.bytes().array(), bytesPer[partition], length);
       part.recordIndexes()[recordsPer[partition]++] = i;

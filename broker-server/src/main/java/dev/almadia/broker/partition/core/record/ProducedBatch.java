@@ -74,7 +74,7 @@ public record ProducedBatch(
     return part(new KeySplitter.Part(0, RecordRanges.pick(plainRecords(), numbers), numbers));
   }
 
-  /** The same with the ids of its records. */
+  /** Returns the batch with its record ids read. */
   public ProducedBatch withIds() {
     if (ids.isRead()) {
       return this;

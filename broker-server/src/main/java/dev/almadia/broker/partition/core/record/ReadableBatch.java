@@ -35,7 +35,7 @@ public record ReadableBatch(StoredBatches.Stored stored, ByteString bytes) {
       StoredBatches.Stored whole = placed(staged, release, firstOffset);
       return new ReadableBatch(
           whole,
-          UnsafeByteOperations.unsafeWrap(StoredBatches.writePlace(whole))
+          UnsafeByteOperations.unsafeWrap(StoredBatches.writeOffsetAndTime(whole))
               .concat(of(payload, staged).bytes()));
     }
     StoredBatches.Stored part =

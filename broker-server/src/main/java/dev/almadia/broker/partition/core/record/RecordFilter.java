@@ -22,7 +22,10 @@ public final class RecordFilter {
   private static final int HEADER_VALUE_TAG = WireReader.tagOf(2, WireReader.LENGTH);
   private static final int FIRST_NUMBERS = 16;
 
-  /** What the offset of a record costs beside it: a batch has fewer than 2^21 records. */
+  /**
+   * The offset of a matching record takes this many bytes, because a batch has fewer than 2^21
+   * records.
+   */
   private static final int OFFSET_BYTES = 3;
 
   private final byte[] keyPrefix;
@@ -65,7 +68,7 @@ public final class RecordFilter {
   }
 
   /**
-   * What is wanted of a set.
+   * A filter looks at this range of a record set.
    *
    * @param from number of the first record to look at
    * @param to number of the first record not to look at any more
@@ -73,10 +76,10 @@ public final class RecordFilter {
    * @param bytesMax most bytes of records and their offsets
    * @param oneAtLeast the first record that passes is taken even if it has more bytes
    */
-  public record Wanted(int from, int to, long recordsMax, long bytesMax, boolean oneAtLeast) {}
+  public record Range(int from, int to, long recordsMax, long bytesMax, boolean oneAtLeast) {}
 
   /**
-   * What passed.
+   * These records have matched.
    *
    * @param records a serialized RecordSet
    * @param numbers which records of the set they are, ascending
@@ -86,19 +89,19 @@ public final class RecordFilter {
   public record Passed(ByteSlice records, int[] numbers, int next) {}
 
   /** Picks what passes, as far as it is wanted. */
-  public Passed pick(ByteSlice set, Wanted wanted) {
+  public Passed pick(ByteSlice set, Range range) {
     ByteArrayOutputStream records = new ByteArrayOutputStream();
     int[] numbers = new int[FIRST_NUMBERS];
     int count = 0;
     int number = 0;
     WireReader cursor = WireReader.ofChecked(set.array(), set.offset());
-    while (cursor.at() < set.end() && number < wanted.to() && count < wanted.recordsMax()) {
+    while (cursor.at() < set.end() && number < range.to() && count < range.recordsMax()) {
       int start = cursor.at();
       int end = RecordRanges.enterRecord(cursor, set.end());
-      if (number >= wanted.from() && passes(cursor, set.array(), end)) {
-        boolean mustFit = count > 0 || !wanted.oneAtLeast();
+      if (number >= range.from() && passes(cursor, set.array(), end)) {
+        boolean mustFit = count > 0 || !range.oneAtLeast();
         long bytes = records.size() + (end - start) + OFFSET_BYTES * (count + 1L);
-        if (mustFit && bytes > wanted.bytesMax()) {
+        if (mustFit && bytes > range.bytesMax()) {
           break;
         }
         if (count == numbers.length) {
@@ -171,7 +174,7 @@ public final class RecordFilter {
     return cursor.at() + length;
   }
 
-  private static boolean isEqual(byte[] array, int from, int to, byte[] wanted) {
-    return Arrays.equals(array, from, to, wanted, 0, wanted.length);
+  private static boolean isEqual(byte[] array, int from, int to, byte[] range) {
+    return Arrays.equals(array, from, to, range, 0, range.length);
   }
 }

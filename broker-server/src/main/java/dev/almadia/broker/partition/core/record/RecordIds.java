@@ -18,7 +18,6 @@ public final class RecordIds {
   public static final RecordIds NOT_READ =
       new RecordIds(false, new int[0], new long[0], NO_REPEATS);
 
-  /** No record has one. */
   public static final RecordIds NONE = new RecordIds(true, new int[0], new long[0], NO_REPEATS);
 
   private final boolean isRead;
@@ -49,7 +48,7 @@ public final class RecordIds {
     return positions.length == 0 ? NONE : new RecordIds(true, positions, digests, firsts(digests));
   }
 
-  /** Like {@link #of}, for a stored batch. Does not look for duplicates within the batch. */
+  /** Wraps the ids of a stored batch. It does not look for duplicates within the batch. */
   public static RecordIds stored(int[] positions, long[] digests) {
     return positions.length == 0 ? NONE : new RecordIds(true, positions, digests, NO_REPEATS);
   }
@@ -161,7 +160,7 @@ public final class RecordIds {
     return positions.length == recordCount;
   }
 
-  /** As they are in the log, but for those that are only {@link #NOT_READ}. */
+  /** Compares the ids as the log stores them, except those that are {@link #NOT_READ}. */
   @Override
   public boolean equals(Object other) {
     return other instanceof RecordIds ids

@@ -80,7 +80,7 @@ public final class RecordSetScanner {
   }
 
   /**
-   * What a topic asks of a scan.
+   * A topic sets these rules for a scan.
    *
    * @param readsIds whether the ids of its records are wanted
    */

@@ -115,7 +115,10 @@ public final class StoredBatches {
       return form == RecordForm.COMPRESSED;
     }
 
-    /** The same with its records as a RecordSet. All code that looks into records starts here. */
+    /**
+     * Returns the batch with its records as a RecordSet. All code that looks into records starts
+     * here.
+     */
     public Stored plain() throws CodecException {
       if (form == RecordForm.PLAIN) {
         return this;
@@ -192,20 +195,20 @@ public final class StoredBatches {
   }
 
   /** Serializes offset, time and term: the fields that a staged entry lacks. */
-  static byte[] writePlace(Stored batch) {
+  static byte[] writeOffsetAndTime(Stored batch) {
     WireWriter out = new WireWriter(OVERHEAD_BYTES_MAX);
-    writePlace(out, batch);
+    writeOffsetAndTime(out, batch);
     return out.toByteArray();
   }
 
-  private static void writePlace(WireWriter out, Stored batch) {
+  private static void writeOffsetAndTime(WireWriter out, Stored batch) {
     out.number(FIRST_OFFSET_TAG, batch.firstOffset());
     out.number(APPEND_TIME_TAG, batch.appendTimeMs());
     out.number(TERM_TAG, batch.term());
   }
 
   private static void writeHead(WireWriter out, Stored batch) {
-    writePlace(out, batch);
+    writeOffsetAndTime(out, batch);
     out.varint(
         switch (batch.form()) {
           case PLAIN -> RECORDS_TAG;
@@ -231,7 +234,7 @@ public final class StoredBatches {
   }
 
   /**
-   * What a partition has to know of every batch.
+   * A partition reads these fields of every batch that it applies.
    *
    * @param appendTimeMs when it was appended, milliseconds since 1970
    * @param logBytes bytes of all batches of the partition before it

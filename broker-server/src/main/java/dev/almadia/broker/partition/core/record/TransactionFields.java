@@ -47,7 +47,6 @@ public record TransactionFields(ByteSlice id, ByteSlice staged, ByteSlice releas
         0);
   }
 
-  /** The fields of a release. */
   public static TransactionFields ofRelease(Release release, long keptFrom) {
     return new TransactionFields(
         ByteSlice.EMPTY, ByteSlice.EMPTY, ByteSlice.of(release.toByteArray()), keptFrom);

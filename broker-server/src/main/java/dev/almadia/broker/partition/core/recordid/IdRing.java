@@ -13,7 +13,7 @@ final class IdRing {
   /** No such id. */
   static final int NONE = -1;
 
-  private static final int LEAST_PLACES = 16;
+  private static final int CELLS_MIN = 16;
 
   /**
    * The ring shrinks when only 1/SHRINK_FACTOR is used, so that a burst does not hold memory
@@ -26,7 +26,7 @@ final class IdRing {
   private long[] offsets = new long[0];
   private long[] times = new long[0];
 
-  /** Places of the ring plus 1; 0 for nothing. Twice as many slots as the ring has places. */
+  /** Cells of the ring plus 1; 0 for nothing. Twice as many slots as the ring has cells. */
   private int[] table = new int[0];
 
   private int oldest;
@@ -36,25 +36,24 @@ final class IdRing {
     return size;
   }
 
-  /** Place of an id from the oldest on. */
-  int place(int fromOldest) {
+  int cell(int fromOldest) {
     return (oldest + fromOldest) & (highs.length - 1);
   }
 
-  long high(int place) {
-    return highs[place];
+  long high(int cell) {
+    return highs[cell];
   }
 
-  long low(int place) {
-    return lows[place];
+  long low(int cell) {
+    return lows[cell];
   }
 
-  long offset(int place) {
-    return offsets[place];
+  long offset(int cell) {
+    return offsets[cell];
   }
 
-  long timeMs(int place) {
-    return times[place];
+  long timeMs(int cell) {
+    return times[cell];
   }
 
   /** The ring position of this id's newest occurrence; {@link #NONE} if it is absent. */
@@ -67,30 +66,30 @@ final class IdRing {
 
   /** Lowers all later times to this one, after the log's time was corrected backwards. */
   void clampTimesTo(long timeMs) {
-    for (int i = size - 1; i >= 0 && times[place(i)] > timeMs; i--) {
-      times[place(i)] = timeMs;
+    for (int i = size - 1; i >= 0 && times[cell(i)] > timeMs; i--) {
+      times[cell(i)] = timeMs;
     }
   }
 
   /** Moves all times forward, together with the log's time. */
   void shiftTimes(long millis) {
     for (int i = 0; i < size; i++) {
-      times[place(i)] += millis;
+      times[cell(i)] += millis;
     }
   }
 
   /** Appends an id. Its time must not be earlier than the others. */
   void add(long high, long low, long offset, long timeMs) {
     if (size == highs.length) {
-      resize(Math.max(LEAST_PLACES, 2 * size));
+      resize(Math.max(CELLS_MIN, 2 * size));
     }
-    int place = place(size);
-    highs[place] = high;
-    lows[place] = low;
-    offsets[place] = offset;
-    times[place] = timeMs;
+    int cell = cell(size);
+    highs[cell] = high;
+    lows[cell] = low;
+    offsets[cell] = offset;
+    times[cell] = timeMs;
     size++;
-    table[slotOf(high, low)] = place + 1;
+    table[slotOf(high, low)] = cell + 1;
   }
 
   /** Drops the oldest ones. */
@@ -107,10 +106,10 @@ final class IdRing {
       if (table[slot] == oldest + 1) {
         vacate(slot);
       }
-      oldest = place(1);
+      oldest = cell(1);
       size--;
     }
-    if (highs.length > LEAST_PLACES && size < highs.length / SHRINK_FACTOR) {
+    if (highs.length > CELLS_MIN && size < highs.length / SHRINK_FACTOR) {
       resize(highs.length / 2);
     }
   }
@@ -143,7 +142,7 @@ final class IdRing {
     int high = size;
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (times[place(middle)] <= timeMs) {
+      if (times[cell(middle)] <= timeMs) {
         low = middle + 1;
       } else {
         high = middle;
@@ -157,8 +156,8 @@ final class IdRing {
     int mask = table.length - 1;
     int slot = (int) low & mask;
     while (table[slot] != 0) {
-      int place = table[slot] - 1;
-      if (lows[place] == low && highs[place] == high) {
+      int cell = table[slot] - 1;
+      if (lows[cell] == low && highs[cell] == high) {
         return slot;
       }
       slot = (slot + 1) & mask;
@@ -183,24 +182,24 @@ final class IdRing {
     table[hole] = 0;
   }
 
-  private void resize(int places) {
-    long[] newHighs = new long[places];
-    long[] newLows = new long[places];
-    long[] newOffsets = new long[places];
-    long[] newTimes = new long[places];
+  private void resize(int cells) {
+    long[] newHighs = new long[cells];
+    long[] newLows = new long[cells];
+    long[] newOffsets = new long[cells];
+    long[] newTimes = new long[cells];
     for (int i = 0; i < size; i++) {
-      int place = place(i);
-      newHighs[i] = highs[place];
-      newLows[i] = lows[place];
-      newOffsets[i] = offsets[place];
-      newTimes[i] = times[place];
+      int cell = cell(i);
+      newHighs[i] = highs[cell];
+      newLows[i] = lows[cell];
+      newOffsets[i] = offsets[cell];
+      newTimes[i] = times[cell];
     }
     highs = newHighs;
     lows = newLows;
     offsets = newOffsets;
     times = newTimes;
     oldest = 0;
-    table = new int[2 * places];
+    table = new int[2 * cells];
     for (int i = 0; i < size; i++) {
       table[slotOf(highs[i], lows[i])] = i + 1;
     }

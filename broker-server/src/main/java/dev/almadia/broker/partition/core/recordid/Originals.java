@@ -13,23 +13,23 @@ public final class Originals {
   /** The record is to be appended. */
   static final long NEW = Long.MIN_VALUE;
 
-  private final long[] places;
+  private final long[] origins;
   private final int newCount;
 
   /**
    * Describes the duplicates of a batch.
    *
-   * @param places for each record the offset of its original, NEW, or {@code -1 - n} if it
+   * @param origins for each record the offset of its original, NEW, or {@code -1 - n} if it
    *     duplicates record n; must not be modified afterwards
    */
-  Originals(long[] places) {
-    this.places = places;
-    this.newCount = (int) Arrays.stream(places).filter(place -> place == NEW).count();
+  Originals(long[] origins) {
+    this.origins = origins;
+    this.newCount = (int) Arrays.stream(origins).filter(origin -> origin == NEW).count();
   }
 
   /** Number of records of the batch. */
   public int recordCount() {
-    return places.length;
+    return origins.length;
   }
 
   /** Number of records that are not duplicates. */
@@ -39,14 +39,14 @@ public final class Originals {
 
   /** Whether a record is not a duplicate. */
   public boolean isNew(int record) {
-    return places[record] == NEW;
+    return origins[record] == NEW;
   }
 
   /** Positions of the records that are not duplicates, ascending. */
   public int[] newRecords() {
     int[] records = new int[newCount];
     int at = 0;
-    for (int record = 0; record < places.length; record++) {
+    for (int record = 0; record < origins.length; record++) {
       if (isNew(record)) {
         records[at++] = record;
       }
@@ -56,9 +56,9 @@ public final class Originals {
 
   /** Describes a batch without duplicates. */
   public static Originals none(int recordCount) {
-    long[] places = new long[recordCount];
-    Arrays.fill(places, NEW);
-    return new Originals(places);
+    long[] origins = new long[recordCount];
+    Arrays.fill(origins, NEW);
+    return new Originals(origins);
   }
 
   /**
@@ -67,15 +67,15 @@ public final class Originals {
    * @param ofNew the result for a batch of only the new records
    */
   public Originals with(Originals ofNew) {
-    if (ofNew.places.length != newCount) {
-      throw new IllegalArgumentException(ofNew.places.length + " records of " + newCount);
+    if (ofNew.origins.length != newCount) {
+      throw new IllegalArgumentException(ofNew.origins.length + " records of " + newCount);
     }
     int[] records = newRecords();
-    long[] all = places.clone();
+    long[] all = origins.clone();
     for (int i = 0; i < records.length; i++) {
-      long place = ofNew.places[i];
-      boolean isRepeat = place < 0 && place != NEW;
-      all[records[i]] = isRepeat ? -1L - records[(int) (-1 - place)] : place;
+      long origin = ofNew.origins[i];
+      boolean isRepeat = origin < 0 && origin != NEW;
+      all[records[i]] = isRepeat ? -1L - records[(int) (-1 - origin)] : origin;
     }
     return new Originals(all);
   }
@@ -86,14 +86,14 @@ public final class Originals {
    * @param offsets of the new records, in order
    */
   public long[] offsets(long[] offsets) {
-    long[] all = new long[places.length];
+    long[] all = new long[origins.length];
     int at = 0;
-    for (int record = 0; record < places.length; record++) {
-      long place = places[record];
-      if (place == NEW) {
+    for (int record = 0; record < origins.length; record++) {
+      long origin = origins[record];
+      if (origin == NEW) {
         all[record] = offsets[at++];
       } else {
-        all[record] = place < 0 ? all[(int) (-1 - place)] : place;
+        all[record] = origin < 0 ? all[(int) (-1 - origin)] : origin;
       }
     }
     return all;

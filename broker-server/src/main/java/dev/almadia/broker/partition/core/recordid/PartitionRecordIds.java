@@ -123,39 +123,39 @@ public final class PartitionRecordIds {
   private long oldestMs(int gone) {
     IdRing ring = index.ring();
     if (gone < ring.size()) {
-      return ring.timeMs(ring.place(gone));
+      return ring.timeMs(ring.cell(gone));
     }
     int goneAhead = gone - ring.size();
-    return goneAhead < pendingIds.size() ? pendingIds.timeMs(pendingIds.place(goneAhead)) : -1;
+    return goneAhead < pendingIds.size() ? pendingIds.timeMs(pendingIds.cell(goneAhead)) : -1;
   }
 
   /** Null if no record is known. */
   private @Nullable Originals originals(Batch batch, long expiredMs) {
     RecordIds ids = batch.ids();
-    long[] places = null;
+    long[] cells = null;
     for (int id = 0; id < ids.size(); id++) {
       long original = original(ids.high(id), ids.low(id), expiredMs);
       int first = ids.firstOf(id);
       if (original < 0 && first == id) {
         continue;
       }
-      if (places == null) {
-        places = new long[batch.recordCount()];
-        Arrays.fill(places, Originals.NEW);
+      if (cells == null) {
+        cells = new long[batch.recordCount()];
+        Arrays.fill(cells, Originals.NEW);
       }
-      places[ids.position(id)] = original >= 0 ? original : -1L - ids.position(first);
+      cells[ids.position(id)] = original >= 0 ? original : -1L - ids.position(first);
     }
-    return places == null ? null : new Originals(places);
+    return cells == null ? null : new Originals(cells);
   }
 
   private long original(long high, long low, long expiredMs) {
-    int place = pendingIds.find(high, low);
+    int cell = pendingIds.find(high, low);
     IdRing ring = pendingIds;
-    if (place == IdRing.NONE) {
+    if (cell == IdRing.NONE) {
       ring = index.ring();
-      place = ring.find(high, low);
+      cell = ring.find(high, low);
     }
-    return place == IdRing.NONE || ring.timeMs(place) <= expiredMs ? -1 : ring.offset(place);
+    return cell == IdRing.NONE || ring.timeMs(cell) <= expiredMs ? -1 : ring.offset(cell);
   }
 
   /**
@@ -178,7 +178,7 @@ public final class PartitionRecordIds {
    * @return a mark for {@link #rollBack}, in case the log rejects the entry
    */
   public int appended(RecordIdStamp stamp, long firstOffset, long appendMs) {
-    int place = pending.size();
+    int cell = pending.size();
     long timeMs = LogGrowth.timeAfter(timeMs(), appendMs);
     pendingIds.clampTimesTo(timeMs);
     RecordIds ids = stamp.ids();
@@ -188,7 +188,7 @@ public final class PartitionRecordIds {
     pending.addLast(
         new Pending(ids.size(), setting().newest(stamp.setting()), timeMs, stamp.skippedMs()));
     pendingSkippedMs += stamp.skippedMs();
-    return place;
+    return cell;
   }
 
   /**
@@ -197,12 +197,12 @@ public final class PartitionRecordIds {
    *
    * @param leaderTerm term in which the entry was drafted
    */
-  public void rollBack(long leaderTerm, int place) {
+  public void rollBack(long leaderTerm, int cell) {
     if (leaderTerm != term) {
       return;
     }
     int ids = 0;
-    while (pending.size() > place) {
+    while (pending.size() > cell) {
       Pending last = pending.removeLast();
       ids += last.ids();
       pendingSkippedMs -= last.skippedMs();
@@ -236,7 +236,7 @@ public final class PartitionRecordIds {
   /** Whether it holds an applied id of a record below this offset. */
   public boolean holdsBelow(long offset) {
     IdRing ring = index.ring();
-    return ring.size() > 0 && ring.offset(ring.place(0)) < offset;
+    return ring.size() > 0 && ring.offset(ring.cell(0)) < offset;
   }
 
   /** Number of ids that are applied. */

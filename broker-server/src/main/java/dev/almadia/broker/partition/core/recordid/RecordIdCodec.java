@@ -34,13 +34,13 @@ final class RecordIdCodec {
     long offset = 0;
     long timeMs = 0;
     for (int i = 0; i < ring.size(); i++) {
-      int place = ring.place(i);
-      out.bigEndian64(ring.high(place));
-      out.bigEndian64(ring.low(place));
-      out.varint(ring.offset(place) - offset);
-      out.varint(ring.timeMs(place) - timeMs);
-      offset = ring.offset(place);
-      timeMs = ring.timeMs(place);
+      int cell = ring.cell(i);
+      out.bigEndian64(ring.high(cell));
+      out.bigEndian64(ring.low(cell));
+      out.varint(ring.offset(cell) - offset);
+      out.varint(ring.timeMs(cell) - timeMs);
+      offset = ring.offset(cell);
+      timeMs = ring.timeMs(cell);
     }
     return out.toByteArray();
   }
@@ -51,11 +51,11 @@ final class RecordIdCodec {
     long offset = 0;
     long timeMs = 0;
     for (int i = 0; i < ring.size(); i++) {
-      int place = ring.place(i);
-      bytes += DIGEST_BYTES + WireWriter.varintBytes(ring.offset(place) - offset);
-      bytes += WireWriter.varintBytes(ring.timeMs(place) - timeMs);
-      offset = ring.offset(place);
-      timeMs = ring.timeMs(place);
+      int cell = ring.cell(i);
+      bytes += DIGEST_BYTES + WireWriter.varintBytes(ring.offset(cell) - offset);
+      bytes += WireWriter.varintBytes(ring.timeMs(cell) - timeMs);
+      offset = ring.offset(cell);
+      timeMs = ring.timeMs(cell);
     }
     return bytes;
   }

@@ -32,7 +32,7 @@ public record RecordIdStamp(DedupSetting setting, RecordIds ids, long skippedMs)
   }
 
   /**
-   * As bytes.
+   * Encodes the stamp.
    *
    * @param recordCount number of records of the batch
    */
@@ -58,7 +58,7 @@ public record RecordIdStamp(DedupSetting setting, RecordIds ids, long skippedMs)
   }
 
   /**
-   * From bytes.
+   * Decodes a stamp.
    *
    * @throws NewerVersionException if they have a field that this version does not know
    * @throws IllegalStateException if they are none: they passed their checksum, so the broker that

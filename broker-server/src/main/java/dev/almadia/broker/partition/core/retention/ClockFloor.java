@@ -26,7 +26,7 @@ public final class ClockFloor {
   private static final int CHANGES_MAX = 64;
 
   /**
-   * A low.
+   * The clock's offset was this low until a certain time.
    *
    * @param untilMs when the time was so low for the last time, by the monotonic clock
    * @param offsetMs time minus monotonic clock

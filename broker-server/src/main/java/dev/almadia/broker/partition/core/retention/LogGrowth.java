@@ -31,10 +31,10 @@ public final class LogGrowth {
   /** Leader term for which timeMs and bytes are valid; 0 for none. */
   private long term;
 
-  /** Like appliedTimeMs, including the leader's pending batches. */
+  /** This is the log's time including the leader's pending batches. */
   private long timeMs;
 
-  /** Like appliedBytes, including the leader's pending batches. */
+  /** This is the log's size including the leader's pending batches. */
   private long bytes;
 
   /**
@@ -94,7 +94,7 @@ public final class LogGrowth {
     appliedBytes = marks.logBytes() + payloadBytes + LoggedBatch.OVERHEAD_BYTES;
   }
 
-  /** What was applied is known from a checkpoint. */
+  /** Sets the applied time and size from a checkpoint. */
   public void restore(long restoredTimeMs, long restoredBytes) {
     appliedTimeMs = restoredTimeMs;
     appliedBytes = restoredBytes;

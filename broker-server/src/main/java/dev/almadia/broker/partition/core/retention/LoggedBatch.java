@@ -21,8 +21,8 @@ public record LoggedBatch(
     long startBytes,
     long endBytes) {
   /**
-   * What a batch takes beside its payload: keys and headers on disk. So limits in bytes hold for
-   * small batches too.
+   * A batch counts this many bytes for its keys and headers, so that size limits hold for small
+   * batches too.
    */
   public static final int OVERHEAD_BYTES = 100;
 

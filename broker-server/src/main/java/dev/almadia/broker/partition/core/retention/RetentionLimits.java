@@ -68,7 +68,6 @@ public record RetentionLimits(long timeMs, long bytes, long records) {
     return end <= start ? 0 : Math.max(0, (double) (end - start - limit) / (end - start));
   }
 
-  /** These limits plus their slack. */
   public RetentionLimits withSlack() {
     long moreBytes = bytes == NONE ? NONE : bytes + Math.min(bytes / SLACK, SLACK_BYTES_MAX);
     return new RetentionLimits(more(timeMs), moreBytes, more(records));

@@ -45,7 +45,7 @@ public final class Outcomes {
     }
   }
 
-  /** The checkpoint. */
+  /** Returns the state for a checkpoint. */
   public OutcomesState state() {
     OutcomesState.Builder state =
         OutcomesState.newBuilder()

@@ -44,7 +44,7 @@ public record Receipt(long transaction, long partition, StagedRange range) {
               .setFirstRecord(in.getInt())
               .setRecordCount(in.getInt())
               .build();
-      if (partition >= MetadataImage.FIRST_PARTITION_GROUP
+      if (partition >= MetadataImage.FIRST_PARTITION_RAFT_GROUP
           && range.getFirstRecord() >= 0
           && range.getRecordCount() > 0) {
         return Decision.accept(new Receipt(transaction, partition, range));

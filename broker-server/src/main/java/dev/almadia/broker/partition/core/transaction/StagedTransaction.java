@@ -28,7 +28,6 @@ public final class StagedTransaction {
     recordIds += entry.getRecordIdCount();
   }
 
-  /** The transaction. */
   public TransactionHandle handle() {
     return handle;
   }

@@ -37,7 +37,7 @@ public record TransactionId(long high, long low) implements Comparable<Transacti
     boolean isValid =
         text.length() == DIGITS
             && text.chars().allMatch(HexFormat::isHexDigit)
-            && of(text).log() >= MetadataImage.FIRST_COORDINATOR_GROUP;
+            && of(text).log() >= MetadataImage.FIRST_COORDINATOR_RAFT_GROUP;
     return isValid
         ? Decision.accept(of(text))
         : Decision.refuse(

@@ -84,7 +84,7 @@ class RebalancePlanTest {
   void preferredLeadersAreAsEvenAsTheReplicasAllow(long seed) {
     Random random = new Random(seed);
     MetadataImage image = Images.with(Images.brokers(4), "t", 6, 2);
-    for (long group : image.partitionsByGroup().keySet()) {
+    for (long group : image.partitionsByRaftGroup().keySet()) {
       int first = 1 + random.nextInt(4);
       int second = 1 + (first + random.nextInt(3)) % 4;
       image = Images.apply(image, Commands.targets(Commands.target(group, first, second)).build());
@@ -107,7 +107,7 @@ class RebalancePlanTest {
     usable.remove(leaver);
     ReplicaPlacement placement = new ReplicaPlacement(image, usable, Map.of());
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .values()
         .forEach(
             placed -> {
@@ -148,7 +148,7 @@ class RebalancePlanTest {
   private static MetadataImage applied(MetadataImage image, List<Move> plan) {
     GroupTarget[] targets =
         plan.stream()
-            .map(move -> Commands.target(move.groupId(), move.after()))
+            .map(move -> Commands.target(move.raftGroupId(), move.after()))
             .toArray(GroupTarget[]::new);
     return Images.apply(image, Commands.targets(targets).build());
   }
@@ -175,7 +175,7 @@ class RebalancePlanTest {
 
   private static void assertZonesAreBest(MetadataImage image) {
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .values()
         .forEach(
             placed -> {
@@ -215,7 +215,7 @@ class RebalancePlanTest {
   /** Tries all choices of leaders. */
   private static int fewestSquares(MetadataImage image) {
     List<List<Integer>> replicas =
-        image.partitionsByGroup().values().stream()
+        image.partitionsByRaftGroup().values().stream()
             .map(placed -> placed.partition().replicas())
             .toList();
     return fewestSquares(replicas, 0, new TreeMap<>());
@@ -239,7 +239,7 @@ class RebalancePlanTest {
     NavigableMap<Integer, Integer> holds = new TreeMap<>();
     image.brokers().keySet().forEach(id -> holds.put(id, 0));
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .values()
         .forEach(
             placed ->
@@ -250,7 +250,7 @@ class RebalancePlanTest {
   private static NavigableMap<Integer, Integer> leads(MetadataImage image) {
     NavigableMap<Integer, Integer> leads = new TreeMap<>();
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .values()
         .forEach(placed -> leads.merge(placed.partition().preferredLeader(), 1, Integer::sum));
     return leads;
@@ -267,7 +267,7 @@ class RebalancePlanTest {
     MetadataImage image = Images.with(Images.with(Images.brokers(3), "idle", 48, 3), "busy", 12, 3);
     Map<Long, Long> sizes = new HashMap<>();
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .forEach(
             (group, one) -> sizes.put(group, one.topic().name().equals("busy") ? 8L << 20 : 0));
     image = Images.register(image, 4, "i4", image.brokers().get(1).zone());
@@ -286,7 +286,7 @@ class RebalancePlanTest {
     MetadataImage image = Images.with(Images.brokers(4), "t", 16, 1);
     Map<Long, Long> sizes = new HashMap<>();
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .forEach(
             (group, one) ->
                 sizes.put(group, one.partition().preferredLeader() == 1 ? 100L << 20 : 1L << 20));
@@ -305,7 +305,7 @@ class RebalancePlanTest {
     MetadataImage image = Images.with(Images.brokers(4), "t", 16, 1);
     Map<Long, Long> sizes = new HashMap<>();
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .forEach(
             (group, one) -> sizes.put(group, (100L + one.partition().preferredLeader()) << 20));
 
@@ -315,9 +315,9 @@ class RebalancePlanTest {
   @Test
   void aDrainSpreadsTheLeadersOfEachTopic() {
     MetadataImage image = Images.with(Images.with(Images.brokers(3), "a", 12, 3), "b", 12, 3);
-    for (PartitionOfTopic one : image.partitionsByGroup().values()) {
+    for (PartitionOfTopic one : image.partitionsByRaftGroup().values()) {
       List<Integer> replicas = one.topic().name().equals("a") ? List.of(1, 2, 3) : List.of(1, 3, 2);
-      image = applied(image, List.of(new Move(one.partition().groupId(), List.of(), replicas)));
+      image = applied(image, List.of(new Move(one.partition().raftGroupId(), List.of(), replicas)));
     }
 
     Map<Long, Integer> successors = LeaderSpread.successors(image, Set.of(2, 3));
@@ -327,7 +327,7 @@ class RebalancePlanTest {
               topic.partitions().stream()
                   .collect(
                       Collectors.groupingBy(
-                          one -> successors.get(one.groupId()), Collectors.counting())))
+                          one -> successors.get(one.raftGroupId()), Collectors.counting())))
           .isEqualTo(Map.of(2, 6L, 3, 6L));
     }
   }
@@ -340,11 +340,13 @@ class RebalancePlanTest {
     }
     ReplicaPlacement placement = new ReplicaPlacement(image, Set.of(2, 3, 4, 5), Map.of());
     List<Move> plan =
-        image.partitionsByGroup().values().stream()
+        image.partitionsByRaftGroup().values().stream()
             .map(
                 one ->
                     new Move(
-                        one.partition().groupId(), List.of(), placement.refit(one, 1, Set.of(1))))
+                        one.partition().raftGroupId(),
+                        List.of(),
+                        placement.refit(one, 1, Set.of(1))))
             .toList();
 
     MetadataImage after = applied(image, plan);
@@ -360,7 +362,7 @@ class RebalancePlanTest {
     Map<Integer, Integer> sums = new TreeMap<>();
     image.brokers().keySet().forEach(id -> sums.put(id, 0));
     for (PartitionImage one : image.topic(topic).partitions()) {
-      int weight = sizes.getOrDefault(one.groupId(), 1L).intValue();
+      int weight = sizes.getOrDefault(one.raftGroupId(), 1L).intValue();
       one.replicas().stream()
           .limit(onlyLeaders ? 1 : Long.MAX_VALUE)
           .forEach(id -> sums.merge(id, weight, Integer::sum));
@@ -375,7 +377,10 @@ class RebalancePlanTest {
     MetadataImage image = grown(random, 1 + random.nextInt(3));
     Set<Integer> all = image.brokers().keySet();
     Map<Long, Long> sizes = new HashMap<>();
-    image.partitionsByGroup().keySet().forEach(group -> sizes.put(group, 1L << random.nextInt(32)));
+    image
+        .partitionsByRaftGroup()
+        .keySet()
+        .forEach(group -> sizes.put(group, 1L << random.nextInt(32)));
 
     MetadataImage after = applied(image, RebalancePlan.of(image, all, sizes, 10_000));
 

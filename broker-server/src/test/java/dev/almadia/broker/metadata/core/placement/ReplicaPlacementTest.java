@@ -46,7 +46,7 @@ class ReplicaPlacementTest {
     MetadataImage image = Images.with(Images.brokers(5), "t", 200, 3);
     Map<String, Integer> pairs = new TreeMap<>();
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .values()
         .forEach(
             placed -> {
@@ -100,7 +100,7 @@ class ReplicaPlacementTest {
       holds.put(id, 0);
     }
     image
-        .partitionsByGroup()
+        .partitionsByRaftGroup()
         .values()
         .forEach(
             placed -> {

@@ -240,12 +240,12 @@ class TopicRequestsTest {
                   many,
                   ListPartitionsRequest.newBuilder().setPageSize(7).setPageToken(token).build(),
                   name -> true));
-      page.items().forEach(placed -> groups.add(placed.partition().groupId()));
+      page.items().forEach(placed -> groups.add(placed.partition().raftGroupId()));
       token = page.nextPageToken();
     } while (!token.isEmpty());
     assertThat(groups)
         .doesNotHaveDuplicates()
-        .containsExactlyInAnyOrderElementsOf(many.partitionsByGroup().keySet());
+        .containsExactlyInAnyOrderElementsOf(many.partitionsByRaftGroup().keySet());
   }
 
   @ParameterizedTest

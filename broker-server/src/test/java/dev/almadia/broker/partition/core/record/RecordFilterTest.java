@@ -42,8 +42,8 @@ class RecordFilterTest {
     return new ByteSlice(padded, 3, bytes.length);
   }
 
-  private static RecordFilter.Wanted all(int count) {
-    return new RecordFilter.Wanted(0, count, Long.MAX_VALUE, Long.MAX_VALUE, true);
+  private static RecordFilter.Range all(int count) {
+    return new RecordFilter.Range(0, count, Long.MAX_VALUE, Long.MAX_VALUE, true);
   }
 
   private static String word(Random random) {
@@ -96,7 +96,7 @@ class RecordFilterTest {
 
       RecordFilter.Passed passed =
           filter.pick(
-              set(records), new RecordFilter.Wanted(from, to, recordsMax, Long.MAX_VALUE, true));
+              set(records), new RecordFilter.Range(from, to, recordsMax, Long.MAX_VALUE, true));
 
       List<Integer> expected = new ArrayList<>();
       int next = 0;
@@ -124,14 +124,14 @@ class RecordFilterTest {
 
     for (boolean oneAtLeast : new boolean[] {true, false}) {
       RecordFilter.Passed two =
-          filter.pick(set(records), new RecordFilter.Wanted(1, 5, 9, 250, oneAtLeast));
+          filter.pick(set(records), new RecordFilter.Range(1, 5, 9, 250, oneAtLeast));
       assertThat(two.numbers()).containsExactly(1, 2);
       assertThat(two.next()).isEqualTo(3);
     }
-    RecordFilter.Passed one = filter.pick(set(records), new RecordFilter.Wanted(1, 5, 9, 10, true));
+    RecordFilter.Passed one = filter.pick(set(records), new RecordFilter.Range(1, 5, 9, 10, true));
     assertThat(one.numbers()).containsExactly(1);
     RecordFilter.Passed none =
-        filter.pick(set(records), new RecordFilter.Wanted(1, 5, 9, 10, false));
+        filter.pick(set(records), new RecordFilter.Range(1, 5, 9, 10, false));
     assertThat(none.numbers()).isEmpty();
     assertThat(none.next()).isEqualTo(1);
   }

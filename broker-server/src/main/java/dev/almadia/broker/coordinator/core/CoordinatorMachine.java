@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.core;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.coordinator.core.kafka.GroupCode;
+import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.core.NewerFields;
+import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.GroupRecord;
+import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.GroupsState;
+import dev.almadia.internal.v1.KafkaGroupChange;
+import dev.almadia.internal.v1.KafkaGroupRecord;
+import dev.almadia.internal.v1.MemberPartition;
+import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.internal.v1.TransactionsState;
+import dev.almadia.internal.v1.WatchMemberResponse;
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.core.NewerVersionException;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.shard.StateMachine;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state machine of a coordinator: members, assignments and committed offsets of its groups, and
+ * the transactions that it decides. Shard thread only.
+ *
+ * <p>The leader appends commands unchecked. Every replica validates them when it applies them, with
+ * the same result. So many commands can be in flight without waiting for each other.
+ */
+public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.StoredGroups {
+  /**
+   * Number of results kept. A shard has fewer proposals in flight, so no result is dropped before
+   * its proposer fetches it.
+   */
+  static final int RESULTS_KEPT = 4096;
+
+  /** Most offsets in the kept results, to bound memory: twice what one shard turn can apply. */
+  static final int OFFSETS_KEPT = 500_000;
+
+  /**
+   * The result of a Kafka offset is only an error code, and one shard turn can apply 620,000 of
+   * them.
+   */
+  private static final int KAFKA_CODES_PER_OFFSET = 4;
+
+  private final CoordinatorListener listener;
+
+  /** Recent results by log index, oldest first; not part of the checkpoint. */
+  private final Map<Long, GroupResult> results = new LinkedHashMap<>();
+
+  /** Number of offsets in those results. */
+  private int offsetsKept;
+
+  /** The replicated state; replaced by a restore. */
+  private ConsumerGroupTable table = new ConsumerGroupTable();
+
+  private TransactionTable transactions;
+
+  /** Creates a machine without groups. */
+  public CoordinatorMachine(CoordinatorListener listener) {
+    this.listener = listener;
+    this.transactions =
+        new TransactionTable(TransactionsState.getDefaultInstance(), listener::decided);
+  }
+
+  /** The transactions that this coordinator decides. */
+  public TransactionTable transactions() {
+    return transactions;
+  }
+
+  /**
+   * Returns the result of the command at this index.
+   *
+   * @throws IllegalStateException if it was not applied here, or too long ago
+   */
+  public GroupResult resultOf(long index) {
+    GroupResult result = results.get(index);
+    if (result == null) {
+      throw new IllegalStateException("no result of entry " + index);
+    }
+    return result;
+  }
+
+  /** A group with its members and partitions; null if there is none. */
+  public @Nullable GroupRecord group(String name) {
+    ConsumerGroup group = table.find(name);
+    return group == null ? null : group.record();
+  }
+
+  /** All groups by name, with numbers of members and partitions in place of their records. */
+  public List<GroupRecord> summaries() {
+    return table.all().stream().map(ConsumerGroup::summary).toList();
+  }
+
+  /** The summaries of the groups that have a committed offset or an owner in this topic. */
+  public List<GroupRecord> summariesOf(long topicId) {
+    return table.all().stream()
+        .filter(group -> group.offsets().hasTopic(topicId))
+        .map(ConsumerGroup::summary)
+        .toList();
+  }
+
+  /** Returns a member's partitions, or the error that fences it. */
+  public WatchMemberResponse memberView(String group, String memberId, long memberEpoch) {
+    WatchMemberResponse.Builder view =
+        WatchMemberResponse.newBuilder().setRevision(revisionOf(group));
+    ConsumerGroup known = table.find(group);
+    String cause = table.fencingCause(group, memberId, memberEpoch);
+    if (cause == null && known != null && known.nativeProtocol().isAway(memberId)) {
+      // The member must rejoin first. A normal response would imply that it owns its partitions.
+      cause = "expired";
+    }
+    if (cause != null || known == null) {
+      BrokerError error =
+          GroupErrors.memberFenced(group, memberId, cause == null ? "removed" : cause);
+      return view.setFailure(Failures.of(error)).build();
+    }
+    for (PartitionRecord partition : known.nativeProtocol().partitionsOf(memberId)) {
+      view.addPartitions(viewOf(partition, known.offsets().recordOf(partition.getSource())));
+    }
+    return view.setPaused(known.pausedUntilMs() != 0).build();
+  }
+
+  private static MemberPartition viewOf(PartitionRecord partition, PartitionRecord offset) {
+    MemberPartition.Builder view =
+        MemberPartition.newBuilder()
+            .setPartitionSessionId(partition.getPartitionSessionId())
+            .setSource(partition.getSource())
+            .setRevoking(NativeProtocol.isRevoking(partition))
+            .setReason(partition.getReason());
+    if (offset.hasCommittedOffset()) {
+      view.setCommittedOffset(offset.getCommittedOffset());
+    }
+    return view.build();
+  }
+
+  /** A group's revision, which every change except a commit raises; 0 if there is no such group. */
+  public long revisionOf(String group) {
+    ConsumerGroup known = table.find(group);
+    return known == null ? 0 : known.revision();
+  }
+
+  @Override
+  public KafkaGroupRecord generationOf(String group) {
+    ConsumerGroup known = table.find(group);
+    return known == null ? KafkaGroupRecord.getDefaultInstance() : known.classic().generation();
+  }
+
+  @Override
+  public List<String> withMembers() {
+    return table.all().stream()
+        .filter(group -> group.protocol() instanceof ClassicProtocol)
+        .map(ConsumerGroup::name)
+        .toList();
+  }
+
+  @Override
+  public GroupCode checkJoin(String group) {
+    ConsumerGroup known = table.find(group);
+    return known == null ? GroupCode.NONE : KafkaChange.checkJoin(known);
+  }
+
+  @Override
+  public long bytesWithoutMembers() {
+    return table.bytes() - table.kafkaMemberBytes();
+  }
+
+  /** An upper bound of the groups' size in a checkpoint. Transactions do not count. */
+  public long groupBytes() {
+    return table.bytes();
+  }
+
+  /** Number of groups. */
+  public int groupCount() {
+    return table.size();
+  }
+
+  @Nullable ConsumerGroup find(String group) {
+    return table.find(group);
+  }
+
+  Collection<ConsumerGroup> groups() {
+    return table.all();
+  }
+
+  @Override
+  public boolean keepsLog() {
+    return false;
+  }
+
+  @Override
+  public void apply(Entry entry) {
+    if (entry.kind() != EntryKind.CONTROL) {
+      return;
+    }
+    GroupCommand command = parse(entry.payload());
+    if (command == null) {
+      keep(
+          entry.index(),
+          ConsumerGroupTable.refused(
+              Errors.invalid("command", "", "must be a serialized GroupCommand")));
+      return;
+    }
+    String group =
+        command.hasCommitTransaction()
+            ? command.getCommitTransaction().getHandle().getGroup()
+            : command.getGroup();
+    long before = revisionOf(group);
+    keep(
+        entry.index(),
+        TransactionTable.takes(command)
+            ? transactions.apply(entry, command, table)
+            : table.change(entry.index(), command));
+    if (revisionOf(group) != before) {
+      listener.groupChanged(group);
+    }
+  }
+
+  /**
+   * Returns null for bytes that are not a command. The entry's checksum was verified, so they were
+   * proposed that way. Every replica refuses them; halting would stop the coordinator forever.
+   *
+   * @throws NewerVersionException for a command of a newer version, because refusing it would make
+   *     this replica diverge
+   */
+  private static @Nullable GroupCommand parse(byte[] payload) {
+    try {
+      GroupCommand command = GroupCommand.parseFrom(payload);
+      if (command.getCommandCase() == GroupCommand.CommandCase.COMMAND_NOT_SET) {
+        NewerFields.checkCommand(command);
+      } else if (command.getKafka().getChangeCase() == KafkaGroupChange.ChangeCase.CHANGE_NOT_SET) {
+        NewerFields.checkCommand(command.getKafka());
+      }
+      return command;
+    } catch (InvalidProtocolBufferException e) {
+      return null;
+    }
+  }
+
+  private void keep(long index, GroupResult result) {
+    results.put(index, result);
+    offsetsKept += offsetsIn(result);
+    Iterator<GroupResult> oldest = results.values().iterator();
+    while (results.size() > RESULTS_KEPT || offsetsKept > OFFSETS_KEPT) {
+      offsetsKept -= offsetsIn(oldest.next());
+      oldest.remove();
+    }
+  }
+
+  private static int offsetsIn(GroupResult result) {
+    return result.getOffsetsCount()
+        + result.getKafka().getItemErrorsCount() / KAFKA_CODES_PER_OFFSET;
+  }
+
+  @Override
+  public byte[] checkpoint() {
+    return transactions.addTo(table.state()).toByteArray();
+  }
+
+  @Override
+  public boolean canRestore(byte[] state) {
+    return stateOf(state) != null;
+  }
+
+  @Override
+  public void restore(byte[] state) {
+    GroupsState kept = stateOf(state);
+    if (kept == null) {
+      throw new IllegalStateException("no state of groups in " + state.length + " bytes");
+    }
+    table = new ConsumerGroupTable(kept);
+    transactions = new TransactionTable(kept.getTransactions(), listener::decided);
+  }
+
+  private static @Nullable GroupsState stateOf(byte[] state) {
+    try {
+      GroupsState kept = GroupsState.parseFrom(state);
+      if (ConsumerGroupTable.isSound(kept.toBuilder().clearTransactions().build())
+          && !NewerFields.hasAny(kept.getTransactions())) {
+        return kept;
+      }
+      if (NewerFields.hasAny(kept)) {
+        throw new NewerVersionException("consumer groups with fields that are not known");
+      }
+      return null;
+    } catch (InvalidProtocolBufferException e) {
+      return null;
+    }
+  }
+
+  @Override
+  public void viewChanged(GroupView view) {
+    listener.viewChanged(view);
+    listener.transactionsAt(view, transactions);
+  }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.routing;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.transport.grpc.Statuses;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Helpers for asynchronous steps. They log exceptions that a future would swallow.
+ *
+ * <p>Asynchronous methods return a {@link CompletableFuture} that fails with a {@link
+ * BrokerException}. It may complete on any thread, including a shard's, so continuations must not
+ * block.
+ */
+public final class Async {
+  private static final Logger LOG = LoggerFactory.getLogger(Async.class);
+
+  private Async() {}
+
+  /**
+   * Runs a short step after a pause, on a timer thread. If the timers have stopped the broker is at
+   * its end, and so are all calls.
+   */
+  public static void schedule(BrokerContext broker, Runnable step, long pauseMs) {
+    try {
+      Future<?> unused =
+          broker.timers().schedule(() -> logged(step), pauseMs, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException e) {
+      LOG.debug("the broker has stopped", e);
+    }
+  }
+
+  /** Completes after a pause, on a timer thread. */
+  public static CompletableFuture<Void> pause(BrokerContext broker, long pauseMs) {
+    CompletableFuture<Void> over = new CompletableFuture<>();
+    schedule(broker, () -> over.complete(null), pauseMs);
+    return over;
+  }
+
+  /** Runs a step with the answer of a future or with what it failed with. */
+  public static <T> void whenDone(
+      CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> step) {
+    CompletableFuture<T> unused =
+        future.whenComplete((answer, thrown) -> logged(() -> step.accept(answer, thrown)));
+  }
+
+  /** Runs one of two steps: with the answer of a future, or with why there is none. */
+  public static <T> void whenDone(
+      CompletableFuture<T> future, Consumer<T> answered, Consumer<BrokerError> failed) {
+    whenDone(
+        future,
+        (answer, thrown) -> {
+          if (answer != null) {
+            answered.accept(answer);
+          } else {
+            failed.accept(errorOf(thrown));
+          }
+        });
+  }
+
+  /** All answers, in the order of their futures, when the last one is there. */
+  public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+        .thenApply(unused -> futures.stream().map(CompletableFuture::join).toList());
+  }
+
+  /** Starts the next step if a check passed; otherwise returns a future that has failed. */
+  public static <T, R> CompletableFuture<R> ifAccepted(
+      Decision<T> check, Function<T, CompletableFuture<R>> next) {
+    return check.isRefused() ? refused(check.error()) : next.apply(check.value());
+  }
+
+  /** The answer or the error of a future, as a future that never fails. */
+  public static <T> CompletableFuture<Decision<T>> decided(CompletableFuture<T> future) {
+    return future.handle(
+        (answer, thrown) ->
+            answer == null ? Decision.refuse(errorOf(thrown)) : Decision.accept(answer));
+  }
+
+  /** A future that has failed. */
+  public static <T> CompletableFuture<T> refused(BrokerError error) {
+    return CompletableFuture.failedFuture(new BrokerException(error));
+  }
+
+  /**
+   * Returns the error that a future failed with. A defect is logged, and becomes an internal error.
+   */
+  public static BrokerError errorOf(@Nullable Throwable thrown) {
+    BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
+    if (error == null) {
+      LOG.error("a step of a call failed", thrown);
+      return Errors.internal(0);
+    }
+    return error;
+  }
+
+  private static void logged(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException e) {
+      LOG.error("a step of a call failed", e);
+    }
+  }
+}
