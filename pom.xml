@@ -25,13 +25,13 @@
     <module>storage</module>
     <module>broker-server</module>
     <module>kafka</module>
-    <module>client</module>
-    <module>history</module>
-    <module>simulation</module>
-    <module>chaos</module>
+    <module>clients/java</module>
+    <module>testing/history</module>
+    <module>testing/simulation</module>
+    <module>testing/chaos</module>
     <module>cli</module>
-    <module>lab</module>
-    <module>benchmarks</module>
+    <module>testing/lab</module>
+    <module>testing/benchmarks</module>
     <module>deploy</module>
   </modules>
 

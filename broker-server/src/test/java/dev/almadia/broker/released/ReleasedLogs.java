@@ -32,7 +32,7 @@ import java.util.zip.GZIPOutputStream;
 
 /**
  * The file of logs that a released version has made and applied. To be run with the classes of that
- * version: {@code ReleasedLogs FILE DATA_DIRECTORY}. compat/record does that.
+ * version: {@code ReleasedLogs FILE DATA_DIRECTORY}. testing/compat/record does that.
  */
 final class ReleasedLogs {
   private ReleasedLogs() {}
@@ -75,7 +75,8 @@ final class ReleasedLogs {
       }
     }
     if (!missing.isEmpty()) {
-      throw new IllegalStateException("add to compat/fill.py or to a random log: " + missing);
+      throw new IllegalStateException(
+          "add to testing/compat/fill.py or to a random log: " + missing);
     }
   }
 

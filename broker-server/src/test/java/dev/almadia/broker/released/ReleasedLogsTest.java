@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReleasedLogsTest {
   static List<Named<ReleasedLog>> logs() throws IOException {
     List<Named<ReleasedLog>> logs = new ArrayList<>();
-    try (Stream<Path> files = Files.list(Path.of("..", "compat"))) {
+    try (Stream<Path> files = Files.list(Path.of("..", "testing", "compat"))) {
       for (Path release :
           files.filter(file -> Files.exists(file.resolve("release.json"))).sorted().toList()) {
         for (ReleasedLog log : ReleasedLogs.read(release.resolve("logs.gz"))) {

@@ -490,7 +490,7 @@ class TopicGrowthTest {
 
     ReleasedClient() throws Exception {
       super(
-          new URL[] {Path.of("..", "compat", "0.1.0", "client.jar").toUri().toURL()},
+          new URL[] {Path.of("..", "testing", "compat", "0.1.0", "client.jar").toUri().toURL()},
           TopicGrowthTest.class.getClassLoader());
       connected =
           (AutoCloseable)

@@ -1,0 +1,263 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The metrics, alert rules and dashboard with promtool and a real Prometheus. Each alert must fire for its real fault, and not before."""
+
+import argparse
+import contextlib
+import json
+import os
+import re
+import shutil
+import string
+import struct
+import subprocess
+import tempfile
+import time
+
+from alert_traffic import Client, repeating
+from cluster import ALMADIA, TOP, Cluster, Failed, demand, wait_until
+from prometheus import RULES, Prometheus, promtool
+from relays import Relays
+
+DASHBOARD = TOP / "deploy" / "grafana" / "almadia.json"
+VARIABLES = {"job": "almadia", "namespace": ".*", "topic": ".*", "__rate_interval": "1m"}
+DISK_FAULTS = TOP / "testing/chaos/src/main/resources/dev/almadia/chaos/site/faults.c"
+# Free space above the brokers' reserve. What other programs write meanwhile must not look like a filling disk.
+ROOM_BYTES = 4 << 30
+RESERVE_BYTES_MAX = 1 << 40
+
+
+def alerts(cluster: Cluster, args: argparse.Namespace) -> str:
+    with contextlib.ExitStack() as stack:
+        if not args.quick:
+            prepare_disks(cluster)
+            relays = stack.enter_context(contextlib.closing(Relays(cluster)))
+        # The brokers have certificates for the sake of their metrics; the cluster stays open.
+        certs(cluster, "init")
+        cluster.flags += ["--certs", str(cluster.directory / "certs/broker-all"), "--insecure"]
+        cluster.start()
+        promtool("check", "rules", "--lint-fatal", str(RULES))
+        promtool("test", "rules", str(RULES.with_name("alerts-test.yaml")))
+        cluster.wait_ready()
+        client = Client(cluster, 1)
+        client.create("orders")
+        client.order()
+        stack.enter_context(repeating(client.order, 0.1))
+        prometheus = Prometheus(cluster)
+        queries = dashboard_queries() + alert_queries(prometheus)
+        await_data(prometheus, queries)
+        for broker in cluster.ids:
+            promtool("check", "metrics", page=Client(cluster, broker).metrics())
+        result = f"promtool takes 3 pages, {len(prometheus.codes)} rules and their tests; {len(queries)} queries find data"
+        if not args.quick:
+            Faults(cluster, prometheus, relays).run()
+            result += "; each alert was silent until its fault, and then fired"
+    return result
+
+
+def certs(cluster: Cluster, command: str, *options: str) -> None:
+    brokers = "--brokers" if command == "init" else "--broker"
+    subprocess.run([ALMADIA, "certs", command, brokers, "all=127.0.0.1", "--dir", cluster.directory / "certs", *options],
+                   capture_output=True, check=True, timeout=120)
+
+
+def dashboard_queries() -> list[str]:
+    dashboard = json.loads(DASHBOARD.read_text())
+    queries: list[str] = [target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", ())]
+    # label_values is a function of Grafana. This query finds data if a series has the label.
+    queries += [re.sub(r"label_values\((.*), (\w+)\)", r"\1 unless on (\2) vector(0)", variable["query"])
+                for variable in dashboard["templating"]["list"] if variable["type"] == "query"]
+    return [string.Template(query).substitute(VARIABLES) for query in queries]
+
+
+def alert_queries(prometheus: Prometheus) -> list[str]:
+    """Each rule with comparisons that yield 0 or 1 and so filter nothing, and each selector alone, because `or` hides an empty side."""
+    unfiltered = [re.sub(r" (==|<|>) ", r" \1 bool ", re.sub(r" offset \w+", "", rule)) for rule in prometheus.expressions]
+    return unfiltered + sorted(set(re.findall(r"almadia_\w+|\bup\{.*?\}", " ".join(prometheus.expressions))))
+
+
+def await_data(prometheus: Prometheus, queries: list[str]) -> None:
+    empty = list(queries)
+
+    def all_have_data() -> bool:
+        empty[:] = [query for query in empty if not prometheus.values(query)]
+        return not empty
+
+    wait_until(lambda: prometheus.values("sum(up) == 3"), "Prometheus scrapes all brokers", 60)
+    try:
+        wait_until(all_have_data, "all queries find data", 60)
+    except Failed as failure:
+        raise Failed("\n  ".join([str(failure), *empty])) from None
+
+
+def prepare_disks(cluster: Cluster) -> None:
+    """Lets the brokers' disks become slow and full, and makes their stores write table files early."""
+    library, page = cluster.directory / "faults.so", cluster.directory / "faults.page"
+    subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", library, DISK_FAULTS, "-ldl", "-pthread"], check=True, timeout=120)
+    page.write_bytes(bytes(4096))
+    for broker in cluster.ids:
+        data = (cluster.directory / f"data-{broker}").resolve()
+        cluster.environments[broker] = {**os.environ, "LD_PRELOAD": str(library), "CHAOS_PAGE": str(page), "CHAOS_DATA": str(data)}
+    free_bytes = shutil.disk_usage(cluster.directory).free
+    demand(2 * ROOM_BYTES < free_bytes < RESERVE_BYTES_MAX, "set TMPDIR to a disk that has between 8 GiB and 1 TiB free")
+    cluster.flags += ["--set", f"disk-reserve-bytes={free_bytes - ROOM_BYTES}", "--set", "memtable-bytes=4MiB"]
+
+
+class Faults:
+    """Causes the fault of each alert. A fault that has side effects comes after the alerts for those effects."""
+
+    def __init__(self, cluster: Cluster, prometheus: Prometheus, relays: Relays) -> None:
+        self.cluster = cluster
+        self.prometheus = prometheus
+        self.relays = relays
+        self.client = Client(cluster, 1)
+        self.began = time.monotonic()
+        self.caused: set[str] = set()
+
+    def run(self) -> None:
+        self.client.create("single", partitions=3, replicas=1)
+        self.client.create("archive")
+        archived = [os.urandom(512 << 10) for _ in range(24)]
+        for value in archived:
+            self.client.produce("archive", value)
+        member = self.stop_clients()
+        self.spoil_certificates()
+        self.slow_disks()
+        self.fill_disks()
+        self.cut_link_and_block_drain()
+        self.damage_disk(archived[0])
+        self.expect("GROUP_LAGGING", "MEMBER_STALLED", "TRANSACTION_LONG_RUNNING", "TRANSACTIONS_EXPIRING")
+        member.kill()
+        self.kill_broker()
+        self.freeze_leaders()
+        self.lose_majority()
+        missed = set(self.prometheus.codes.values()) - self.prometheus.firing("[1h]")
+        demand(not missed, f"the scenario has no fault for {sorted(missed)}")
+
+    def cause(self, *codes: str) -> None:
+        """Announces faults. So far, only the alerts of earlier faults may have fired."""
+        early = self.prometheus.firing("[1h]") - self.caused
+        demand(not early, f"{sorted(early)} fired without a fault")
+        self.caused.update(codes)
+
+    def expect(self, *codes: str) -> None:
+        for code in codes:
+            wait_until(lambda: code in self.prometheus.firing("[1h]"), f"{code} fires", 60)
+        self.cause()
+        print(f"  {time.monotonic() - self.began:3.0f} s: {', '.join(codes)}", flush=True)
+
+    def expect_end(self, *codes: str) -> None:
+        wait_until(lambda: self.prometheus.firing().isdisjoint(codes), f"{codes} end with their fault", 60)
+
+    def stop_clients(self) -> subprocess.Popen[str]:
+        """A group stops reading, two transactions are never committed, and a member blocks on its output."""
+        self.cause("GROUP_LAGGING", "MEMBER_STALLED", "TRANSACTION_LONG_RUNNING", "TRANSACTIONS_EXPIRING")
+        self.client.commit("audit", "orders", 0)
+        self.client.stage("orders")
+        self.client.stage("orders", timeout_ms=3_000)
+        member = self.cluster.popen("consume", "-g", "export", "archive", server=self.cluster.endpoint(1),
+                                    stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        self.cluster.helpers.append(member)
+        wait_until(lambda: self.cluster.metric(1, "almadia_group_delivered_records_total"), "the member gets records", 60)
+        return member
+
+    def slow_disks(self) -> None:
+        self.cause("SYNC_SLOW", "WRITES_SLOW")
+        self.delay_disks(550_000)
+        self.expect("SYNC_SLOW", "WRITES_SLOW")
+        self.delay_disks(0)
+
+    def delay_disks(self, micros: int) -> None:
+        """Delays each write and each sync; faults.c describes the page."""
+        with open(self.cluster.directory / "faults.page", "r+b") as page:
+            page.write(struct.pack("3q", 0, 0, micros))
+
+    def fill_disks(self) -> None:
+        """The forecast must warn while there is still room. The file is only allocated, not written."""
+        with tempfile.TemporaryFile(dir=self.cluster.directory) as ballast:
+            self.cause("DISK_FILLING")
+            os.posix_fallocate(ballast.fileno(), 0, ROOM_BYTES * 5 // 8)
+            self.expect("DISK_FILLING")
+            self.cause("DISK_LOW", "WRITES_REFUSED")
+            os.posix_fallocate(ballast.fileno(), 0, ROOM_BYTES * 3 // 2)
+            self.expect("DISK_LOW", "WRITES_REFUSED")
+        self.expect_end("DISK_LOW", "SYNC_SLOW", "WRITES_SLOW")
+
+    def cut_link_and_block_drain(self) -> None:
+        """Broker 3 has the only replica of a partition, so its drain cannot end. All partitions keep their leaders."""
+        codes = ("BROKER_LINK_DOWN", "UNDER_REPLICATED", "OPERATION_BLOCKED")
+        self.cause(*codes)
+        self.client.call("ClusterService/DrainBroker", brokerId=3)
+        self.relays.cut(2, 3)
+        self.expect(*codes)
+        self.relays.heal()
+        self.client.call("ClusterService/UndrainBroker", brokerId=3)
+        self.expect_end(*codes)
+
+    def damage_disk(self, value: bytes) -> None:
+        """Flips a bit of this value on broker 3. It may lie in the journal, a payload file or a table file."""
+        self.cause("REPLICA_DAMAGED")
+        data, piece = self.cluster.directory / "data-3", value[1000:1032]
+        places = [(path, at) for path in (*data.glob("journal/*"), *data.glob("store/*.sst")) if (at := path.read_bytes().find(piece)) >= 0]
+        demand(places, "no file of broker 3 has the record")
+        for path, at in places:
+            with open(path, "r+b") as file:
+                file.seek(at)
+                file.write(bytes([piece[0] ^ 16]))
+        self.client.call("TopicService/VerifyPartition", topic="archive")
+        self.expect("REPLICA_DAMAGED")
+
+    def kill_broker(self) -> None:
+        """Broker 3 dies with the only replica of a partition, in which a transaction has staged a record."""
+        codes = ("BROKER_UNREACHABLE", "NO_LEADER", "TRANSACTION_PENDING")
+        staged = self.client.stage("single", self.client.leaders("single").index(3))
+        self.cause(*codes)
+        self.cluster.kill(3)
+        self.client.call("TransactionService/CommitTransaction", **staged)
+        self.expect(*codes)
+        self.cluster.start(3)
+        self.cluster.wait_ready(3)
+        self.expect_end(*codes)
+        self.client.call("TopicService/DeleteTopic", topic="single")
+
+    def spoil_certificates(self) -> None:
+        self.cause("CERTIFICATE_RELOAD_FAILED")
+        (self.cluster.directory / "certs/broker-all/tls.key").write_text("")
+        self.expect("CERTIFICATE_RELOAD_FAILED")
+        # The alert fires during the next faults; run() checks at its end that it has.
+        self.cause("CERTIFICATE_EXPIRES")
+        certs(self.cluster, "issue", "--valid", "1d")
+
+    def freeze_leaders(self) -> None:
+        """Freezes the broker with the most leaders until the others have taken over, again and again."""
+        def led(broker: int) -> float:
+            return self.cluster.metric(broker, "almadia_shard_led_groups")
+
+        def freeze() -> bool:
+            *others, busiest = sorted(self.cluster.ids, key=led)
+            self.cluster.pause(busiest)
+            wait_until(lambda: sum(map(led, others)) >= self.cluster.metric(others[0], "almadia_shard_groups"), "leaders are elected", 30)
+            self.cluster.resume(busiest)
+            wait_until(lambda: not led(busiest), "the old leader steps down", 30)
+            return bool(self.prometheus.values('ALERTS{alertname="AlmadiaLeaderFlapping"}'))
+
+        wait_until(lambda: self.prometheus.values("sum(almadia_partitions_under_replicated) == 0"), "all replicas are in sync", 60)
+        self.cause("LEADER_FLAPPING")
+        wait_until(freeze, "leaders flap", 90)
+        freeze()  # Earlier changes leave the window meanwhile.
+        self.expect("LEADER_FLAPPING")
+
+    def lose_majority(self) -> None:
+        """A record is staged while broker 1 is down. Broker 1 alone survives, and the transaction commits after an unsafe recovery."""
+        self.cluster.kill(1)
+        staged = Client(self.cluster, 2).stage("orders")
+        self.cause("METADATA_NO_LEADER")
+        self.cluster.kill(2, 3)
+        self.cluster.start(1)
+        self.expect("METADATA_NO_LEADER")
+        self.cause("TRANSACTION_RECORDS_LOST")
+        plan = self.client.call("ClusterService/UnsafeRecover", lostBrokerIds=[2, 3], validateOnly=True)
+        self.client.call("ClusterService/UnsafeRecover", lostBrokerIds=[2, 3], confirm=plan["confirm"])
+        self.cluster.wait_ready(1)
+        self.client.call("TransactionService/CommitTransaction", **staged)
+        self.expect("TRANSACTION_RECORDS_LOST")
+        self.expect_end("METADATA_NO_LEADER")

@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The releases that testing/compat/ records, and their builds."""
+
+import argparse
+import json
+import os
+import pathlib
+import subprocess
+from typing import Callable, NamedTuple
+
+from cluster import TOP, Cluster, demand
+
+
+class Release(NamedTuple):
+    version: str
+    commit: str
+    feature_level: int
+    # Of a data directory.
+    newest_format: int
+
+    def command(self) -> str:
+        """The `almadia` of this release: ALMADIA_RELEASED, or built from its commit once and kept."""
+        if given := os.environ.get("ALMADIA_RELEASED"):
+            return given
+        home = pathlib.Path.home() / ".cache" / "almadia" / f"released-{self.commit[:7]}"
+        command = home / "almadia"
+        if not command.exists():
+            home.mkdir(parents=True, exist_ok=True)
+            archive = subprocess.run(["git", "-C", str(TOP), "archive", self.commit], stdout=subprocess.PIPE, check=True)
+            subprocess.run(["tar", "-x", "-C", str(home)], input=archive.stdout, check=True)
+        subprocess.run([str(command), "version"], stdout=subprocess.DEVNULL, timeout=900, check=True)
+        return str(command)
+
+
+def read_release(path: pathlib.Path) -> Release:
+    fields = json.loads(path.read_text(encoding="utf-8"))
+    return Release(path.parent.name, fields["commit"], fields["featureLevel"], fields["newestFormat"])
+
+
+RELEASES = {release.version: release for release in map(read_release, sorted(TOP.glob("testing/compat/*/release.json")))}
+
+
+def from_each_release(scenario: Callable[[Cluster, argparse.Namespace, Release], str], place: Cluster, args: argparse.Namespace) -> str:
+    """Runs the scenario from the release in --release, or from all in turn. Each gets a cluster of its own."""
+    demand(args.release or "ALMADIA_RELEASED" not in os.environ, "ALMADIA_RELEASED names the build of one release: add --release")
+    results = []
+    for version in [args.release] if args.release else RELEASES:
+        print(f"  from {version}", flush=True)
+        cluster = Cluster(place.directory / version)
+        try:
+            results.append(f"from {version}: {scenario(cluster, args, RELEASES[version])}")
+        finally:
+            cluster.stop()
+    return ". ".join(results)

@@ -1,0 +1,76 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Brokers of two or more builds, or with other options of the JVM, under the same loads in turns.
+
+A side is a checkout or an unpacked distribution, optionally followed by JVM options with commas. The load client is that of this
+checkout for all of them.
+
+  testing/benchmarks/compare.py . ../before
+  testing/benchmarks/compare.py . .,-XX:+UseG1GC
+"""
+
+import argparse
+import pathlib
+import signal
+import subprocess
+import sys
+import tempfile
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE), str(HERE / "versus")]
+import measure  # noqa: E402
+from almadia import Almadia  # noqa: E402
+from kafka import fetch  # noqa: E402
+from measure import median, table  # noqa: E402
+from turns import LOADS, Turns  # noqa: E402
+from warm_client import use_java  # noqa: E402
+
+USUAL = ("1KiB-16p-128KiB", "1KiB-1000p-128KiB", "500/s-1p", "5000/s-16p", "cached-16p")
+FIELDS = {"rate": ("records/s", ",.0f"), "p50": ("p50 ms", ".2f"), "p99": ("p99 ms", ".1f"), "brokerMsPerMb": ("brokers' CPU ms/MB", ",.2f"),
+          "wakeUpsPerMb": ("wake-ups/MB", ",.1f")}
+
+
+def side_of(text):
+    """The command of a build, and options of its JVM."""
+    directory, _, options = text.partition(",")
+    for command in (pathlib.Path(directory, name).resolve() for name in ("almadia", "bin/almadia")):
+        if command.is_file():
+            return text, str(command), options.replace(",", " ")
+    raise argparse.ArgumentTypeError(f"{directory} is no build of Almadia: it has neither almadia nor bin/almadia")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("sides", nargs="+", type=side_of, metavar="DIRECTORY[,OPTION...]")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=4, help="length of a run, about")
+    parser.add_argument("--warm", type=int, default=150, help="longest warm-up of each side, in seconds")
+    parser.add_argument("--java", default="", metavar="HOME", help="the JDK for all sides (default: the newest in /usr/lib/jvm)")
+    parser.add_argument("--load", action="append", choices=LOADS, help=f"only these (default: {', '.join(USUAL)})")
+    args = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    for command in {measure.ALMADIA, *(command for _, command, _ in args.sides)}:
+        subprocess.run([command, "--version"], check=True)  # Builds with the usual JDK.
+    use_java(args.java)
+    fetch()
+    with tempfile.TemporaryDirectory(prefix="almadia-compare-") as place:
+        measure.need_space(place, 15 * len(args.sides))
+        sides = {f"{number}: {text}": Almadia(f"{place}/{number}", command=command, jvm_options=options)
+                 for number, (text, command, options) in enumerate(args.sides, 1)}
+        turns = Turns(sides, args.rounds, args.seconds)
+        try:
+            for side in sides.values():
+                side.start()
+            for who in sides:
+                turns.warm(who, args.warm)
+            results = {name: turns.run(name, LOADS[name], list(sides)) for name in args.load or USUAL}
+        finally:
+            for side in sides.values():
+                side.stop()
+    print(table(["load", "side", *(heading for heading, _ in FIELDS.values())],
+                [[name, who, *(format(median(runs, field), form) if field in runs[0] else "" for field, (_, form) in FIELDS.items())]
+                 for name, by_side in results.items() for who, runs in by_side.items()]))
+
+
+if __name__ == "__main__":
+    main()

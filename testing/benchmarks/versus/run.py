@@ -1,0 +1,265 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Almadia and Kafka under the same loads, in turns, on one machine.
+
+Three brokers of each; while one system is measured the other one's processes are stopped. Medians, spread and ratios go to standard
+output and, with --out, as a report with charts to a directory. Figures of different runs say little: compare within one.
+"""
+
+import argparse
+import json
+import os
+import pathlib
+import re
+import signal
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent))
+import measure  # noqa: E402
+from almadia import Almadia  # noqa: E402
+from chart import bars  # noqa: E402
+from kafka import Kafka  # noqa: E402
+from kafka_port import KafkaPort  # noqa: E402
+from measure import KIB, MIB, WARM, median, table  # noqa: E402
+from turns import COMPILER_CPU_MAX, LATENCY_ROUNDS_MORE, LOADS, Turns  # noqa: E402
+from warm_client import use_java  # noqa: E402
+
+PORT = "almadia-kafka-port"
+MAIN = ("almadia", PORT, "kafka")
+# These loads are measured again after the soak.
+REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16p", "cached-16p")
+TITLES = {
+    "produce": "Produce at full speed, acks from a quorum",
+    "latency": "Produce at a fixed rate",
+    "follow": "Produce at full speed with one tailing consumer",
+    "cached": "Read data again, from the page cache",
+    "read": "Read old data once, from the disk",
+}
+
+SETTINGS = """\
+- Each system has three brokers on this machine. The systems alternate within each round. The idle one is paused with `SIGSTOP`, because idle
+  brokers also wake up: Kafka's twice a second, for tens of milliseconds soon after their start. Dirty pages are synced before each run,
+  and a topic is replaced when it holds 0.5 GB. So the figures do not show what the disk sustains.
+- Replication factor 3, acks from a quorum (Kafka: `acks=all`, `min.insync.replicas=2`), idempotent producers, no compression, one
+  producer, one consumer.
+- **almadia** syncs each record on a quorum before it acknowledges it, which is its default. **kafka** does not sync, which is its
+  default and what its documentation recommends. **kafka-synced** syncs each append (`flush.messages=1`).
+- **almadia-kafka-port** is the same Almadia cluster, also synced, driven through its Kafka port by the same clients, tools and settings as Kafka.
+- Kafka uses the JVM options of its start scripts and its default settings, with these exceptions. `batch.size` follows the load. `linger.ms` is 0
+  at fixed rates, except for `5ms`. Deleted topics are removed after a second, consumers join without delay, and a pause changes no
+  leader (`log.segment.delete.delay.ms`, `group.initial.rebalance.delay.ms`, `broker.session.timeout.ms`, `replica.lag.time.max.ms`,
+  `controller.quorum.fetch.timeout.ms`).
+- Kafka's own load tools drive it, except at fixed rates. They read records from a file, since generating them would take most of their time.
+- Almadia's brokers use the defaults of `almadia`. Both systems run on the same Java with both JIT compilers.
+- The load tools of both run in long-lived JVMs with the same options. Each system warms up until its compilers use less than {warm_cpu} % of a core,
+  for at most `--warm` seconds, and again before each load. They used {compilers:.0f} % in the median run (`compilerCpu` in `versus.json`).
+- Both clients receive single records and batch them{prepared}.
+- Both clients buffer up to 32 MiB, their default, and linger 5 ms, except at fixed rates without `5ms`. At full speed, latency is mostly time
+  in that buffer, and Kafka reports it in whole milliseconds.
+- At a fixed rate both clients receive evenly spaced records (`tens`: ten every 2 ms), and latency counts from the time a record was due.
+  `PacedKafkaProducer.java` replaces Kafka's tool here, because that tool sends 2 ms bursts and counts from the send.
+- The first {warm} s of each producer's run do not count.
+- `othersCpu` in `versus.json` is the CPU use of the kernel and other programs, in per cent of a core: median {others:.0f}, highest {most:.0f}.
+- The page cache is filled before each run, as on a broker that has run for a while. On a virtual machine free memory can be slow at its first
+  use, which would count against Kafka.
+- Old data is evicted from the page cache before each run."""
+
+
+def log_store(directory):
+    """The log store's synced appends beside a plain file: {shape: ratio}, and what it printed."""
+    path = measure.TOP / "testing/benchmarks" / "target" / "class-path"
+    if not path.exists():
+        subprocess.run(["mvn", "-B", "-q", "-ntp", "-Dfast", "-Dmaven.test.skip", "-pl", "testing/benchmarks", "-am", "compile",
+                        "dependency:build-classpath", "-Dmdep.outputFile=target/class-path"], cwd=measure.TOP, check=True)
+    class_path = f"{path.parent}/classes:{path.read_text().strip()}"
+    # Memory as brokers have it, see deploy/src/dist/bin/almadia.
+    malloc = {"hugetlb": 1, "mmap_threshold": 32 * MIB, "trim_threshold": 4096 * MIB, "top_pad": 64 * MIB}
+    memory = {"GLIBC_TUNABLES": ":".join(f"glibc.malloc.{name}={value}" for name, value in malloc.items())}
+    done = subprocess.run(["java", "-Xmx1g", "-XX:+UseTransparentHugePages", "-cp", class_path, "dev.almadia.benchmarks.LogStoreBenchmark",
+                           directory, "appends"], capture_output=True, text=True, check=True, env={**os.environ, **memory})
+    ratios = re.findall(r"^ *(\d+) B × (\d+) .* ([\d.]+) +[\d.]+$", done.stdout, re.MULTILINE)
+    return {int(size) * int(count) // KIB: float(ratio) for size, count, ratio in ratios}, done.stdout
+
+
+def demands(results, ratios):
+    """What is demanded of Almadia, what came out, and whether that is enough; only what was measured."""
+    rows = []
+
+    def demand(text, load, field, limit, against="kafka", most=False, who="almadia"):
+        if load in results and against in results[load]:
+            ratio = median(results[load][who], field) / max(median(results[load][against], field), 1e-9)
+            rows.append((text.format(load), f"{ratio:.2f}×", f"{'at most' if most else 'at least'} {limit}×",
+                         "yes" if (ratio <= limit if most else ratio >= limit) else "**no**"))
+
+    for load in ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "100B-1p-128KiB", "100B-16p-128KiB", "1KiB-1000p-128KiB"):
+        demand("produce {}, synced, against Kafka unsynced", load, "rate", 1.2)
+        demand("brokers' processor time, produce {}", load, "brokerMsPerMb", 1, most=True)
+    for load in ("1KiB-1p-16KiB", "1KiB-16p-16KiB"):
+        demand("produce {}, against Kafka synced", load, "rate", 3, "kafka-synced")
+    for load in (name for name in results if LOADS[name]["kind"] == "latency"):
+        demand("p50 at {}, against Kafka unsynced", load, "p50", 1, most=True)
+        demand("p99 at {}, against Kafka unsynced", load, "p99", 0.5, most=True)
+    if "500/s-1p" in results:
+        ours = results["500/s-1p"]["almadia"]
+        ratio = median(ours, "p50") / median(ours, "syncMs")
+        rows.append((f"p50 at 500/s, against an append and fdatasync of 4 KiB ({median(ours, 'syncMs'):.2f} ms)", f"{ratio:.2f}×", "at most 3×",
+                     "yes" if ratio <= 3 else "**no**"))
+    for load in (name for name in results if LOADS[name]["kind"] in ("follow", "cached", "read")):
+        demand("consume {}, against Kafka", load, "rate", 1)
+        demand("brokers' processor time, consume {}", load, "brokerMsPerMb", 1.5, most=True)
+    if {"1KiB-16p-128KiB", "1KiB-1000p-128KiB"} <= set(results):
+        ratio = median(results["1KiB-1000p-128KiB"]["almadia"], "rate") / median(results["1KiB-16p-128KiB"]["almadia"], "rate")
+        rows.append(("produce to 1,000 partitions, against 16", f"{ratio:.2f}×", "at least 0.8×", "yes" if ratio >= 0.8 else "**no**"))
+    for load in results:
+        if LOADS[load]["kind"] == "latency":
+            demand("Kafka port: p99 at {}, against Kafka unsynced", load, "p99", 1, most=True, who=PORT)
+        else:
+            demand("Kafka port: {}, against Kafka unsynced", load, "rate", 1, who=PORT)
+    if 128 in ratios:
+        rows.append(("log store: synced appends of 128 KiB, against a plain file", f"{ratios[128]:.2f}×", "at least 0.6×",
+                     "yes" if ratios[128] >= 0.6 else "**no**"))
+    for load in ("1KiB-1p-128KiB", "1KiB-16p-128KiB"):
+        if load in results:
+            cost = median(results[load]["almadia"], "brokerMsPerMb")
+            rows.append((f"processor time of the three brokers, {load}", f"{cost:.1f} ms/MB", "below 8 ms/MB", "yes" if cost < 8 else "**no**"))
+    return table(["comparison", "measured", "target", "holds"], rows)
+
+
+def spread(runs, field):
+    values = [run[field] for run in runs]
+    return f"{min(values):,.0f} – {max(values):,.0f}" if max(values) >= 100 else f"{min(values):.1f} – {max(values):.1f}"
+
+
+def load_table(kind, results):
+    """Medians and spread of the loads of one kind; the ratio is Almadia's figure through the other's."""
+    counts = kind != "latency"
+    rows = []
+    for name, systems in results.items():
+        if LOADS[name]["kind"] != kind:
+            continue
+        field = "rate" if counts else "p99"
+        ours = median(systems["almadia"], field)
+        for who, runs in systems.items():
+            ratio = "" if who == "almadia" else f"{ours / max(median(runs, field), 1e-9):.2f}"
+            row = [name, who, f"{median(runs, 'rate'):,.0f}", spread(runs, "rate")] if counts else [name, who]
+            if "p50" in runs[0]:
+                row += [f"{median(runs, 'p50'):.1f}", f"{median(runs, 'p99'):.1f}"]
+                row += [*([] if counts else [spread(runs, "p99")]), f"{median(runs, 'max'):.0f}"]
+            rows.append([*row, f"{median(runs, 'brokerMsPerMb'):.1f}", f"{median(runs, 'clientMsPerMb'):.1f}", ratio])
+    latency = {"produce": ["p50 ms", "p99 ms", "max ms"], "latency": ["p50 ms", "p99 ms", "spread", "max ms"]}.get(kind, [])
+    throughput = ["records/s", "spread"] if counts else []
+    return table(["load", "system", *throughput, *latency, "brokers' CPU ms/MB", "client's CPU ms/MB",
+                  "Almadia / this" + ("" if counts else " (p99)")], rows)
+
+
+def charts(results):
+    files = {}
+    rates = {load: {who: median(runs, "rate") for who, runs in systems.items()}
+             for load, systems in results.items() if LOADS[load]["kind"] != "latency"}
+    if rates:
+        files["throughput.svg"] = bars("records/s, more is better", rates)
+    latencies = {f"{load} {field}": {who: median(runs, field) for who, runs in systems.items()}
+                 for load, systems in results.items() if LOADS[load]["kind"] == "latency" for field in ("p50", "p99", "p99.9", "max")}
+    if latencies:
+        files["latency.svg"] = bars("latency in ms, less is better", latencies)
+    return files
+
+
+def cold_table(warm_up):
+    """The Kafka port is left out, because its brokers are warm by then."""
+    return table(["system", "run", "seconds of load before", "records/s", "brokers' CPU ms/MB", "compilers' CPU, % of a core"],
+                 [[who, name, f"{run['after']:.0f}", f"{run['rate']:,.0f}", f"{run['brokerMsPerMb']:.1f}", f"{run['compilerCpu']:.0f}"]
+                  for who, runs in warm_up.items() if who != PORT for name, run in (("first", runs[0]), ("last", runs[-1]))])
+
+
+def soak_table(results, later):
+    rows = []
+    for name, systems in later.items():
+        fields = {"p50": "p50 ms", "p99": "p99 ms"} if LOADS[name]["kind"] == "latency" else {"rate": "records/s"}
+        for field, unit in {**fields, "brokerMsPerMb": "brokers' CPU ms/MB"}.items():
+            figures = [median(runs[who], field) for who in systems for runs in (results[name], systems)]
+            rows.append([name, unit, *(f"{figure:,.0f}" if figure >= 100 else f"{figure:.1f}" for figure in figures)])
+    return table(["load", "figure", "Almadia before", "Almadia after", "Kafka before", "Kafka after"], rows)
+
+
+def report(facts, results, soak, warm_up, store, args):
+    ratios, appends = store
+    soaked, later = soak
+    files = charts(results)
+    text = ["# Almadia compared with Kafka", measure.facts(facts),
+            f"Medians of {args.rounds} runs of about {args.seconds} s each, in turns; {args.rounds + LATENCY_ROUNDS_MORE} runs at fixed rates. "
+            "A load's name is the size of its records, the number of partitions and the size of batches.",
+            "## Targets", demands(results, ratios),
+            "Profiles and analysis: [performance](../../broker-server/design/performance.md)."]
+    for kind, title in TITLES.items():
+        if any(LOADS[load]["kind"] == kind for load in results):
+            text += ["## " + title, load_table(kind, results)]
+            text += ["![latency](latency.svg)"] if kind == "latency" else ["![throughput](throughput.svg)"] if kind == "produce" else []
+    if later:
+        written = (f"Almadia took {sum(run['records'] for run in soaked) * KIB / 1e9:,.0f} GB more at full speed, in {len(soaked)} runs with "
+                   f"{spread(soaked, 'rate')} records/s. " if soaked else "")
+        text += [f"## After {args.soak} minutes of load", f"The runs above count as load. {written}Then the same brokers ran these loads "
+                 "again. Kafka was paused in between, and shows how much the machine itself varies.", soak_table(results, later)]
+    text += ["## Cold start", "The load 1KiB-16p-128KiB during the warm-up, in single runs.", cold_table(warm_up)]
+    if appends:
+        text += ["## Log store compared with a plain file", f"```\n{appends.rstrip()}\n```"]
+    others = [run["othersCpu"] for systems in results.values() for runs in systems.values() for run in runs]
+    compilers = statistics.median(run["compilerCpu"] for systems in results.values() for runs in systems.values() for run in runs)
+    prepared = "; Almadia's client instead sends prebuilt batches (`--prepared`)" if args.prepared else ""
+    text += ["## Method", SETTINGS.format(prepared=prepared, warm=WARM, others=statistics.median(others), most=max(others),
+                                          warm_cpu=COMPILER_CPU_MAX, compilers=compilers)]
+    runs = {**results, **({"soak": {"almadia": soaked}} if soaked else {}), **{f"{name} after the soak": systems for name, systems in later.items()}}
+    return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps(runs, indent=1) + "\n", **files}
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--rounds", type=int, default=3, help="runs of each load and system")
+    parser.add_argument("--seconds", type=int, default=4, help="length of a run, about")
+    parser.add_argument("--warm", type=int, default=300, help="longest warm-up of each system, in seconds")
+    parser.add_argument("--soak", type=int, default=30, help="minutes of load on Almadia after which some loads are repeated; 0 for none")
+    parser.add_argument("--java", default="", metavar="HOME", help="the JDK for both systems (default: the newest in /usr/lib/jvm)")
+    parser.add_argument("--load", action="append", choices=LOADS, help="only these (default: all)")
+    parser.add_argument("--prepared", action="store_true", help="Almadia's client sends batches that were made before, which costs it little")
+    parser.add_argument("--no-log-store", dest="log_store", action="store_false", help="without the log store beside a plain file")
+    parser.add_argument("--out", help="directory for the report, its charts and all figures")
+    args = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    subprocess.run([measure.ALMADIA, "--version"], check=True)  # Builds with the usual JDK.
+    use_java(args.java)
+    begun = time.monotonic()
+    with tempfile.TemporaryDirectory(prefix="almadia-versus-") as directory:
+        measure.need_space(directory, 50)
+        kafka, almadia = Kafka(f"{directory}/kafka"), Almadia(f"{directory}/almadia", args.prepared)
+        turns = Turns({"almadia": almadia, "kafka": kafka, PORT: KafkaPort(almadia, kafka), "kafka-synced": kafka}, args.rounds, args.seconds)
+        facts = {**measure.machine(directory), "Kafka": kafka.version()}
+        print(measure.facts(facts), flush=True)
+        soaked, later = [], {}
+        try:
+            almadia.start()
+            kafka.start()
+            warm_up = {who: turns.warm(who, args.warm) for who in ("almadia", "kafka", PORT)}
+            results = {name: turns.run(name, LOADS[name], [*MAIN, *LOADS[name].get("also", ())]) for name in args.load or LOADS}
+            if args.soak:
+                if args.out:  # A failed soak must not cost the figures so far.
+                    measure.write(args.out, report(facts, results, ([], {}), warm_up, ({}, ""), args))
+                soaked = turns.soak("almadia", args.soak)
+                later = {name: turns.run(name, LOADS[name], ["almadia", "kafka"]) for name in REPEATED if name in results}
+        finally:
+            almadia.stop()
+            kafka.stop()
+        store = log_store(directory) if args.log_store else ({}, "")
+    print(f"took {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
+    files = report(facts, results, (soaked, later), warm_up, store, args)
+    print(files["versus.md"])
+    if args.out:
+        measure.write(args.out, files)
+
+
+if __name__ == "__main__":
+    main()

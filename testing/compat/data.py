@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Data directories of the releases, and whether today's brokers read them whole.
+
+  ALMADIA=/path/to/released/almadia testing/compat/data.py make VERSION    writes testing/compat/VERSION/data-*.tar.xz; testing/compat/record calls it
+  testing/compat/data.py check [VERSION]                                   opens copies with today's version and compares everything
+
+An archive holds the directories of brokers that were ended by kill -9. Its `expected.json` has what the release itself showed when it
+started from them: records, topics, producers, groups, keys, roles and quotas. Needs kcat.
+"""
+
+import json
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+from typing import Any, Iterator
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "acceptance"))
+
+from cluster import TOP, Failed, demand, use_quick_compiler, wait_until  # noqa: E402
+from fill import fill, large  # noqa: E402
+from json_api import batch_of  # noqa: E402
+from releases import RELEASES  # noqa: E402
+from stored_cluster import Kind, StoredCluster  # noqa: E402
+
+# The archives that `make` writes. Only "cluster" has every feature.
+KINDS = {"cluster": Kind(brokers=3, format=8, secured=True), "open": Kind(1, 8, False), "secured": Kind(1, 6, True)}
+# An archive names its kind in expected.json, except that of 0.1.0.
+KIND_OF_FIRST_RELEASE = Kind(3, 5, False)
+# Protobuf's JSON leaves these out. The archive of 0.1.0 has them.
+DEFAULTS = ("0", "")
+ARCHIVE_BYTES_MAX = 1 << 20
+
+
+def differences(expected: Any, found: Any, where: str) -> Iterator[str]:
+    """A newer version may show more fields, but no more items of a list."""
+    if isinstance(expected, dict) and isinstance(found, dict):
+        for key, value in expected.items():
+            if key in found or value not in DEFAULTS:
+                yield from differences(value, found.get(key), f"{where}/{key}")
+    elif isinstance(expected, list) and isinstance(found, list):
+        if len(expected) != len(found):
+            yield f"{where}: expected {len(expected)} items, found {len(found)}"
+        for index, pair in enumerate(zip(expected, found)):
+            yield from differences(pair[0], pair[1], f"{where}/{index}")
+    elif expected != found:
+        yield f"{where}: expected {expected!r}, found {found!r}"
+
+
+def start_and_look(cluster: StoredCluster, held: dict[str, Any]) -> dict[str, Any]:
+    """The brokers must release the committed transaction, and drop the open one, whose deadline has passed."""
+    cluster.launch()
+    if "open" in held:
+        api = cluster.api()
+        wait_until(lambda: not api.call("TransactionService/ListTransactions"), "no transaction is unfinished")
+        # The outcome is forgotten ten minutes after the deadline.
+        reason = api.refusal("TransactionService/CommitTransaction", **held["open"])
+        demand(reason in ("TRANSACTION_EXPIRED", "OUTCOME_UNKNOWN"), f"the commit of an expired transaction: {reason or 'accepted'}")
+    return cluster.contents(held)
+
+
+def make_archive(archive: pathlib.Path, kind: Kind, directory: pathlib.Path) -> str:
+    cluster, packed = StoredCluster(directory, kind), directory / "packed"
+    try:
+        cluster.launch()
+        held = fill(cluster)
+        cluster.kill(*(broker for broker in cluster.ids if cluster.processes[broker].poll() is None))
+        cluster.stop()
+        cluster.demand_kind()
+        for data in directory.glob("data-*"):
+            # The spare file is random filler. A broker creates it again.
+            shutil.copytree(data, packed / data.name, ignore=shutil.ignore_patterns("spare.room"))
+        expected = {"kind": kind._asdict(), "held": held, **start_and_look(cluster, held)}
+    finally:
+        cluster.stop()
+    (packed / "expected.json").write_text(json.dumps(expected, indent=1, ensure_ascii=False), encoding="utf-8")
+    subprocess.run(["tar", "-C", str(packed), "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-cJf", str(archive),
+                    *sorted(path.name for path in packed.iterdir())], check=True)
+    demand(archive.stat().st_size < ARCHIVE_BYTES_MAX, "the archive is too large for the repository")
+    return f"{archive.stat().st_size} bytes"
+
+
+def demand_writable_and_equal(cluster: StoredCluster, topics: dict[str, Any]) -> None:
+    """Each partition takes a record at its next offset, and all its replicas then hold the same."""
+    api = cluster.api()
+    for topic, content in topics.items():
+        for each in content["partitions"]:
+            place = {"topic": topic, "partition": each["partition"]}
+            api.call("ProducerService/Produce", **place, batch=batch_of([large("new")]), expectedNextOffset=each["highWatermark"])
+            wait_until(lambda: api.call("TopicService/VerifyPartition", **place).get("equal"), f"the replicas of {place} are equal", 60)
+
+
+def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
+    subprocess.run(["tar", "-C", str(directory), "-xJf", str(archive)], check=True)
+    expected = json.loads((directory / "expected.json").read_text(encoding="utf-8"))
+    kind, held = Kind(**expected.pop("kind", KIND_OF_FIRST_RELEASE._asdict())), expected.pop("held", {})
+    if pending := expected["topics"].get("ledger-pending"):
+        # The record gets the time of its release, which happens at each start from the archive.
+        del pending["records"][0]["timestamp"]
+    release, cluster = RELEASES[archive.parent.name], StoredCluster(directory, kind)
+    cluster.demand_kind()
+    try:
+        found = start_and_look(cluster, held)
+        demand(not (wrong := list(differences(expected, found, ""))), f"{len(wrong)} differences: {'; '.join(wrong[:5])}")
+        demand(all(found[part].keys() == expected[part].keys() for part in ("topics", "groups")), "there is more than was stored")
+        demand_writable_and_equal(cluster, expected["topics"])
+        level = cluster.api().call("ClusterService/GetUpgrade").get("featureLevel", 0)
+        demand(level == release.feature_level, f"the feature level has become {level}")
+        if level == 0:
+            growth = cluster.api().refusal("TopicService/UpdateTopic", topic={"topic": "plain", "partitions": 50}, updateMask="partitions")
+            demand(growth == "FEATURE_NOT_ENABLED", f"a growth at feature level 0: {growth or 'accepted'}")
+    finally:
+        cluster.stop()
+    demand(max(cluster.formats()) <= release.newest_format, f"the release cannot open the directories again: {cluster.formats()}")
+    count = sum(len(topic["records"]) for topic in expected["topics"].values())
+    return f"format {kind.format}: {count} records in {len(expected['topics'])} topics and {len(expected['groups'])} groups are as stored"
+
+
+def passes(archive: pathlib.Path, kind: Kind | None = None) -> bool:
+    """Makes the archive if a kind is given, and else checks it. The directory with the brokers' logs stays after a failure."""
+    name, directory = archive.relative_to(TOP), pathlib.Path(tempfile.mkdtemp(prefix="almadia-released-"))
+    try:
+        print(f"{name}: ok: {make_archive(archive, kind, directory) if kind else check_archive(archive, directory)}", flush=True)
+    except (Failed, subprocess.SubprocessError, OSError, KeyError, ValueError) as problem:
+        print(f"{name}: FAILED: {repr(problem)[:2000]}\n  logs: {directory}", flush=True)
+        return False
+    shutil.rmtree(directory)
+    return True
+
+
+def main() -> None:
+    use_quick_compiler()
+    match sys.argv[1:]:
+        case ["make", version]:
+            results = [passes(TOP / "testing/compat" / version / f"data-{name}.tar.xz", kind) for name, kind in KINDS.items()]
+        case ["check", *versions] if set(versions) <= RELEASES.keys():
+            archives = [sorted(TOP.glob(f"testing/compat/{version}/data-*.tar.xz")) for version in versions or RELEASES]
+            if not all(archives):
+                sys.exit("released data: FAILED: a release has no archive")
+            results = [passes(archive) for some in archives for archive in some]
+        case _:
+            sys.exit(__doc__)
+    if not all(results):
+        sys.exit("released data: FAILED")
+    print("released data: ok")
+
+
+if __name__ == "__main__":
+    main()
