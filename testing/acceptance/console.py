@@ -84,7 +84,8 @@ def console_login(cluster: Cluster, args: argparse.Namespace) -> str:
     settings = browser_settings(cluster, args)
     # To the browser, localhost is another site than 127.0.0.1.
     issuer = f"http://localhost:{free_ports(1)[0]}"
-    mock = subprocess.Popen(["node", str(TOP / "testing/acceptance/browser/issuer.js"), issuer], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+    script = TOP / "testing/acceptance/browser/issuer.js"
+    mock = subprocess.Popen(["node", str(script), issuer], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
     cluster.helpers.append(mock)
     demand(mock.stdout and mock.stdout.readline(), "the mock issuer did not start")
     broker = SecuredBroker(cluster, f"jwt-issuer={issuer}", "jwt-audience=almadia", "jwt-console-client=console")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A real Kafka cluster is moved with the commands of docs/kafka-migration.md, word for word."""
+"""A real Kafka cluster is moved with the commands of "Move a cluster" in docs/kafka.md, word for word."""
 
 import argparse
 import json
@@ -54,8 +54,9 @@ class Page:
     def __init__(self, cluster: KafkaCluster, old: str) -> None:
         self.cluster, self.terminal = cluster, Terminal(cluster.directory)
         self.terminal.environment.update(OLD=old, NEW=cluster.bootstrap())
-        blocks = re.findall(r"(?m)(?:^    .*\n)+", (TOP / "docs/kafka-migration.md").read_text())
-        demand(len(blocks) == 5, f"the page has {len(blocks)} blocks of commands, and this part runs 5")
+        section = (TOP / "docs/kafka.md").read_text().partition("\n## Move a cluster\n")[2].partition("\n## ")[0]
+        blocks = re.findall(r"(?m)(?:^    .*\n)+", section)
+        demand(len(blocks) == 5, f"the section has {len(blocks)} blocks of commands, and this part runs 5")
         self.steps = dict(enumerate(map(textwrap.dedent, blocks), 1))
         for name, main in SCRIPTS.items():
             class_path = jars(LOGGER, artifact("connect-mirror", MIRROR_VERSION)) if name.startswith("connect") else jars(*KAFKA)

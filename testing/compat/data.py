@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Data directories of the releases, and whether today's brokers read them whole.
 
-  ALMADIA=/path/to/released/almadia testing/compat/data.py make VERSION    writes testing/compat/VERSION/data-*.tar.xz; testing/compat/record calls it
+  ALMADIA=/path/to/released/almadia testing/compat/data.py make VERSION    writes VERSION/data-*.tar.xz; `record` calls it
   testing/compat/data.py check [VERSION]                                   opens copies with today's version and compares everything
 
 An archive holds the directories of brokers that were ended by kill -9. Its `expected.json` has what the release itself showed when it

@@ -33,6 +33,15 @@ PORT = "almadia-kafka-port"
 MAIN = ("almadia", PORT, "kafka")
 # These loads are measured again after the soak.
 REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16p", "cached-16p")
+# The report opens with these loads: name, description, figure.
+HEADLINES = (
+    ("1KiB-16p-128KiB", "write to 16 partitions, as fast as possible", "rate"),
+    ("1KiB-1p-128KiB", "write to 1 partition, as fast as possible", "rate"),
+    ("1KiB-1000p-128KiB", "write to 1,000 partitions, as fast as possible", "rate"),
+    ("500/s-1p", "median latency at 500 records/s to 1 partition", "p50"),
+    ("5000/s-16p", "p99 latency at 5,000 records/s to 16 partitions", "p99"),
+    ("cached-16p", "read 16 partitions from the page cache", "rate"),
+)
 TITLES = {
     "produce": "Produce at full speed, acks from a quorum",
     "latency": "Produce at a fixed rate",
@@ -84,6 +93,14 @@ def log_store(directory):
                            directory, "appends"], capture_output=True, text=True, check=True, env={**os.environ, **memory})
     ratios = re.findall(r"^ *(\d+) B × (\d+) .* ([\d.]+) +[\d.]+$", done.stdout, re.MULTILINE)
     return {int(size) * int(count) // KIB: float(ratio) for size, count, ratio in ratios}, done.stdout
+
+
+def headlines(results):
+    """The report's opening: a few loads in plain words."""
+    rows = [[text, *(f"{round(median(results[load][who], field), -3):,.0f}/s" if field == "rate" else f"{median(results[load][who], field):.1f} ms"
+                     for who in MAIN)] for load, text, field in HEADLINES if load in results]
+    return ["Three warm brokers and their client share one machine. Almadia syncs every record on a quorum. Kafka has its default settings, so it "
+            "does not sync. Records have 1 KiB.", table(["load", "Almadia", "Almadia with Kafka's client", "Kafka"], rows)]
 
 
 def demands(results, ratios):
@@ -191,10 +208,9 @@ def report(facts, results, soak, warm_up, store, args):
     ratios, appends = store
     soaked, later = soak
     files = charts(results)
-    text = ["# Almadia compared with Kafka", measure.facts(facts),
+    text = ["# Almadia compared with Kafka", *headlines(results), measure.facts(facts),
             f"Medians of {args.rounds} runs of about {args.seconds} s each, in turns; {args.rounds + LATENCY_ROUNDS_MORE} runs at fixed rates. "
             "A load's name is the size of its records, the number of partitions and the size of batches.",
-            "## Targets", demands(results, ratios),
             "Profiles and analysis: [performance](../../broker-server/design/performance.md)."]
     for kind, title in TITLES.items():
         if any(LOADS[load]["kind"] == kind for load in results):
@@ -213,6 +229,7 @@ def report(facts, results, soak, warm_up, store, args):
     prepared = "; Almadia's client instead sends prebuilt batches (`--prepared`)" if args.prepared else ""
     text += ["## Method", SETTINGS.format(prepared=prepared, warm=WARM, others=statistics.median(others), most=max(others),
                                           warm_cpu=COMPILER_CPU_MAX, compilers=compilers)]
+    text += ["## Targets", demands(results, ratios)]
     runs = {**results, **({"soak": {"almadia": soaked}} if soaked else {}), **{f"{name} after the soak": systems for name, systems in later.items()}}
     return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps(runs, indent=1) + "\n", **files}
 

@@ -10,7 +10,7 @@ import java.util.List;
  *
  * @param name of its file, without the ending
  * @param breaks what is wrong then, in one line
- * @param classes its bug classes as listed in docs/planted-bugs.md, or "new"
+ * @param classes its bug classes as listed in planted-bugs.md, or "new"
  * @param guarantee the guarantee that it violates, such as {@code G1}
  * @param scenario where the simulator finds it
  * @param seed where the search begins; the last one that was known to find it

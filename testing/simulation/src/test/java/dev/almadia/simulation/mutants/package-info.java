@@ -12,7 +12,7 @@
  * that has the changed class. A diff whose lines are no longer in the source, or are there twice,
  * fails the build; so the catalogue follows the code.
  *
- * <p>{@code tools/hunt} searches for them, and docs/planted-bugs.md says how to add one.
+ * <p>{@code tools/hunt} searches for them, and planted-bugs.md says how to add one.
  */
 @NullMarked
 package dev.almadia.simulation.mutants;
