@@ -153,7 +153,17 @@ public final class Main {
         .setParameterExceptionHandler(main::usageError)
         .setExecutionExceptionHandler(main::failure)
         .setHelpSectionKeys(HELP_ORDER);
+    headExamples(commandLine);
     return commandLine;
+  }
+
+  /** Every command's footer holds examples. */
+  private static void headExamples(CommandLine command) {
+    CommandLine.Model.UsageMessageSpec usage = command.getCommandSpec().usageMessage();
+    if (usage.footer().length > 0) {
+      usage.footerHeading("Examples:%n");
+    }
+    command.getSubcommands().values().forEach(Main::headExamples);
   }
 
   private int usageError(ParameterException e, String[] args) {

@@ -37,7 +37,6 @@ import picocli.CommandLine.Option;
 @Command(
     name = "almadia",
     description = "Almadia: an event-streaming broker, and the command to run and use it.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia demo  # three brokers to try out",
       "  almadia topics create orders --partitions 6",

@@ -13,7 +13,6 @@ public final class CodecException extends Exception {
     this.problem = problem;
   }
 
-  /** The reason, in one line. */
   public String problem() {
     return problem;
   }

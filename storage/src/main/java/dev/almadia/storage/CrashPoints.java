@@ -20,7 +20,6 @@ interface CrashPoints {
     reached(step, false);
   }
 
-  /** The step is done. */
   default void after(DurableStep step) {
     reached(step, true);
   }

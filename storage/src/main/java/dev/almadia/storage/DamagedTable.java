@@ -16,7 +16,6 @@ record DamagedTable(long number, int family, Map<Long, Integer> replicas) {
   /** Instead of a family: it is not known yet, so nothing may be compacted. */
   static final int UNKNOWN = -1;
 
-  /** Copies the replicas. */
   DamagedTable {
     replicas = Map.copyOf(replicas);
   }
@@ -30,12 +29,10 @@ record DamagedTable(long number, int family, Map<Long, Integer> replicas) {
     return family == UNKNOWN;
   }
 
-  /** The file's name. */
   static String nameOf(long number) {
     return String.format(Locale.ROOT, "%06d.sst", number);
   }
 
-  /** One line of text. */
   String encode() {
     StringBuilder line = new StringBuilder().append(number).append(' ').append(family);
     new TreeMap<>(replicas)

@@ -57,7 +57,6 @@ final class HeaderCodec {
     return row.getInt(row.position() + PAYLOAD_BYTES_AT);
   }
 
-  /** Appends the header. */
   static void put(ByteBuffer into, EntryHeader header) {
     into.putLong(header.term());
     into.putLong(header.nextOffset());
@@ -67,7 +66,6 @@ final class HeaderCodec {
     into.put((byte) header.kind().number());
   }
 
-  /** Appends a row of headers. */
   static void putRow(ByteBuffer into, long groupId, EntryHeader header) {
     int start = into.position();
     put(into, header);

@@ -75,7 +75,6 @@ final class JournalValidator {
     }
   }
 
-  /** The next whole round. */
   void onRound(RoundStamp stamp, Path file, long startByte, long endByte) {
     stampedRound = Math.max(stampedRound, stamp.syncedRound());
     if (gap || stamp.round() < neededRound) {

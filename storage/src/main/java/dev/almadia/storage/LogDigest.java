@@ -25,7 +25,6 @@ public final class LogDigest {
     }
   }
 
-  /** The next entry. */
   public void add(Entry entry) {
     EntryHeader header = entry.header();
     head.clear();

@@ -49,7 +49,6 @@ final class Recovery {
     return directory.incarnation().getMostSignificantBits();
   }
 
-  /** Where RocksDB has its files. */
   static Path storeOf(DataDirectory directory) {
     return directory.path().resolve(STORE_FOLDER);
   }

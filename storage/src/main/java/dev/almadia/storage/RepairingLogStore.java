@@ -343,7 +343,6 @@ public final class RepairingLogStore implements LogStore {
     return with(used -> used.logBytes(groupId));
   }
 
-  /** The store's counters, for metrics. */
   public StoreCounters counters() {
     return store.counters();
   }

@@ -214,7 +214,6 @@ final class RocksFiles implements AutoCloseable {
     return family(logOf(groupId));
   }
 
-  /** All families with entries. */
   List<ColumnFamilyHandle> logs() {
     return families.subList(FIRST_LOG, families.size());
   }
@@ -235,7 +234,6 @@ final class RocksFiles implements AutoCloseable {
     return family >= FIRST_LOG;
   }
 
-  /** The number of a family. */
   int numberOf(byte[] name) {
     for (int number = 0; number < families.size(); number++) {
       if (Arrays.equals(nameOf(family(number)), name)) {

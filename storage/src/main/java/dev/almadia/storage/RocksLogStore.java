@@ -311,7 +311,6 @@ public final class RocksLogStore implements LogStore {
     return writer.payloads();
   }
 
-  /** The store's counters, for metrics. */
   public StoreCounters counters() {
     return counters;
   }

@@ -124,7 +124,6 @@ final class RocksTuning {
     return options;
   }
 
-  /** Disables automatic flushes. */
   static void holdFlushes(DBOptions database, ColumnFamilyOptions... families) {
     database.setDbWriteBufferSize(0);
     for (ColumnFamilyOptions family : families) {

@@ -98,7 +98,6 @@ final class RoundRecord {
     HeaderCodec.putRow(row, groupId, entry.header());
   }
 
-  /** Deletes a row. */
   void delete(int family, byte[] key) {
     operation(DELETE, family, key.length, 0).put(key);
   }

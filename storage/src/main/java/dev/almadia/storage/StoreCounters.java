@@ -78,7 +78,6 @@ public final class StoreCounters {
     return writtenBytes.sum();
   }
 
-  /** Time in all writes. */
   public long writeNanos() {
     return writeNanos.sum();
   }
@@ -102,7 +101,6 @@ public final class StoreCounters {
     return readEntries.sum();
   }
 
-  /** Payload bytes read. */
   public long readBytes() {
     return readBytes.sum();
   }

@@ -50,7 +50,6 @@ public record StoreOptions(
     }
   }
 
-  /** For a broker. */
   public static StoreOptions defaults() {
     return new StoreOptions(
         64,

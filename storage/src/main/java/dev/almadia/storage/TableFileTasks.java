@@ -53,7 +53,6 @@ final class TableFileTasks implements AutoCloseable {
     return last.isDone();
   }
 
-  /** Waits until all is done. */
   void finish() {
     last.join();
   }

@@ -211,7 +211,6 @@ final class AdminRequests {
         .map(AdminPlan::command);
   }
 
-  /** The current time, for commands. */
   long nowMs() {
     return context.wallMillis();
   }

@@ -23,7 +23,6 @@ public final class BrokerStatuses {
   private final SecurityState security;
   private final Map<String, String> sharedSettings;
 
-  /** Creates the collector. */
   public BrokerStatuses(ControlParts parts) {
     this.context = parts.context();
     this.poll = new BrokerPoll(context, parts.forwarder());

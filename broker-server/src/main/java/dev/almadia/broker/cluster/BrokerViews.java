@@ -101,7 +101,6 @@ final class BrokerViews {
     return lines;
   }
 
-  /** How leaders are balanced. */
   Balancing balancing(MetadataImage image) {
     Balancing.Builder shown = Balancing.newBuilder().setLeaderBalancing(image.leaderBalancing());
     int misplaced = 0;

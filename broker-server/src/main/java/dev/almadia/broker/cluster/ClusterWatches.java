@@ -74,7 +74,6 @@ final class ClusterWatches {
     return flaps.flapping(context.wallMillis());
   }
 
-  /** Adds a watcher. */
   void add(
       WatchClusterRequest request,
       Predicate<ClusterEvent> isVisible,

@@ -54,7 +54,6 @@ public final class DiskGuard {
     freeBytes = store.freeBytes();
   }
 
-  /** Room as last measured. */
   public StoreSpace space() {
     return space;
   }

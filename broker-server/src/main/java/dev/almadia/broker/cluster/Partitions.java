@@ -64,7 +64,6 @@ final class Partitions {
     return leader != null && InSyncReplicas.count(leader, reports) < wanted.size();
   }
 
-  /** The partition for an answer. */
   static Partition toProto(PartitionOfTopic partition, Reports reports) {
     long raftGroupId = partition.partition().raftGroupId();
     Partition.Builder answer =

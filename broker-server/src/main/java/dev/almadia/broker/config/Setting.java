@@ -177,7 +177,6 @@ public enum Setting {
     return description;
   }
 
-  /** Name of the environment variable. */
   public String variable() {
     return "ALMADIA_" + key.replace('-', '_').toUpperCase(Locale.ROOT);
   }
@@ -227,7 +226,6 @@ public enum Setting {
     return Optional.ofNullable(best);
   }
 
-  /** Computes the Levenshtein distance. */
   static int distance(String a, String b) {
     int[] row = new int[b.length() + 1];
     for (int j = 0; j <= b.length(); j++) {

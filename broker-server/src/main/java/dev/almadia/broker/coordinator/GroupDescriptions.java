@@ -39,7 +39,6 @@ public final class GroupDescriptions {
 
   private GroupDescriptions() {}
 
-  /** A group in a list. */
   static GroupSummary summary(GroupRecord group, int coordinator, long nowMs) {
     return GroupSummary.newBuilder()
         .setGroup(group.getGroup())

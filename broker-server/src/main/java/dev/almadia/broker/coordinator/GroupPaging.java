@@ -35,7 +35,6 @@ final class GroupPaging {
     this.afterPartition = afterPartition;
   }
 
-  /** Checks size and token. */
   static GroupPaging of(GetGroupRequest request) {
     PageBytes.checkSize(request.getPageSize());
     String token = request.getPageToken();

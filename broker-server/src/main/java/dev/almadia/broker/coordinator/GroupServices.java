@@ -39,7 +39,6 @@ public final class GroupServices {
     lagWatch.start();
   }
 
-  /** The way to coordinators. */
   public GroupCalls calls() {
     return calls;
   }

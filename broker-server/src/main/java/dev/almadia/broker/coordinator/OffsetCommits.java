@@ -59,7 +59,6 @@ final class OffsetCommits {
     this.partitions = new NamedPartitions(offsetLookup);
   }
 
-  /** Commits what can be committed. */
   CompletableFuture<CommitOffsetsResponse> commit(CommitOffsetsRequest request, Context call) {
     check(request);
     List<TopicPartition> sources =
@@ -213,7 +212,6 @@ final class OffsetCommits {
     }
   }
 
-  /** Reads the committed offsets. */
   CompletableFuture<GetCommittedOffsetsResponse> get(
       GetCommittedOffsetsRequest request, Context call) {
     CheckedGroupCalls.checkName("group", request.getGroup());

@@ -30,7 +30,6 @@ final class OffsetPaging {
     this.after = after;
   }
 
-  /** Checks size and token. */
   static OffsetPaging of(GetCommittedOffsetsRequest request) {
     PageBytes.checkSize(request.getPageSize());
     String token = request.getPageToken();

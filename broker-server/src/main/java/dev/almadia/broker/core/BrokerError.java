@@ -30,7 +30,6 @@ public record BrokerError(
    */
   public record NewerReason(String name, int grpcCode) {}
 
-  /** Copies the map. */
   public BrokerError {
     metadata = Map.copyOf(metadata);
   }

@@ -33,7 +33,6 @@ public record Caller(
     SYSTEM
   }
 
-  /** Copies the list. */
   public Caller {
     groups = List.copyOf(groups);
   }

@@ -9,7 +9,6 @@ import java.util.stream.Collectors;
 public final class ClusterErrors {
   private ClusterErrors() {}
 
-  /** No broker of this id. */
   public static BrokerError brokerNotFound(int brokerId, Collection<Integer> known) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_BROKER_NOT_FOUND,
@@ -100,7 +99,6 @@ public final class ClusterErrors {
         affected);
   }
 
-  /** There is no such operation. */
   public static BrokerError operationNotFound(String name) {
     String shown = SafeText.of(name);
     return BrokerError.of(

@@ -27,7 +27,6 @@ public sealed interface Decision<T> {
     return new Accepted<>(value);
   }
 
-  /** Accepts without a value. */
   static Decision<Ok> ok() {
     return Ok.ACCEPTED;
   }
@@ -36,7 +35,6 @@ public sealed interface Decision<T> {
     return new Refused<>(error);
   }
 
-  /** Whether the check failed. */
   default boolean isRefused() {
     return this instanceof Refused;
   }

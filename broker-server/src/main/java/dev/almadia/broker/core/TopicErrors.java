@@ -7,7 +7,6 @@ import dev.almadia.v1.ErrorReason;
 public final class TopicErrors {
   private TopicErrors() {}
 
-  /** No topic of this name. */
   public static BrokerError notFound(String name) {
     String shown = SafeText.of(name);
     return BrokerError.of(
@@ -17,7 +16,6 @@ public final class TopicErrors {
         shown);
   }
 
-  /** The name is taken. */
   public static BrokerError exists(String name) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_TOPIC_EXISTS,
@@ -26,7 +24,6 @@ public final class TopicErrors {
         name);
   }
 
-  /** More partitions than allowed. */
   public static BrokerError partitionLimit(long requested, long current, long limit) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_PARTITION_LIMIT,

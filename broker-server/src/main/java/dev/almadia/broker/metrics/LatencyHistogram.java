@@ -28,7 +28,6 @@ public final class LatencyHistogram {
   /** In nanoseconds, the sum of 1,000 concurrent writes would overflow within four months. */
   private final AtomicLong sumMicros = new AtomicLong();
 
-  /** Counts one duration. */
   public void record(long nanos) {
     int found = Arrays.binarySearch(BOUNDS_NANOS, nanos);
     buckets.incrementAndGet(found >= 0 ? found : -found - 1);
@@ -70,7 +69,6 @@ public final class LatencyHistogram {
       return new Snapshot(added);
     }
 
-    /** The number of durations. */
     public long count() {
       return Arrays.stream(counts).sum();
     }

@@ -16,7 +16,6 @@ public final class MetricsPage {
   private final PrometheusMeterRegistry meters;
   private final Measurements measurements;
 
-  /** The page of one broker. */
   public MetricsPage(PrometheusMeterRegistry meters, Measurements measurements) {
     this.meters = meters;
     this.measurements = measurements;

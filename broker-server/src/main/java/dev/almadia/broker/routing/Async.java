@@ -90,7 +90,6 @@ public final class Async {
             answer == null ? Decision.refuse(errorOf(thrown)) : Decision.accept(answer));
   }
 
-  /** A future that has failed. */
   public static <T> CompletableFuture<T> refused(BrokerError error) {
     return CompletableFuture.failedFuture(new BrokerException(error));
   }

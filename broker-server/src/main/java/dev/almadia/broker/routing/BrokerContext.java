@@ -39,7 +39,6 @@ public interface BrokerContext {
   /** The registry behind this broker's metrics page. */
   MeterRegistry meters();
 
-  /** Traffic, latencies and lag. */
   Measurements measurements();
 
   /**
@@ -60,7 +59,6 @@ public interface BrokerContext {
   /** The monotonic clock that deadlines and pauses go by. */
   Deadline.Ticker ticker();
 
-  /** Monotonic time in nanoseconds. */
   default long nanoTime() {
     return ticker().nanoTime();
   }

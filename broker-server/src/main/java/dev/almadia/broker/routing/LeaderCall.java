@@ -30,7 +30,6 @@ public final class LeaderCall<R> {
    * @param <R> the answer
    */
   public interface Steps<R> {
-    /** Finds the leader. */
     Route route();
 
     /** Runs the call on this broker, which leads. */

@@ -86,7 +86,6 @@ public final class AccessControl {
     this.audit = audit;
   }
 
-  /** The effective mode. */
   public SecurityMode mode() {
     return state.mode().get();
   }
@@ -206,7 +205,6 @@ public final class AccessControl {
     return !authenticator.recheck(caller).isRefused();
   }
 
-  /** Verifies a permission. */
   public Decision<Ok> verify(Caller caller, Permission permission, String resource) {
     return holds(caller, permission, resource)
         ? Decision.ok()

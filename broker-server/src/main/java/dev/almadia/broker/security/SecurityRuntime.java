@@ -27,7 +27,6 @@ public record SecurityRuntime(
     return wallMillis.getAsLong();
   }
 
-  /** Monotonic time in milliseconds. */
   public long monotonicMs() {
     return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong());
   }

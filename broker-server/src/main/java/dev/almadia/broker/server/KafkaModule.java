@@ -29,10 +29,8 @@ public interface KafkaModule {
 
   /** An open Kafka port. Any thread. */
   interface Port extends AutoCloseable {
-    /** The port that was bound. */
     int port();
 
-    /** The number of open connections. */
     int connections();
 
     /** Stops accepting. Each connection closes soon, once its running requests are answered. */

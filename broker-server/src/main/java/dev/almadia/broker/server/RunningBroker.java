@@ -237,7 +237,7 @@ public final class RunningBroker implements ControlContext {
     hub.publish(view);
   }
 
-  /** Threads of links. */
+  /** Runs on the threads of the links. */
   private void onLeaderships(int fromBroker, List<Leadership> news) {
     news.forEach(leadership -> leaders.learn(fromBroker, leadership));
   }
@@ -347,12 +347,10 @@ public final class RunningBroker implements ControlContext {
     return coordinatorMachines;
   }
 
-  /** The local replicas of partitions. */
   public LocalPartitions partitions() {
     return partitions;
   }
 
-  /** Links, for the internal port. */
   public PeerNetwork links() {
     return peers.links();
   }
@@ -362,12 +360,10 @@ public final class RunningBroker implements ControlContext {
     return peers.directory();
   }
 
-  /** Decides where calls go. */
   public Router router() {
     return router;
   }
 
-  /** Forwards calls to other brokers. */
   public Forwarder forwarder() {
     return forwarder;
   }
@@ -377,7 +373,6 @@ public final class RunningBroker implements ControlContext {
     return waits;
   }
 
-  /** The broker's certificate. */
   public BrokerTls tls() {
     return platform.tls();
   }
@@ -386,7 +381,6 @@ public final class RunningBroker implements ControlContext {
     return authenticator;
   }
 
-  /** Records changes and refusals. */
   public AuditLog audit() {
     return audit;
   }
@@ -405,7 +399,6 @@ public final class RunningBroker implements ControlContext {
     return securityState;
   }
 
-  /** Watches the free disk space. */
   public DiskGuard disk() {
     return disk;
   }

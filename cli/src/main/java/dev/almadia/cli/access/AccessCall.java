@@ -20,7 +20,6 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
 
 /** The global options, the call and the output that the commands of this package share. */
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class AccessCall {
   /** A change waits until every reachable broker has applied it. */
   private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(15);

@@ -32,7 +32,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "access",
     description = "Grant, revoke and explain roles.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia access grant billing writer --topic 'billing.*'",
       "  almadia access list",
@@ -47,7 +46,7 @@ import picocli.CommandLine.Parameters;
       AccessCommand.Explain.class,
       AccessCommand.WhoAmI.class
     })
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 public final class AccessCommand {
   private static final String PRINCIPALS =
       "A client certificate's name or URI, cn:NAME, key:NAME, jwt:SUBJECT or group:NAME";
@@ -64,7 +63,6 @@ public final class AccessCommand {
         "Give a principal a role, or add patterns to a role that it has.",
         "A pattern is a name, a prefix followed by *, or * alone. Quote it for the shell."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia access grant billing writer --topic 'billing.*' --producer 'billing-*'",
         "  almadia access grant key:reports reader --topic orders --group reports",
@@ -105,7 +103,6 @@ public final class AccessCommand {
         "Remove a role, or some of its patterns. Open streams that depend on it end.",
         "Prints the remaining roles. Exit code 3 if nothing matched."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia access revoke billing writer --topic 'billing.*'",
         "  almadia access revoke billing --all",
@@ -150,7 +147,6 @@ public final class AccessCommand {
   @Command(
       name = "list",
       description = "List the granted roles.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia access list", "  almadia access list key:reports -o json", ""})
   static final class ListBindings implements Runnable {
     @Mixin private AccessCall call;
@@ -173,7 +169,6 @@ public final class AccessCommand {
         "Say whether a principal has a permission, and why.",
         "Exit code 0 if it has, 4 if not."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia access explain billing write orders",
         "  almadia access explain key:reports group-use reports",
@@ -224,7 +219,6 @@ public final class AccessCommand {
   @Command(
       name = "whoami",
       description = "Show the principal and roles of your credentials.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia access whoami --certs certs/admin", ""})
   static final class WhoAmI implements Runnable {
     @Mixin private AccessCall call;

@@ -31,7 +31,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "keys",
     description = "Create, list and delete API keys.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia keys create reports --file reports.token",
       "  almadia access grant key:reports reader --topic orders",
@@ -40,7 +39,7 @@ import picocli.CommandLine.Parameters;
     },
     commandListHeading = "%nCommands:%n",
     subcommands = {KeysCommand.Create.class, KeysCommand.ListKeys.class, KeysCommand.Delete.class})
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 public final class KeysCommand {
   private static final long DAYS_MAX = 36_500;
 
@@ -56,7 +55,6 @@ public final class KeysCommand {
         "Create an API key and print its token. The token cannot be shown again.",
         "To rotate a key, create a second one of the same name, and later delete the first."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia keys create reports --file reports.token",
         "  almadia keys create ci --valid 90d",
@@ -134,7 +132,6 @@ public final class KeysCommand {
   @Command(
       name = "list",
       description = "List the API keys, without their secrets.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia keys list", ""})
   static final class ListKeys implements Runnable {
     @Mixin private AccessCall call;
@@ -154,7 +151,6 @@ public final class KeysCommand {
   @Command(
       name = "delete",
       description = "Delete API keys. Their streams end; the name keeps its roles.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia keys delete reports --yes", ""})
   static final class Delete implements Runnable {
     @Mixin private AccessCall call;

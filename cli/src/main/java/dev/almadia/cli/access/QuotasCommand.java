@@ -26,7 +26,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "quotas",
     description = "Limit the rates, connections and topics of principals.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia quotas set billing --in 10MiB --connections 50",
       "  almadia quotas list",
@@ -38,7 +37,7 @@ import picocli.CommandLine.Parameters;
       QuotasCommand.ListQuotas.class,
       QuotasCommand.Delete.class
     })
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 public final class QuotasCommand {
   @Option(
       names = {"-h", "--help"},
@@ -49,7 +48,6 @@ public final class QuotasCommand {
   @Command(
       name = "set",
       description = "Set limits of a principal. Its other limits stay; 0 removes a limit.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia quotas set billing --in 10MiB --connections 50",
         "  almadia quotas set '*' --requests 1000 --topics 20",
@@ -132,7 +130,6 @@ public final class QuotasCommand {
   @Command(
       name = "list",
       description = "List the quotas. Rates, connections and calls count per broker.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia quotas list", ""})
   static final class ListQuotas implements Runnable {
     @Mixin private AccessCall call;
@@ -149,7 +146,6 @@ public final class QuotasCommand {
   @Command(
       name = "delete",
       description = "Remove a principal's quota. The quota of * then applies to it.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia quotas delete billing", ""})
   static final class Delete implements Runnable {
     @Mixin private AccessCall call;

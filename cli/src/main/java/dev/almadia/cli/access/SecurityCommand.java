@@ -35,7 +35,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "security",
     description = "Show and change the cluster's security mode.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia security observe",
       "  almadia security report",
@@ -51,7 +50,7 @@ import picocli.CommandLine.Parameters;
       SecurityCommand.Report.class,
       SecurityCommand.Refuse.class
     })
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 public final class SecurityCommand {
   @Option(
       names = {"-h", "--help"},
@@ -62,7 +61,6 @@ public final class SecurityCommand {
   @Command(
       name = "status",
       description = "Show the mode, the brokers' certificates and the refused certificates.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia security status", ""})
   static final class ShowStatus implements Runnable {
     @Mixin private AccessCall call;
@@ -107,7 +105,6 @@ public final class SecurityCommand {
   @Command(
       name = "observe",
       description = "Check all calls, and report those that would be refused. All are served.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia security observe", ""})
   static final class Observe implements Runnable {
     @Mixin private AccessCall call;
@@ -127,7 +124,6 @@ public final class SecurityCommand {
         "Require TLS, credentials and a role for every call.",
         "Every broker needs certificates, and the report must be empty."
       },
-      footerHeading = "Examples:%n",
       footer = {"  almadia security enforce --certs certs/admin", ""})
   static final class Enforce implements Runnable {
     @Mixin private AccessCall call;
@@ -146,7 +142,6 @@ public final class SecurityCommand {
   @Command(
       name = "off",
       description = "Stop checking calls. Roles, keys and quotas are kept.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia security off --yes", ""})
   static final class Off implements Runnable {
     @Mixin private AccessCall call;
@@ -163,7 +158,6 @@ public final class SecurityCommand {
   @Command(
       name = "report",
       description = "List the last hour's calls that were refused, or would be once enforced.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia security report", "  almadia security report -o jsonl", ""})
   static final class Report implements Runnable {
     @Mixin private AccessCall call;
@@ -205,7 +199,6 @@ public final class SecurityCommand {
   @Command(
       name = "refuse",
       description = "Refuse a certificate on all ports, for example because its key was stolen.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia security refuse certs/billing/tls.crt",
         "  almadia security refuse certs/billing/tls.crt --undo",

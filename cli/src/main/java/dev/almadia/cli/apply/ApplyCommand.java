@@ -22,7 +22,6 @@ import picocli.CommandLine.Option;
       "Create and change topics so that they match YAML files.",
       "Prints a plan, then carries it out. Only keys that are in the files are compared. Nothing is deleted without --prune."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia topics export > topics.yaml",
       "  almadia apply -f topics.yaml --dry-run",
@@ -30,9 +29,7 @@ import picocli.CommandLine.Option;
       "  almadia apply -f topics/ --prune team=shop --yes",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 public final class ApplyCommand extends ClientCommand {
-
   @Option(
       names = {"-f", "--file"},
       paramLabel = "PATH",

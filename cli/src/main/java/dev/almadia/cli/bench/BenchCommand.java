@@ -10,7 +10,6 @@ import picocli.CommandLine.Option;
     description =
         "Measure throughput, latency and availability gaps, and check a cluster's"
             + " responses under load.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia bench produce --topic load --create --partitions 16 --duration 10s",
       "  almadia bench consume --topic load --from start",

@@ -42,13 +42,11 @@ import picocli.CommandLine.Option;
           + " and check that no committed offset is lost. To survive broker failures, list"
           + " several in --server."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia bench commits --topic load --groups 1000 --duration 1m",
       "  almadia bench commits --topic load --groups 100 --interval 100ms -o json",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchCommitsCommand extends ClientCommand {
   /** Calls block, so this is how many are under way at most. */
   private static final int THREADS = 64;

@@ -43,14 +43,12 @@ import picocli.CommandLine.Option;
           + " Records are parsed and then discarded.",
       "With --from end it reads new records. Otherwise it reads the existing records once."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia bench consume --topic load --from start",
       "  almadia bench consume --topic load --duration 30s & almadia bench produce --topic load",
       "  almadia bench consume --topic load --from 5000000 --consumers 3 -o json",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchConsumeCommand extends ClientCommand {
   private static final int CONSUMERS_MAX = 256;
   private static final Duration POLL = Duration.ofMillis(100);

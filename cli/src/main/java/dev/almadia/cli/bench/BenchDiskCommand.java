@@ -34,13 +34,11 @@ import picocli.CommandLine.Option;
           + " synced write on that disk waits this long. Needs no broker.",
       "Needs up to 64 MiB, and deletes its file afterwards."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia bench disk --dir /var/lib/almadia",
       "  almadia bench disk --dir /var/lib/almadia --bytes 128KiB --duration 10s -o json",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchDiskCommand extends ClientCommand {
   /** A broker's journal files have this size too. */
   private static final long FILE_BYTES = 32 << 20;

@@ -44,13 +44,11 @@ import picocli.CommandLine.Option;
       "Produce at a fixed rate while consuming, and report the latency from each"
           + " record's scheduled send time until a subscriber receives it."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia bench e2e --topic load --create",
       "  almadia bench e2e --topic load --rate 5000 --warmup 5s --duration 30s -o json",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchEndToEndCommand extends ClientCommand {
   private static final int RATE_MAX = 1_000_000;
   private static final int MARK_BYTES = 2 * Long.BYTES;

@@ -35,13 +35,11 @@ import picocli.CommandLine.Option;
           + " fast as it can, and never reads a response. Exit code 7 if writes on the"
           + " other connections failed."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia bench flood --topic load",
       "  almadia bench flood --topic load --connections 500 --rate 1000 --rounds 10 -o json",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchFloodCommand extends ClientCommand {
   private static final int CONNECTIONS_MAX = 2_000;
   private static final int RATE_MAX = 100_000;

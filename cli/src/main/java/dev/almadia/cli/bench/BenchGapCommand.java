@@ -41,13 +41,11 @@ import picocli.CommandLine.Option;
           + " acknowledged writes of a partition. To survive broker failures, list several"
           + " in --server."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia bench gap --topic load --server 127.0.0.1:9400,127.0.0.1:9410,127.0.0.1:9420",
       "  almadia bench gap --topic load --rate 1000 --duration 30s -p 0 -o json",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchGapCommand extends ClientCommand {
   private static final int IN_FLIGHT_MAX = 10_000;
   private static final int RATE_MAX = 100_000;

@@ -31,13 +31,11 @@ import picocli.CommandLine.Option;
       "To measure throughput, use bench produce and bench consume: the API has no"
           + " call that discards bytes."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia bench network",
       "  almadia bench network --server broker-1:9400 --duration 10s -o json",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchNetworkCommand extends ClientCommand {
   /** This share of the duration is added as a warm-up, for connecting and the first calls. */
   private static final double WARM_PART = 0.25;

@@ -45,7 +45,6 @@ import picocli.CommandLine.Option;
       "With transactions, records count once committed, and latency runs from a transaction's"
           + " first record to the end of its commit."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia bench produce --topic load --create --partitions 16",
       "  almadia bench produce --topic load --record-bytes 100 --producers 4 --duration 30s",
@@ -53,7 +52,6 @@ import picocli.CommandLine.Option;
       "  almadia bench produce --topic load --transaction-interval 100ms",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchProduceCommand extends ClientCommand {
   private static final int PRODUCERS_MAX = 2_000;
 
@@ -144,7 +142,6 @@ final class BenchProduceCommand extends ClientCommand {
       return (int) (turn % partitionCount);
     }
 
-    /** Records of one send. */
     int unit() {
       return batch == null ? 1 : batch.records();
     }

@@ -83,7 +83,6 @@ final class CpuUsage {
     from = read(bytes);
   }
 
-  /** Up to now. */
   void end(long bytes) {
     to = read(bytes);
   }

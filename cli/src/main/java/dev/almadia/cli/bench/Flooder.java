@@ -58,7 +58,6 @@ final class Flooder implements AutoCloseable {
     return records;
   }
 
-  /** Begins on as many streams. */
   void start(int count) {
     for (int i = 0; i < count; i++) {
       streams.add(open(i));

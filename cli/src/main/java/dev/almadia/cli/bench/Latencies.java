@@ -20,12 +20,10 @@ final class Latencies {
     add(System.nanoTime() - sinceNanos);
   }
 
-  /** Takes a length of time. */
   void add(long nanos) {
     micros.recordValue(Math.max(0, Math.min(MICROS_MAX, TimeUnit.NANOSECONDS.toMicros(nanos))));
   }
 
-  /** The number of recorded values. */
   long count() {
     return micros.getTotalCount();
   }

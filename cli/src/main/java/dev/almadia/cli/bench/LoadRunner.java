@@ -84,7 +84,6 @@ final class LoadRunner {
     }
   }
 
-  /** Adds what it saw. */
   void addTo(JsonObject tree, Table table) {
     processors.addTo(tree, table);
     figures.addIntervals(tree);

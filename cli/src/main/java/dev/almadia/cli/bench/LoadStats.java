@@ -51,7 +51,6 @@ final class LoadStats {
   // old one is in the total all the same.
   private volatile @Nullable Latencies latest;
 
-  /** A load that begins now. */
   LoadStats(LoadTimeOptions time, LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     startNanos = nanoTime.getAsLong();
@@ -63,7 +62,6 @@ final class LoadStats {
     lastNanos = new AtomicLong(startNanos);
   }
 
-  /** When the load began. */
   long startNanos() {
     return startNanos;
   }
@@ -103,7 +101,6 @@ final class LoadStats {
     }
   }
 
-  /** Takes records that failed. */
   void failed(long count, Throwable error) {
     failed.add(count);
     if (error instanceof AlmadiaException failure) {

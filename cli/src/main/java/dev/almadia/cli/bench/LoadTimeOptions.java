@@ -46,7 +46,6 @@ final class LoadTimeOptions {
     return startNanos + warmup.plus(duration == null ? usual : duration).toNanos();
   }
 
-  /** Refuses what makes no sense. */
   void check() {
     if (interval != null && interval.isZero()) {
       throw CliException.usage("--interval must be above 0");

@@ -9,7 +9,6 @@ import io.grpc.Status;
 import picocli.CommandLine.Option;
 
 /** The topic that a load writes to. Filled in by picocli. */
-@SuppressWarnings("NullAway.Init")
 final class LoadTopicOptions {
   @Option(
       names = "--topic",

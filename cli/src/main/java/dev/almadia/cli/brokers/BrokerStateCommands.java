@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.brokers;
 
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.Console;
@@ -33,14 +34,12 @@ final class BrokerStateCommands {
             + " without affecting clients. It keeps its replicas.",
         "Exit code 0 once it leads no partition; 'undrain' lets it lead again."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia brokers drain 2 --wait",
         "  almadia brokers drain 2 --wait-at-most 2m || almadia brokers undrain 2",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Drain extends ClientCommand {
+  static final class Drain extends AdminCommand {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;
 
@@ -48,25 +47,22 @@ final class BrokerStateCommands {
     private int brokerId;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Admin admin = client.admin();
-        int leads = BrokersCommand.find(admin, brokerId).getLeaders();
-        int exitCode =
-            new OperationRunner(console, global, planned, waiting)
-                .run(
-                    admin,
-                    new OperationRunner.Request(
-                        "drain broker " + brokerId + ", which leads " + leads + " partitions",
-                        () -> admin.drainBroker(brokerId, true),
-                        plan -> admin.drainBroker(brokerId, false),
-                        false,
-                        null));
-        if (exitCode == ExitCode.OK && !planned.dryRun) {
-          console.say("to let it lead again: almadia brokers undrain " + brokerId);
-        }
-        return exitCode;
+    protected int run(Admin admin) {
+      int leads = BrokersCommand.find(admin, brokerId).getLeaders();
+      int exitCode =
+          new OperationRunner(console, global, planned, waiting)
+              .run(
+                  admin,
+                  new OperationRunner.Request(
+                      "drain broker " + brokerId + ", which leads " + leads + " partitions",
+                      () -> admin.drainBroker(brokerId, true),
+                      plan -> admin.drainBroker(brokerId, false),
+                      false,
+                      null));
+      if (exitCode == ExitCode.OK && !planned.dryRun) {
+        console.say("to let it lead again: almadia brokers undrain " + brokerId);
       }
+      return exitCode;
     }
   }
 
@@ -77,14 +73,12 @@ final class BrokerStateCommands {
             + " it and wipe its disk.",
         "'recommission' cancels this while it is still running."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia brokers decommission 5 --dry-run",
         "  almadia brokers decommission 5 --yes --throttle 50MiB",
         "  almadia brokers decommission 5 --yes --no-wait",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Decommission extends ClientCommand {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;
@@ -128,53 +122,41 @@ final class BrokerStateCommands {
     }
   }
 
-  /** Ends a drain. */
   @Command(
       name = "undrain",
       description = "Let a drained broker lead again.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia brokers undrain 2", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Undrain extends ClientCommand {
+  static final class Undrain extends AdminCommand {
     @Mixin private DryRunOption planned;
 
     @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Admin admin = client.admin();
-        return activate(
-            new Activation(console, global, planned, "undrain", admin::undrainBroker),
-            BrokersCommand.find(admin, brokerId));
-      }
+    protected int run(Admin admin) {
+      return activate(
+          new Activation(console, global, planned, "undrain", admin::undrainBroker),
+          BrokersCommand.find(admin, brokerId));
     }
   }
 
-  /** Ends a decommission. */
   @Command(
       name = "recommission",
       description =
           "Cancel the decommissioning of a broker. Replicas that have already moved do"
               + " not move back.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia brokers recommission 5", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Recommission extends ClientCommand {
+  static final class Recommission extends AdminCommand {
     @Mixin private DryRunOption planned;
 
     @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Admin admin = client.admin();
-        return activate(
-            new Activation(console, global, planned, "recommission", admin::recommissionBroker),
-            BrokersCommand.find(admin, brokerId));
-      }
+    protected int run(Admin admin) {
+      return activate(
+          new Activation(console, global, planned, "recommission", admin::recommissionBroker),
+          BrokersCommand.find(admin, brokerId));
     }
   }
 

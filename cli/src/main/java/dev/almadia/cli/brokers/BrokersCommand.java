@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.brokers;
 
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.operations.OperationView;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
-import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.Broker;
 import dev.almadia.v1.BrokerState;
 import dev.almadia.v1.ListBrokersResponse;
@@ -23,7 +22,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "brokers",
     description = "List, drain and decommission the brokers of the cluster.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia brokers list",
       "  almadia brokers drain 2  # then restart it, and: undrain 2",
@@ -51,46 +49,36 @@ public final class BrokersCommand {
   @Command(
       name = "list",
       description = "List the brokers: address, zone, state, load.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia brokers list", "  almadia brokers list -o jsonl", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListBrokers extends ClientCommand {
-
+  static final class ListBrokers extends AdminCommand {
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        List<Broker> brokers = client.admin().listBrokers();
-        output()
-            .list(
-                ListBrokersResponse.newBuilder().addAllBrokers(brokers).build(),
-                brokers,
-                table(brokers));
-        if (brokers.isEmpty()) {
-          console.hint("the cluster has not formed yet; 'almadia cluster health' says why");
-        }
-        return ExitCode.OK;
+    protected int run(Admin admin) {
+      List<Broker> brokers = admin.listBrokers();
+      output()
+          .list(
+              ListBrokersResponse.newBuilder().addAllBrokers(brokers).build(),
+              brokers,
+              table(brokers));
+      if (brokers.isEmpty()) {
+        console.hint("the cluster has not formed yet; 'almadia cluster health' says why");
       }
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "describe",
       description = "Describe a broker: addresses, state, load and disk.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia brokers describe 2", "  almadia brokers describe 2 -o yaml", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe extends ClientCommand {
-
+  static final class Describe extends AdminCommand {
     @Parameters(paramLabel = "BROKER", description = "Broker id")
     private int brokerId;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Broker broker = find(client.admin(), brokerId);
-        output().one(broker, withLoad(fields(broker), broker));
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      Broker broker = find(admin, brokerId);
+      output().one(broker, withLoad(fields(broker), broker));
+      return ExitCode.OK;
     }
   }
 

@@ -78,7 +78,6 @@ public final class CertificateAuthority {
     return authority;
   }
 
-  /** Opens an existing CA. */
   public static CertificateAuthority open(Path directory) {
     CertificateAuthority authority = new CertificateAuthority(directory);
     if (!Files.exists(authority.keyFile)) {

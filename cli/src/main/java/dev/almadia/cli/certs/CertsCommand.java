@@ -25,7 +25,6 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "certs",
     description = "Create, renew and check TLS certificates for brokers and clients.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia certs init --brokers 1=host1,2=host2,3=host3",
       "  almadia certs issue --client billing",
@@ -40,7 +39,7 @@ import picocli.CommandLine.TypeConversionException;
       CertsCommand.Renew.class,
       CertsCommand.ReplaceCa.class
     })
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 public final class CertsCommand {
   @Option(
       names = {"-h", "--help"},
@@ -89,7 +88,6 @@ public final class CertsCommand {
   @Command(
       name = "init",
       description = "Create a CA, a certificate for each broker, and one for the administrator.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia certs init --brokers 1=host1,2=host2,3=host3",
         "  almadia certs init --brokers 1=10.0.0.1+broker-1.example.org",
@@ -97,7 +95,6 @@ public final class CertsCommand {
         ""
       })
   static final class Init extends ConsoleCommand {
-
     @Option(
         names = "--brokers",
         required = true,
@@ -134,14 +131,12 @@ public final class CertsCommand {
   @Command(
       name = "issue",
       description = "Issue a certificate for a broker or a client, or replace the one that it has.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia certs issue --broker 4=host4",
         "  almadia certs issue --client billing --valid 90d",
         ""
       })
   static final class Issue extends ConsoleCommand {
-
     @Option(
         names = "--broker",
         paramLabel = "ID=HOST",
@@ -182,10 +177,8 @@ public final class CertsCommand {
       name = "show",
       description =
           "Show names, days left and fingerprints. Exits with 1 if a directory is unusable.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia certs show", "  almadia certs show /etc/almadia/certs -o json", ""})
   static final class Show extends ConsoleCommand {
-
     @Parameters(
         arity = "0..1",
         paramLabel = "DIR",
@@ -222,10 +215,8 @@ public final class CertsCommand {
   @Command(
       name = "renew",
       description = "Replace keys and certificates with new ones of the same names.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia certs renew", "  almadia certs renew broker-2 billing", ""})
   static final class Renew extends ConsoleCommand {
-
     @Parameters(paramLabel = "NAME", description = "Directories in --dir (default: all)")
     private List<Path> names = new ArrayList<>();
 
@@ -271,7 +262,6 @@ public final class CertsCommand {
         "Replace the CA in three steps, without downtime.",
         "After each step, copy the directories to all brokers and clients, and wait until they use them."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia certs replace-ca begin  # trust the old and a new CA",
         "  almadia certs replace-ca switch  # renew all with the new CA",
@@ -279,7 +269,6 @@ public final class CertsCommand {
         ""
       })
   static final class ReplaceCa extends ConsoleCommand {
-
     @Parameters(paramLabel = "STEP", description = "begin, switch or finish")
     private String step;
 

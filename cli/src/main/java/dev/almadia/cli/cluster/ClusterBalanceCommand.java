@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.cluster;
 
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.DryRunOption;
@@ -27,7 +28,6 @@ import picocli.CommandLine.Option;
       "Show how evenly replicas and leaders are spread, and rebalance them.",
       "Leadership returns to the preferred leaders automatically, unless balancing is" + " paused."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia cluster balance status",
       "  almadia cluster balance run --dry-run",
@@ -92,26 +92,19 @@ final class ClusterBalanceCommand {
   @Command(
       name = "status",
       description = "Show each broker's load, and whether leaders are balanced.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia cluster balance status", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Status extends ClientCommand {
-
+  static final class Status extends AdminCommand {
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        show(console, global, client.admin().balancing());
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      show(console, global, admin.balancing());
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "pause",
       description = "Pause leader balancing and automatic moves off full disks, until 'resume'.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia cluster balance pause", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Pause extends ClientCommand {
     @Mixin private DryRunOption planned;
 
@@ -124,9 +117,7 @@ final class ClusterBalanceCommand {
   @Command(
       name = "resume",
       description = "Resume moving leadership to the preferred leaders in the background.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia cluster balance resume", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Resume extends ClientCommand {
     @Mixin private DryRunOption planned;
 
@@ -139,13 +130,11 @@ final class ClusterBalanceCommand {
   @Command(
       name = "run",
       description = "Balance replicas across brokers and zones with as few moves as possible.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia cluster balance run --dry-run",
         "  almadia cluster balance run --throttle 50MiB --wait",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Run extends ClientCommand {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;

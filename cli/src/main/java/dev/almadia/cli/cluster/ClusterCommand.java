@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.cluster;
 
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
@@ -27,7 +28,6 @@ import picocli.CommandLine.Option;
 @Command(
     name = "cluster",
     description = "Describe, check, watch, balance and upgrade the cluster.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia cluster info",
       "  almadia cluster health --wait --timeout 60s",
@@ -54,30 +54,25 @@ public final class ClusterCommand {
   @Command(
       name = "info",
       description = "Describe the cluster: identity, metadata leader, brokers, size.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia cluster info", "  almadia cluster info -o yaml", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Info extends ClientCommand {
-
+  static final class Info extends AdminCommand {
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        GetClusterResponse cluster = client.admin().cluster();
-        long reachable = cluster.getBrokersList().stream().filter(b -> b.getReachable()).count();
-        Table table =
-            new Table("FIELD", "VALUE")
-                .row("cluster", cluster.getClusterId())
-                .row("brokers", reachable + " of " + cluster.getBrokersCount() + " reachable")
-                .row(
-                    "metadata leader",
-                    cluster.getMetadataLeaderBrokerId() == 0
-                        ? "none"
-                        : "broker " + cluster.getMetadataLeaderBrokerId())
-                .row("metadata term", cluster.getMetadataTerm())
-                .row("topics", topics(client.admin(), cluster));
-        output().one(cluster, table);
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      GetClusterResponse cluster = admin.cluster();
+      long reachable = cluster.getBrokersList().stream().filter(b -> b.getReachable()).count();
+      Table table =
+          new Table("FIELD", "VALUE")
+              .row("cluster", cluster.getClusterId())
+              .row("brokers", reachable + " of " + cluster.getBrokersCount() + " reachable")
+              .row(
+                  "metadata leader",
+                  cluster.getMetadataLeaderBrokerId() == 0
+                      ? "none"
+                      : "broker " + cluster.getMetadataLeaderBrokerId())
+              .row("metadata term", cluster.getMetadataTerm())
+              .row("topics", topics(admin, cluster));
+      output().one(cluster, table);
+      return ExitCode.OK;
     }
 
     /** The cluster also counts the topic of its own, in which it keeps what groups commit. */
@@ -95,20 +90,17 @@ public final class ClusterCommand {
     }
   }
 
-  /** Says whether all is well. */
   @Command(
       name = "health",
       description = {
         "Check the cluster's health, and show each problem with its remedy.",
         "Exit code 0 if healthy, 10 if not, 6 if no broker answers."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia cluster health",
         "  almadia cluster health --wait --timeout 60s && ./start-my-service",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Health extends ClientCommand {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration WAIT_DEFAULT = Duration.ofSeconds(60);

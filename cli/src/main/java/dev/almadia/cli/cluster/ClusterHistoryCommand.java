@@ -28,11 +28,8 @@ import picocli.CommandLine.Option;
       "Show the last three hours of traffic, write latency, free space or lag, by minute.",
       "Each broker keeps its share in memory, and loses it when it restarts."
     },
-    footerHeading = "Examples:%n",
     footer = {"  almadia cluster history", "  almadia cluster history --group billing", ""})
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class ClusterHistoryCommand extends ClientCommand {
-
   @Option(names = "--topic", paramLabel = "TOPIC", description = "A topic's traffic")
   private @Nullable String topic;
 

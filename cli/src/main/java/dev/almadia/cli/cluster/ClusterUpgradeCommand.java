@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.cluster;
 
-import dev.almadia.cli.common.ClientCommand;
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Table;
-import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.Admin;
 import dev.almadia.v1.BrokerVersion;
 import dev.almadia.v1.Upgrade;
 import java.util.stream.Collectors;
@@ -21,7 +21,6 @@ import picocli.CommandLine.Option;
       "Show the progress of a rolling upgrade, and finish it.",
       "Brokers are upgraded one by one. Each can be rolled back until the upgrade is" + " finished."
     },
-    footerHeading = "Examples:%n",
     footer = {"  almadia cluster upgrade status", "  almadia cluster upgrade finish --dry-run", ""},
     commandListHeading = "%nCommands:%n",
     subcommands = {ClusterUpgradeCommand.Status.class, ClusterUpgradeCommand.Finish.class})
@@ -66,23 +65,17 @@ final class ClusterUpgradeCommand {
                 .collect(Collectors.joining(", "));
   }
 
-  /** Says how far it is. */
   @Command(
       name = "status",
       description = "Show the version of each broker, and what is left to do.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia cluster upgrade status", "  almadia cluster upgrade status -o json", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Status extends ClientCommand {
-
+  static final class Status extends AdminCommand {
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Upgrade upgrade = client.admin().upgrade();
-        output().one(upgrade, table(upgrade));
-        console.say(next(upgrade));
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      Upgrade upgrade = admin.upgrade();
+      output().one(upgrade, table(upgrade));
+      console.say(next(upgrade));
+      return ExitCode.OK;
     }
   }
 
@@ -92,44 +85,40 @@ final class ClusterUpgradeCommand {
         "Enable the features of the new version, once all brokers run it.",
         "After that, no broker can be rolled back to an older version."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia cluster upgrade finish --dry-run",
         "  almadia cluster upgrade finish --yes",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Finish extends ClientCommand {
+  static final class Finish extends AdminCommand {
     @Mixin private DryRunOption planned;
 
     @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Upgrade upgrade = client.admin().finishUpgrade(true);
-        if (!isUnderWay(upgrade)) {
-          console.say("nothing to do: " + next(upgrade));
-          return ExitCode.OK;
-        }
-        String version = upgrade.getAvailableVersion();
-        console.say("plan: finish the upgrade to " + version);
-        if (planned.dryRun) {
-          console.say("dry run: nothing was changed");
-          return ExitCode.OK;
-        }
-        if (!yes) {
-          Confirmation.ask(
-              console,
-              "Brokers older than " + version + " will be refused permanently.",
-              version,
-              "finishing the upgrade to " + version + " cannot be undone and needs --yes");
-        }
-        upgrade = client.admin().finishUpgrade(false);
-        console.say("finished: " + next(upgrade));
+    protected int run(Admin admin) {
+      Upgrade upgrade = admin.finishUpgrade(true);
+      if (!isUnderWay(upgrade)) {
+        console.say("nothing to do: " + next(upgrade));
         return ExitCode.OK;
       }
+      String version = upgrade.getAvailableVersion();
+      console.say("plan: finish the upgrade to " + version);
+      if (planned.dryRun) {
+        console.say("dry run: nothing was changed");
+        return ExitCode.OK;
+      }
+      if (!yes) {
+        Confirmation.ask(
+            console,
+            "Brokers older than " + version + " will be refused permanently.",
+            version,
+            "finishing the upgrade to " + version + " cannot be undone and needs --yes");
+      }
+      upgrade = admin.finishUpgrade(false);
+      console.say("finished: " + next(upgrade));
+      return ExitCode.OK;
     }
   }
 }

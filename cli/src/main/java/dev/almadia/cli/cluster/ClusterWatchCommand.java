@@ -28,14 +28,12 @@ import picocli.CommandLine.Option;
       "Events come in the order in which one broker sees them. If that broker fails,"
           + " the command switches to the next and reports a gap."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia cluster watch --present",
       "  almadia cluster watch --recent 50",
       "  almadia cluster watch --type LEADER_CHANGED,OPERATION_ENDED -o jsonl",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class ClusterWatchCommand extends ClientCommand {
   private static final Duration POLL = Duration.ofMillis(500);
   private static final int RECENT_MAX = 1_000;

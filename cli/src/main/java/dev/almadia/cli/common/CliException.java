@@ -19,7 +19,6 @@ public final class CliException extends RuntimeException {
     return exitCode;
   }
 
-  /** The line for the user. */
   public String line() {
     return String.valueOf(getMessage());
   }

@@ -4,7 +4,6 @@ package dev.almadia.cli.common;
 import picocli.CommandLine.Mixin;
 
 /** A command with the options for reaching brokers and for the form of the output. */
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 public abstract class ClientCommand extends ConsoleCommand {
   @Mixin protected GlobalOptions global;
 

@@ -63,7 +63,6 @@ public record Console(
     return outIsTerminal ? Stty.size().columns() : Integer.MAX_VALUE;
   }
 
-  /** A message for people. */
   public void say(String line) {
     // Where the terminal ends is asked only if that matters.
     boolean isLong = errIsTerminal && line.length() >= SHORT_LINE_CHARS;

@@ -107,7 +107,6 @@ public final class GlobalOptions {
     return timeout == null ? other : timeout;
   }
 
-  /** The brokers to ask. */
   public List<HostAndPort> addresses() {
     return resolved().servers();
   }

@@ -36,7 +36,6 @@ public final class Output {
     }
   }
 
-  /** Prints one API message. */
   public void one(Message message, Table table) {
     tree(Json.of(message), table);
   }

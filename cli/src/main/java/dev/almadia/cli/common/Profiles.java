@@ -143,7 +143,6 @@ public final class Profiles {
     }
   }
 
-  /** Creates or replaces a profile. */
   public void write(String name, Map<ProfileKey, String> settings) throws IOException {
     checkWhole("profile " + name, settings);
     JsonObject fields = new JsonObject();

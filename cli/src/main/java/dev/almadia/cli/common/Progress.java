@@ -72,7 +72,6 @@ public final class Progress implements AutoCloseable {
     this.nextLineNanos = startNanos + (isChanging ? CHANGE_NANOS : LINE_NANOS);
   }
 
-  /** A display that shows nothing. */
   public static Progress hidden(Console console) {
     return new Progress(console, new Work("", -1, "", () -> 0, () -> ""), null, true);
   }

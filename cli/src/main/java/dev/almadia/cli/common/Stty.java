@@ -15,7 +15,6 @@ public final class Stty {
 
   private Stty() {}
 
-  /** A terminal's size in characters. */
   public record Size(int lines, int columns) {}
 
   /** The current size; 24 lines of 80 columns if unknown. */

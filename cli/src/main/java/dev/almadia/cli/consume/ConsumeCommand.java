@@ -40,7 +40,6 @@ import picocli.CommandLine.Parameters;
           + " stops at the current end. A range with an end (47:99) stops there.",
       "With a group (-g) it resumes at the committed offsets, and commits what it has" + " printed."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia consume orders                         # new records, as they come",
       "  almadia consume orders --offset start --until-end",
@@ -51,9 +50,7 @@ import picocli.CommandLine.Parameters;
       "  almadia consume -g billing orders --until-end  # what it has not read yet",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 public final class ConsumeCommand extends ClientCommand {
-
   @Mixin private GroupReader reading;
 
   @Parameters(

@@ -53,7 +53,6 @@ final class RangeReader {
       List<Integer> partitions,
       ReadOptions options,
       @Nullable Duration latenessMax) {
-    /** Copies the list. */
     Request {
       partitions = List.copyOf(partitions);
     }

@@ -16,7 +16,6 @@ interface RecordSink {
   /** Whether somebody still reads the output; for times without records. */
   boolean hasReader();
 
-  /** A message that everybody needs. */
   void say(String line);
 
   /** A message for a person at a terminal, who else would wonder what the command does. */

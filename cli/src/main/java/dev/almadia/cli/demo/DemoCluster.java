@@ -227,7 +227,6 @@ public final class DemoCluster {
     }
   }
 
-  /** Stops all brokers gracefully. */
   public void stop() {
     List<Thread> threads = new ArrayList<>();
     for (Broker broker : brokers.values()) {

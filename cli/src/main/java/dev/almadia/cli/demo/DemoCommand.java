@@ -32,7 +32,6 @@ import picocli.CommandLine.Option;
           + " pipe 'kill N' and 'start N' to stop and start broker N. Exit code 0 only if all"
           + " checks passed."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia demo",
       "  almadia demo --once           # ends by itself; for scripts",
@@ -40,7 +39,7 @@ import picocli.CommandLine.Option;
       "  almadia demo --dir /tmp/demo  # keeps its data there",
       ""
     })
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 public final class DemoCommand extends ConsoleCommand {
   private static final int EVENTS_MAX = 1_000_000;
 

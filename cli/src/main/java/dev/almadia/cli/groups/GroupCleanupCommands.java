@@ -2,12 +2,12 @@
 package dev.almadia.cli.groups;
 
 import com.google.protobuf.util.Timestamps;
-import dev.almadia.cli.common.ClientCommand;
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Units;
-import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.GroupAdmin;
 import dev.almadia.v1.Group;
@@ -32,15 +32,12 @@ final class GroupCleanupCommands {
       name = "prune",
       description =
           "Delete idle groups: those without members whose last commit is older than a time.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia groups prune --idle-for 30d --dry-run",
         "  almadia groups prune --idle-for 1d --filter console-consumer --yes",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Prune extends ClientCommand {
-
+  static final class Prune extends AdminCommand {
     @Mixin private DryRunOption planned;
 
     @Option(
@@ -58,41 +55,39 @@ final class GroupCleanupCommands {
     private boolean yes;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        GroupAdmin groups = client.admin().groups();
-        long beforeMs = System.currentTimeMillis() - idleFor.toMillis();
-        List<GroupSummary> idle =
-            groups.list(filter).stream()
-                .filter(
-                    one ->
-                        one.getState() == GroupState.GROUP_STATE_EMPTY
-                            && isIdle(groups, one.getGroup(), beforeMs))
-                .toList();
-        output()
-            .list(
-                ListGroupsResponse.newBuilder().addAllGroups(idle).build(),
-                idle,
-                GroupTables.summaries(idle));
-        String count = Units.count(idle.size(), "idle group");
-        if (planned.dryRun || idle.isEmpty()) {
-          console.say(count + "; nothing was changed");
-          return ExitCode.OK;
-        }
-        if (!yes) {
-          Confirmation.ask(
-              console,
-              "This deletes " + count + " with their committed offsets.",
-              "prune",
-              "deleting " + count + " needs --yes");
-        }
-        int deleted = 0;
-        for (GroupSummary one : idle) {
-          deleted += deleteIfIdle(groups, one.getGroup(), beforeMs) ? 1 : 0;
-        }
-        console.say("deleted " + Units.count(deleted, "group"));
+    protected int run(Admin admin) {
+      GroupAdmin groups = admin.groups();
+      long beforeMs = System.currentTimeMillis() - idleFor.toMillis();
+      List<GroupSummary> idle =
+          groups.list(filter).stream()
+              .filter(
+                  one ->
+                      one.getState() == GroupState.GROUP_STATE_EMPTY
+                          && isIdle(groups, one.getGroup(), beforeMs))
+              .toList();
+      output()
+          .list(
+              ListGroupsResponse.newBuilder().addAllGroups(idle).build(),
+              idle,
+              GroupTables.summaries(idle));
+      String count = Units.count(idle.size(), "idle group");
+      if (planned.dryRun || idle.isEmpty()) {
+        console.say(count + "; nothing was changed");
         return ExitCode.OK;
       }
+      if (!yes) {
+        Confirmation.ask(
+            console,
+            "This deletes " + count + " with their committed offsets.",
+            "prune",
+            "deleting " + count + " needs --yes");
+      }
+      int deleted = 0;
+      for (GroupSummary one : idle) {
+        deleted += deleteIfIdle(groups, one.getGroup(), beforeMs) ? 1 : 0;
+      }
+      console.say("deleted " + Units.count(deleted, "group"));
+      return ExitCode.OK;
     }
 
     private static boolean isIdle(GroupAdmin groups, String name, long beforeMs) {
@@ -132,15 +127,12 @@ final class GroupCleanupCommands {
   @Command(
       name = "delete-offsets",
       description = "Remove a group's committed offsets in a topic that it no longer reads.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia groups delete-offsets billing orders-old --dry-run",
         "  almadia groups delete-offsets billing orders-old --yes",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class DeleteOffsets extends ClientCommand {
-
+  static final class DeleteOffsets extends AdminCommand {
     @Mixin private DryRunOption planned;
 
     @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the group")
@@ -153,25 +145,23 @@ final class GroupCleanupCommands {
     private boolean yes;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        GroupAdmin groups = client.admin().groups();
-        int partitions = groups.deleteOffsets(group, topic, true);
-        String offsets = Units.count(partitions, "offset") + " in topic '" + topic + "'";
-        if (planned.dryRun || partitions == 0) {
-          console.say("group '" + group + "' has " + offsets + "; nothing was changed");
-          return ExitCode.OK;
-        }
-        if (!yes) {
-          Confirmation.ask(
-              console,
-              "This removes " + offsets + ".",
-              group,
-              "removing " + offsets + " needs --yes");
-        }
-        console.say("removed " + Units.count(groups.deleteOffsets(group, topic, false), "offset"));
+    protected int run(Admin admin) {
+      GroupAdmin groups = admin.groups();
+      int partitions = groups.deleteOffsets(group, topic, true);
+      String offsets = Units.count(partitions, "offset") + " in topic '" + topic + "'";
+      if (planned.dryRun || partitions == 0) {
+        console.say("group '" + group + "' has " + offsets + "; nothing was changed");
         return ExitCode.OK;
       }
+      if (!yes) {
+        Confirmation.ask(
+            console,
+            "This removes " + offsets + ".",
+            group,
+            "removing " + offsets + " needs --yes");
+      }
+      console.say("removed " + Units.count(groups.deleteOffsets(group, topic, false), "offset"));
+      return ExitCode.OK;
     }
   }
 }

@@ -28,14 +28,12 @@ import picocli.CommandLine.Parameters;
 final class GroupOffsetCommands {
   private GroupOffsetCommands() {}
 
-  /** Shows how far a group is behind. */
   @Command(
       name = "lag",
       description = {
         "Show a group's lag: records, bytes, and the age of the oldest record.",
         "Prints one line per topic, then the partitions with the most lag."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia groups lag billing",
         "  almadia groups lag billing --worst 50",
@@ -43,9 +41,7 @@ final class GroupOffsetCommands {
         "  almadia groups lag billing --fail-above 10000  # exit code 10 if above",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Lag extends ClientCommand {
-
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
 
@@ -99,7 +95,6 @@ final class GroupOffsetCommands {
     }
   }
 
-  /** Sets where a group goes on. */
   @Command(
       name = "seek",
       description = {
@@ -107,7 +102,6 @@ final class GroupOffsetCommands {
         "By default it covers all topics with committed offsets. It first shows how"
             + " many records would be skipped or read again, and asks before skipping any."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia groups seek billing --to @-1h --dry-run    # preview",
         "  almadia groups seek billing --to start orders",
@@ -116,7 +110,6 @@ final class GroupOffsetCommands {
         "  almadia groups seek billing-test --like billing    # copy a group's offsets",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Seek extends ClientCommand {
     /** With more partitions there is a line for each topic, unless all are asked for. */
     private static final int ROWS_MAX = 30;

@@ -107,14 +107,12 @@ final class GroupTables {
     }
   }
 
-  /** All that is behind. */
   static Sum sum(Group group) {
     Sum sum = new Sum();
     group.getPartitionsList().forEach(sum::add);
     return sum;
   }
 
-  /** A line for each topic. */
   static Table lagByTopic(Group group) {
     Map<String, Sum> topics = new TreeMap<>();
     for (GroupPartition partition : group.getPartitionsList()) {
@@ -160,7 +158,6 @@ final class GroupTables {
         .toList();
   }
 
-  /** A line for each partition. */
   static Table lagByPartition(List<GroupPartition> partitions) {
     Table table =
         new Table(
@@ -251,7 +248,6 @@ final class GroupTables {
     return table;
   }
 
-  /** One row per group. */
   static Table summaries(List<GroupSummary> groups) {
     Table table = new Table("GROUP", "STATE", "MEMBERS", "PARTITIONS", "COORDINATOR");
     for (GroupSummary one : groups) {

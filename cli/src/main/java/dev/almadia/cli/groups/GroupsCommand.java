@@ -2,12 +2,14 @@
 package dev.almadia.cli.groups;
 
 import com.google.protobuf.util.Timestamps;
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
+import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.Group;
@@ -26,7 +28,6 @@ import picocli.CommandLine.Parameters;
       "Show consumer groups and their lag, and set their offsets.",
       "The first consumer creates a group: almadia consume -g GROUP TOPIC"
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia groups list",
       "  almadia groups lag billing  # how far it is behind",
@@ -59,16 +60,13 @@ public final class GroupsCommand {
   @Command(
       name = "list",
       description = "List consumer groups by name.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia groups list",
         "  almadia groups list --lag",
         "  almadia groups list --filter bill -o json",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListGroups extends ClientCommand {
-
+  static final class ListGroups extends AdminCommand {
     @Option(names = "--filter", paramLabel = "TEXT", description = "Only names that contain this")
     private String filter = "";
 
@@ -76,43 +74,36 @@ public final class GroupsCommand {
     private boolean lag;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        List<GroupSummary> groups =
-            lag ? client.admin().monitoring().groups(filter) : client.admin().groups().list(filter);
-        Table table = lag ? GroupTables.lagSummaries(groups) : GroupTables.summaries(groups);
-        output().list(ListGroupsResponse.newBuilder().addAllGroups(groups).build(), groups, table);
-        if (groups.isEmpty() && filter.isEmpty()) {
-          console.hint("there are no groups yet; create one with: almadia consume -g GROUP TOPIC");
-        }
-        return ExitCode.OK;
+    protected int run(Admin admin) {
+      List<GroupSummary> groups =
+          lag ? admin.monitoring().groups(filter) : admin.groups().list(filter);
+      Table table = lag ? GroupTables.lagSummaries(groups) : GroupTables.summaries(groups);
+      output().list(ListGroupsResponse.newBuilder().addAllGroups(groups).build(), groups, table);
+      if (groups.isEmpty() && filter.isEmpty()) {
+        console.hint("there are no groups yet; create one with: almadia consume -g GROUP TOPIC");
       }
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "describe",
       description = "Show a group's state, members, and lag per topic.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia groups describe billing",
         "  almadia groups describe billing -o json  # with each partition",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe extends ClientCommand {
-
+  static final class Describe extends AdminCommand {
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Group found = client.admin().groups().get(group, true);
-        output().tree(Json.of(found), columns -> render(found, columns));
-        GroupTables.remarks(found).forEach(console::say);
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      Group found = admin.groups().get(group, true);
+      output().tree(Json.of(found), columns -> render(found, columns));
+      GroupTables.remarks(found).forEach(console::say);
+      return ExitCode.OK;
     }
 
     private static String render(Group found, int columnsMax) {
@@ -145,43 +136,35 @@ public final class GroupsCommand {
   @Command(
       name = "members",
       description = "List the members of a group.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia groups members billing", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Members extends ClientCommand {
-
+  static final class Members extends AdminCommand {
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Group found = client.admin().groups().get(group, false);
-        output()
-            .list(
-                Group.newBuilder()
-                    .setGroup(found.getGroup())
-                    .addAllMembers(found.getMembersList())
-                    .build(),
-                found.getMembersList(),
-                GroupTables.members(found));
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      Group found = admin.groups().get(group, false);
+      output()
+          .list(
+              Group.newBuilder()
+                  .setGroup(found.getGroup())
+                  .addAllMembers(found.getMembersList())
+                  .build(),
+              found.getMembersList(),
+              GroupTables.members(found));
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "pause",
       description = "Pause all deliveries to a group. Its members stay and keep their partitions.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia groups pause billing  # until resume",
         "  almadia groups pause billing --for 10m",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Pause extends ClientCommand {
-
+  static final class Pause extends AdminCommand {
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
 
@@ -193,41 +176,33 @@ public final class GroupsCommand {
     private Duration duration = Duration.ZERO;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        client.admin().groups().pause(group, duration);
-        console.say(
-            "paused "
-                + (duration.isZero()
-                    ? "until: almadia groups resume " + ShellWords.quote(group)
-                    : "for " + Units.seconds(duration.toSeconds())));
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      admin.groups().pause(group, duration);
+      console.say(
+          "paused "
+              + (duration.isZero()
+                  ? "until: almadia groups resume " + ShellWords.quote(group)
+                  : "for " + Units.seconds(duration.toSeconds())));
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "resume",
       description = "Resume deliveries to a paused group.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia groups resume billing", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Resume extends ClientCommand {
-
+  static final class Resume extends AdminCommand {
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        client.admin().groups().resume(group);
-        console.say("resumed");
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      admin.groups().resume(group);
+      console.say("resumed");
+      return ExitCode.OK;
     }
   }
 
-  /** Takes a member out. */
   @Command(
       name = "kick",
       description = {
@@ -235,15 +210,12 @@ public final class GroupsCommand {
             + " other members.",
         "Records that it processed but did not commit are processed again."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia groups members billing",
         "  almadia groups kick billing member-0f3a9c2e11d04b77",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Kick extends ClientCommand {
-
+  static final class Kick extends AdminCommand {
     @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the group")
     private String group;
 
@@ -251,23 +223,18 @@ public final class GroupsCommand {
     private String member;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        client.admin().groups().removeMember(group, member);
-        console.say("member " + member + " was removed from group '" + group + "'");
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      admin.groups().removeMember(group, member);
+      console.say("member " + member + " was removed from group '" + group + "'");
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "delete",
       description = "Delete a group that has no members, with its committed offsets.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia groups delete billing", "  almadia groups delete billing --yes", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Delete extends ClientCommand {
-
     @Parameters(paramLabel = "GROUP", description = "Name of the group")
     private String group;
 

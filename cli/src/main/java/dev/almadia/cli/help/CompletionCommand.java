@@ -18,14 +18,13 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "completion",
     description = "Print a shell completion script.",
-    footerHeading = "Examples:%n",
     footer = {
       "  source <(almadia completion bash)",
       "  almadia completion zsh > ~/.almadia-completion.zsh",
       "  almadia completion fish > ~/.config/fish/completions/almadia.fish",
       ""
     })
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 public final class CompletionCommand extends ConsoleCommand {
   enum Shell {
     bash,

@@ -23,11 +23,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "explain",
     description = "Explain an error reason or a health finding, and what to do about it.",
-    footerHeading = "Examples:%n",
     footer = {"  almadia explain NO_LEADER", "  almadia explain  # list all codes", ""})
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 public final class ExplainCommand extends ClientCommand {
-
   @Parameters(
       arity = "0..1",
       paramLabel = "CODE",

@@ -19,11 +19,8 @@ import picocli.CommandLine.IVersionProvider;
 @Command(
     name = "version",
     description = "Show the version of this command, and of the broker if one answers.",
-    footerHeading = "Examples:%n",
     footer = {"  almadia version", "  almadia version -o json", ""})
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 public final class VersionCommand extends ClientCommand {
-
   @Override
   public Integer call() {
     JsonObject tree = new JsonObject();
@@ -42,7 +39,6 @@ public final class VersionCommand extends ClientCommand {
     return ExitCode.OK;
   }
 
-  /** The version of this build. */
   public static String version() {
     return Version.current();
   }

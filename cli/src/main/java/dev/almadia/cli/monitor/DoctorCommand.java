@@ -31,14 +31,12 @@ import picocli.CommandLine.Option;
       "Advisories about lag, slow writes and filling disks do not affect the exit code.",
       "Exit code 0 without findings, 10 with findings; with --format nagios 0, 1 or 2."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia doctor",
       "  almadia doctor --fail-on critical && ./deploy",
       "  almadia doctor --format nagios",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 public final class DoctorCommand extends ClientCommand {
   private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(3);
 

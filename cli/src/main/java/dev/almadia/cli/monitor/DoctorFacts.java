@@ -31,7 +31,6 @@ record DoctorFacts(
     GetClusterResponse cluster, GetClusterHealthResponse health, List<Probe> probes) {
   private static final int THREADS_MAX = 16;
 
-  /** Copies the list. */
   DoctorFacts {
     probes = List.copyOf(probes);
   }
@@ -54,7 +53,6 @@ record DoctorFacts(
       long sentMs,
       long receivedMs) {
 
-    /** Copies the list. */
     Probe {
       sees = List.copyOf(sees);
     }

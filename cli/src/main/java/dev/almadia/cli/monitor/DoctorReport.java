@@ -34,7 +34,6 @@ record DoctorReport(
 
   private static final int NAGIOS_CRITICAL = 2;
 
-  /** Sorts and copies. */
   DoctorReport {
     checks = List.copyOf(checks);
     advisories = List.copyOf(advisories);

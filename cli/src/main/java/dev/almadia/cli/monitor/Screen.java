@@ -39,7 +39,6 @@ final class Screen implements AutoCloseable {
     this.restore = new ExitHook("almadia-restore-terminal", this::leave);
   }
 
-  /** Takes the terminal. */
   static Screen open(Console console) {
     Screen screen = new Screen(console, console.inIsTerminal() ? Stty.run("-g") : "");
     if (screen.hasKeys()) {

@@ -28,14 +28,12 @@ import picocli.CommandLine.Option;
       "Rates are measured between two samples. If the output is not a terminal, each"
           + " sample is printed below the last."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia top",
       "  almadia top --interval 5s --sort lag",
       "  almadia top --once -o json",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 public final class TopCommand extends ClientCommand {
   private static final Duration INTERVAL_MIN = Duration.ofMillis(100);
   private static final Duration INTERVAL_MAX = Duration.ofHours(1);

@@ -17,7 +17,6 @@ import java.util.Map;
  * @param partitions by topic and number
  */
 record TopSample(long epochMs, long nanos, List<Broker> brokers, List<Partition> partitions) {
-  /** Copies the lists. */
   TopSample {
     brokers = List.copyOf(brokers);
     partitions = List.copyOf(partitions);

@@ -46,11 +46,9 @@ public record Issuer(String url, String clientId, String audience, @Nullable Pat
     /** Asks the person to open a page and confirm a code there. */
     void prompt(String page, String code);
 
-    /** Waits before the next poll. */
     void pause(Duration time) throws InterruptedException;
   }
 
-  /** Checks the URL. */
   public Issuer {
     var unused = safeUri(url);
   }

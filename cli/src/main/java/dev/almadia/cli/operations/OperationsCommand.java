@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.operations;
 
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.DryRunOption;
@@ -9,6 +10,7 @@ import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
+import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.ListOperationsResponse;
 import dev.almadia.v1.Operation;
@@ -26,7 +28,6 @@ import picocli.CommandLine.Parameters;
       "Follow and cancel long-running operations, such as a drain, a decommission or a move.",
       "Operations run in the cluster. They continue when this command exits or brokers fail."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia operations list --running",
       "  almadia operations wait operations/1234",
@@ -56,46 +57,36 @@ public final class OperationsCommand {
   @Command(
       name = "list",
       description = "List operations with their blockers, newest first.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia operations list", "  almadia operations list --running -o jsonl", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListOperations extends ClientCommand {
-
+  static final class ListOperations extends AdminCommand {
     @Option(names = "--running", description = "Only running operations")
     private boolean running;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        List<Operation> operations = client.admin().listOperations(running);
-        output()
-            .list(
-                ListOperationsResponse.newBuilder().addAllOperations(operations).build(),
-                operations,
-                OperationView.list(operations));
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      List<Operation> operations = admin.listOperations(running);
+      output()
+          .list(
+              ListOperationsResponse.newBuilder().addAllOperations(operations).build(),
+              operations,
+              OperationView.list(operations));
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "describe",
       description = "Show an operation's progress and all its blockers.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia operations describe operations/1234", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe extends ClientCommand {
-
+  static final class Describe extends AdminCommand {
     @Parameters(paramLabel = "OPERATION", description = "Operation name, such as operations/1234")
     private String operation;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Operation found = client.admin().getOperation(name(operation));
-        output().tree(Json.of(found), columns -> OperationView.describe(found, columns));
-        return ExitCode.OK;
-      }
+    protected int run(Admin admin) {
+      Operation found = admin.getOperation(name(operation));
+      output().tree(Json.of(found), columns -> OperationView.describe(found, columns));
+      return ExitCode.OK;
     }
   }
 
@@ -105,15 +96,12 @@ public final class OperationsCommand {
         "Wait for an operation to end, and show its progress and blockers.",
         "Exit code 0 if it is done, 1 if it failed, 4 if it was cancelled, 7 if it still runs."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia operations wait operations/1234",
         "  almadia operations wait 1234 --at-most 10m",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Wait extends ClientCommand {
-
+  static final class Wait extends AdminCommand {
     @Parameters(paramLabel = "OPERATION", description = "Operation name, such as operations/1234")
     private String operation;
 
@@ -125,15 +113,13 @@ public final class OperationsCommand {
     private Duration atMost = Duration.ofDays(365);
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Operation found = client.admin().getOperation(name(operation));
-        Operation ended = new OperationWait(console, global).await(client.admin(), found, atMost);
-        if (global.format() != GlobalOptions.Format.table) {
-          output().one(ended, new Table());
-        }
-        return OperationView.exitCode(ended);
+    protected int run(Admin admin) {
+      Operation found = admin.getOperation(name(operation));
+      Operation ended = new OperationWait(console, global).await(admin, found, atMost);
+      if (global.format() != GlobalOptions.Format.table) {
+        output().one(ended, new Table());
       }
+      return OperationView.exitCode(ended);
     }
   }
 
@@ -143,13 +129,11 @@ public final class OperationsCommand {
         "Cancel an operation. Replicas that have not moved yet stay where they are.",
         "Cancelling a drain or decommission has the same effect as undrain or recommission."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia operations cancel operations/1234 --dry-run",
         "  almadia operations cancel operations/1234",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Cancel extends ClientCommand {
     @Mixin private DryRunOption planned;
 

@@ -44,7 +44,6 @@ public final class WaitOptions {
     return isAsked || (!noWait && console.errIsTerminal());
   }
 
-  /** The longest wait. */
   public Duration atMost() {
     return waitAtMost == null ? FOR_EVER : waitAtMost;
   }

@@ -26,11 +26,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "moves",
     description = "List replica moves with their progress and blockers.",
-    footerHeading = "Examples:%n",
     footer = {"  almadia partitions moves", "  almadia partitions moves orders -o jsonl", ""})
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class MovesCommand extends ClientCommand {
-
   @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Default: all topics")
   private @Nullable String topic;
 

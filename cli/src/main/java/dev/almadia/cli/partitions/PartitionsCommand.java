@@ -4,6 +4,7 @@ package dev.almadia.cli.partitions;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
@@ -12,6 +13,7 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.transactions.TransactionView;
+import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.ListPartitionsResponse;
@@ -33,7 +35,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "partitions",
     description = "Show partitions, compare their replicas, and move them.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia partitions list orders",
       "  almadia partitions describe orders 3",
@@ -65,11 +66,8 @@ public final class PartitionsCommand {
         "List partitions with the state of their Raft groups.",
         "Replicas: broker and role (L leader, f follower, c candidate, l learner, ? no answer)."
       },
-      footerHeading = "Examples:%n",
       footer = {"  almadia partitions list orders", "  almadia partitions list -o jsonl", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class ListPartitions extends ClientCommand {
-
     @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Default: all topics")
     private @Nullable String topic;
 
@@ -90,11 +88,8 @@ public final class PartitionsCommand {
   @Command(
       name = "describe",
       description = "Describe a partition, its replicas, and the transactions staged in it.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia partitions describe orders 3", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Describe extends ClientCommand {
-
     @Parameters(index = "0", paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
@@ -161,14 +156,12 @@ public final class PartitionsCommand {
             + " entry.",
         "Exit code 10 if replicas differ or one cannot be read."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia partitions verify orders",
         "  almadia partitions verify orders -p 0,3 --timeout 10m",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Verify extends ClientCommand {
+  static final class Verify extends AdminCommand {
     private static final Duration TIMEOUT_DEFAULT = Duration.ofMinutes(5);
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
@@ -182,46 +175,44 @@ public final class PartitionsCommand {
     private List<Integer> partitions = new ArrayList<>();
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        int count = client.admin().getTopic(topic).getPartitions();
-        List<Integer> wanted = partitions.isEmpty() ? upTo(count) : partitions;
-        Table table =
-            new Table("PARTITION", "EQUAL", "FROM INDEX", "TO INDEX", "RECORDS", "DIGESTS", "NOTE")
-                .withOptional("FROM INDEX", "TO INDEX");
-        JsonArray tree = new JsonArray();
-        List<String> bad = new ArrayList<>();
-        for (int partition : wanted) {
-          VerifyPartitionResponse answer =
-              client.admin().verifyPartition(topic, partition, global.timeoutOr(TIMEOUT_DEFAULT));
-          String note = note(answer);
-          table.row(
-              partition,
-              verdict(answer),
-              answer.getFromIndex(),
-              answer.getToIndex(),
-              answer.getRecords(),
-              digests(answer),
-              note);
-          tree.add(item(topic, partition, answer));
-          if (!answer.getEqual()) {
-            bad.add("partition " + partition + ": " + note);
-          }
+    protected int run(Admin admin) {
+      int count = admin.getTopic(topic).getPartitions();
+      List<Integer> wanted = partitions.isEmpty() ? upTo(count) : partitions;
+      Table table =
+          new Table("PARTITION", "EQUAL", "FROM INDEX", "TO INDEX", "RECORDS", "DIGESTS", "NOTE")
+              .withOptional("FROM INDEX", "TO INDEX");
+      JsonArray tree = new JsonArray();
+      List<String> bad = new ArrayList<>();
+      for (int partition : wanted) {
+        VerifyPartitionResponse answer =
+            admin.verifyPartition(topic, partition, global.timeoutOr(TIMEOUT_DEFAULT));
+        String note = note(answer);
+        table.row(
+            partition,
+            verdict(answer),
+            answer.getFromIndex(),
+            answer.getToIndex(),
+            answer.getRecords(),
+            digests(answer),
+            note);
+        tree.add(item(topic, partition, answer));
+        if (!answer.getEqual()) {
+          bad.add("partition " + partition + ": " + note);
         }
-        print(tree, table);
-        if (!bad.isEmpty()) {
-          console.say(
-              "almadia: "
-                  + topic
-                  + ": "
-                  + bad.size()
-                  + " of "
-                  + wanted.size()
-                  + " partitions differ or could not be compared on all replicas; "
-                  + bad.get(0));
-        }
-        return bad.isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;
       }
+      print(tree, table);
+      if (!bad.isEmpty()) {
+        console.say(
+            "almadia: "
+                + topic
+                + ": "
+                + bad.size()
+                + " of "
+                + wanted.size()
+                + " partitions differ or could not be compared on all replicas; "
+                + bad.get(0));
+      }
+      return bad.isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
 
     private void print(JsonArray tree, Table table) {

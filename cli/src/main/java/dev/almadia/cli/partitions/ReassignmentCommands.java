@@ -43,7 +43,6 @@ final class ReassignmentCommands {
         "A plan file is the output of --dry-run -o json. It is refused if the replicas"
             + " have moved since."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia partitions move orders/3 --to 1,2,4",
         "  almadia partitions move orders/3 --to 1,2,4 --throttle 50MiB",
@@ -51,7 +50,6 @@ final class ReassignmentCommands {
             + " && almadia partitions move --plan plan.json",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Move extends ClientCommand {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;
@@ -139,13 +137,11 @@ final class ReassignmentCommands {
         "Transfer partition leadership to another replica. Writes wait briefly, but"
             + " none fails."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia partitions transfer-leader orders/3 --to 2",
         "  almadia partitions transfer-leader orders/3 orders/4  # to the best follower",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class TransferLeader extends ClientCommand {
     @Mixin private DryRunOption planned;
 

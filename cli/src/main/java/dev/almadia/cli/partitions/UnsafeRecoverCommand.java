@@ -36,13 +36,11 @@ import picocli.CommandLine.Option;
           + " text for --confirm. The text becomes invalid if the cluster changes in"
           + " between."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia partitions unsafe-recover --lost 2,3 --dry-run",
       "  almadia partitions unsafe-recover --lost 2,3 --confirm TEXT-OF-THE-DRY-RUN",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class UnsafeRecoverCommand extends ClientCommand {
   @Mixin private DryRunOption planned;
   @Mixin private WaitOptions waiting;

@@ -73,7 +73,6 @@ final class CsvOptions {
     }
   }
 
-  /** The rows as records. */
   RecordInput open(TextReader text, Consumer<String> notes) {
     Character separator =
         columnSeparator == null ? null : ProduceInput.unescaped(columnSeparator).charAt(0);

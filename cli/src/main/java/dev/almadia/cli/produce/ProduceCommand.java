@@ -47,7 +47,6 @@ import picocli.CommandLine.Parameters;
       "Records with a key go to the partition of their key. Exit code 0 only if every record was"
           + " acknowledged; 7 if some were not applied, 8 if the outcome of some is unknown."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  echo hello | almadia produce orders",
       "  echo 'customer-1:hello' | almadia produce orders --key-separator :",
@@ -58,7 +57,6 @@ import picocli.CommandLine.Parameters;
       "  tail -F app.log | almadia produce logs -k $HOSTNAME --compression zstd",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 public final class ProduceCommand extends ClientCommand {
   private static final Duration DELIVERY_DEFAULT = Duration.ofSeconds(60);
   private static final int FLUSH_EVERY_RECORDS = 256;

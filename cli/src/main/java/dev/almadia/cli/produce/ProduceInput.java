@@ -30,7 +30,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Options of {@code produce} that select the input and map it to records. */
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class ProduceInput {
   private static final String LINE = "{line}";
   private static final Path STANDARD_INPUT = Path.of("/proc/self/fd/0");

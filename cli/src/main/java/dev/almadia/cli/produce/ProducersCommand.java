@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
+import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.FenceProducerResponse;
 import dev.almadia.v1.GetProducerResponse;
@@ -22,7 +24,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "producers",
     description = "Show and fence the named producers of a topic.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia producers list orders",
       "  almadia producers describe orders orders-writer",
@@ -50,33 +51,28 @@ public final class ProducersCommand {
         "Names that begin with ~ were generated for unnamed producers; only the newest"
             + " are kept."
       },
-      footerHeading = "Examples:%n",
       footer = {"  almadia producers list orders", "  almadia producers list orders -o jsonl", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListProducers extends ClientCommand {
-
+  static final class ListProducers extends AdminCommand {
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        List<ProducerInfo> producers = client.admin().listProducers(topic);
-        Table table = new Table("PRODUCER", "EPOCH", "PARTITIONS", "LAST APPEND");
-        for (ProducerInfo one : producers) {
-          table.row(
-              one.getProducerId(),
-              one.getProducerEpoch(),
-              one.getPartitionCount(),
-              Units.instant(one.getLastAppendTimeMs()));
-        }
-        output()
-            .list(
-                ListProducersResponse.newBuilder().addAllProducers(producers).build(),
-                producers,
-                table);
-        return ExitCode.OK;
+    protected int run(Admin admin) {
+      List<ProducerInfo> producers = admin.listProducers(topic);
+      Table table = new Table("PRODUCER", "EPOCH", "PARTITIONS", "LAST APPEND");
+      for (ProducerInfo one : producers) {
+        table.row(
+            one.getProducerId(),
+            one.getProducerEpoch(),
+            one.getPartitionCount(),
+            Units.instant(one.getLastAppendTimeMs()));
       }
+      output()
+          .list(
+              ListProducersResponse.newBuilder().addAllProducers(producers).build(),
+              producers,
+              table);
+      return ExitCode.OK;
     }
   }
 
@@ -96,15 +92,12 @@ public final class ProducersCommand {
   @Command(
       name = "describe",
       description = "Show a producer's state in each partition that knows it.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia producers describe orders orders-writer",
         "  almadia producers describe orders orders-writer -o json",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe extends ClientCommand {
-
+  static final class Describe extends AdminCommand {
     @Parameters(index = "0", paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
@@ -112,42 +105,36 @@ public final class ProducersCommand {
     private String producer;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        GetProducerResponse found = client.admin().getProducer(topic, producer);
-        if (found.getPositionsCount() == 0) {
-          throw new CliException(
-              ExitCode.FAILED,
-              "no partition of topic '"
-                  + topic
-                  + "' knows a producer '"
-                  + producer
-                  + "'; see 'almadia producers list "
-                  + topic
-                  + "'");
-        }
-        output().one(found, positions(found.getPositionsList()));
-        return ExitCode.OK;
+    protected int run(Admin admin) {
+      GetProducerResponse found = admin.getProducer(topic, producer);
+      if (found.getPositionsCount() == 0) {
+        throw new CliException(
+            ExitCode.FAILED,
+            "no partition of topic '"
+                + topic
+                + "' knows a producer '"
+                + producer
+                + "'; see 'almadia producers list "
+                + topic
+                + "'");
       }
+      output().one(found, positions(found.getPositionsList()));
+      return ExitCode.OK;
     }
   }
 
-  /** Ends what a producer has at work. */
   @Command(
       name = "fence",
       description = {
         "Fence the running instance of a producer, wherever it runs.",
         "Its writes are refused (PRODUCER_FENCED) until the producer is opened again."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia producers fence orders orders-writer",
         "  almadia producers fence orders orders-writer --yes",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Fence extends ClientCommand {
-
     @Parameters(index = "0", paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 

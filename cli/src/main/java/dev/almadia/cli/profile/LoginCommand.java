@@ -24,7 +24,6 @@ import picocli.CommandLine.Option;
       "Log in at a profile's issuer, by confirming a code in any browser.",
       "Later commands renew the token for as long as the issuer allows."
     },
-    footerHeading = "Examples:%n",
     footer = {"  almadia login --profile me", ""})
 @SuppressWarnings("unused") // Read by picocli.
 public final class LoginCommand implements Callable<Integer>, Issuer.User {

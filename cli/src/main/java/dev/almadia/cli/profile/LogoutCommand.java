@@ -13,11 +13,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "logout",
     description = "Delete a login's tokens from this machine.",
-    footerHeading = "Examples:%n",
     footer = {"  almadia logout --profile me", ""})
 @SuppressWarnings("unused") // Read by picocli.
 public final class LogoutCommand extends ConsoleCommand {
-
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,

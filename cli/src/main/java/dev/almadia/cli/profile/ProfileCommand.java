@@ -27,7 +27,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "profile",
     description = "Save the brokers and credentials of a cluster under a name.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia profile create prod --server broker1:9400 --certs certs/admin",
       "  almadia topics list --profile prod",
@@ -39,7 +38,7 @@ import picocli.CommandLine.Parameters;
       ProfileCommand.ListProfiles.class,
       ProfileCommand.Delete.class
     })
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 public final class ProfileCommand {
   @Option(
       names = {"-h", "--help"},
@@ -53,7 +52,6 @@ public final class ProfileCommand {
         "Create a profile in ~/.config/almadia/profiles.",
         "It names the credentials' files and does not copy them."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia profile create prod --server broker1:9400 --certs certs/admin",
         "  almadia profile create ci --server broker1:9400 --ca ca.crt --token-file ci.token",
@@ -61,7 +59,6 @@ public final class ProfileCommand {
         ""
       })
   static final class Create extends ConsoleCommand {
-
     @Option(
         names = {"-h", "--help"},
         usageHelp = true,
@@ -153,10 +150,8 @@ public final class ProfileCommand {
   @Command(
       name = "list",
       description = "List the profiles.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia profile list", ""})
   static final class ListProfiles extends ConsoleCommand {
-
     @Option(
         names = {"-h", "--help"},
         usageHelp = true,
@@ -196,10 +191,8 @@ public final class ProfileCommand {
   @Command(
       name = "delete",
       description = "Delete a profile and its login. The files that it names stay.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia profile delete prod", ""})
   static final class Delete extends ConsoleCommand {
-
     @Option(
         names = {"-h", "--help"},
         usageHelp = true,

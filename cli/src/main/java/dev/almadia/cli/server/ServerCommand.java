@@ -23,7 +23,6 @@ import picocli.CommandLine.Option;
       "Run a broker until it is stopped (SIGTERM hands its leaders over first).",
       "Precedence of settings: flag, environment ALMADIA_..., --config file, default."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia server --broker-id 1 --data data/1 --initial-brokers 1=127.0.0.1:9401",
       "  almadia server --broker-id 4 --data data/4 --listen 127.0.0.1:9430"
@@ -31,9 +30,8 @@ import picocli.CommandLine.Option;
       "  almadia server --config conf/almadia.yaml --set election-timeout-ms=2000",
       ""
     })
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 public final class ServerCommand extends ConsoleCommand {
-
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,

@@ -63,12 +63,10 @@ public final class Units {
     };
   }
 
-  /** Bytes for people. */
   public static String bytes(long bytes) {
     return bytes((double) bytes);
   }
 
-  /** Bytes for people. */
   public static String bytes(double bytes) {
     return Quantities.bytes(bytes);
   }

@@ -2,11 +2,10 @@
 package dev.almadia.cli.topics;
 
 import com.google.gson.JsonObject;
-import dev.almadia.cli.common.ClientCommand;
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Yaml;
 import dev.almadia.client.Admin;
-import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.Topic;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,16 +20,13 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "export",
     description = "Print topics with their settings as a file for 'almadia apply'.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia topics export > topics.yaml",
       "  almadia topics export orders payments",
       "  almadia topics export --label team=shop",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class ExportCommand extends ClientCommand {
-
+final class ExportCommand extends AdminCommand {
   @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "Names of topics (default: all)")
   private List<String> names = new ArrayList<>();
 
@@ -38,18 +34,15 @@ final class ExportCommand extends ClientCommand {
   private Map<String, String> labels = new LinkedHashMap<>();
 
   @Override
-  public Integer call() {
-    try (AlmadiaClient client = global.connect()) {
-      Admin admin = client.admin();
-      Stream<Topic> topics =
-          names.isEmpty()
-              ? admin.listTopics("").stream()
-              : names.stream().sorted().map(admin::getTopic);
-      JsonObject document =
-          TopicDocument.of(
-              topics.filter(topic -> TopicDocument.hasAll(topic.getLabelsMap(), labels)).toList());
-      output().tree(document, () -> Yaml.of(document));
-      return ExitCode.OK;
-    }
+  protected int run(Admin admin) {
+    Stream<Topic> topics =
+        names.isEmpty()
+            ? admin.listTopics("").stream()
+            : names.stream().sorted().map(admin::getTopic);
+    JsonObject document =
+        TopicDocument.of(
+            topics.filter(topic -> TopicDocument.hasAll(topic.getLabelsMap(), labels)).toList());
+    output().tree(document, () -> Yaml.of(document));
+    return ExitCode.OK;
   }
 }

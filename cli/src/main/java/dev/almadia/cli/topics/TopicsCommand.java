@@ -3,6 +3,7 @@ package dev.almadia.cli.topics;
 
 import com.google.protobuf.FieldMask;
 import com.google.protobuf.util.Timestamps;
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
@@ -11,6 +12,7 @@ import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.operations.WaitOptions;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
+import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteTopicRequest;
@@ -33,7 +35,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "topics",
     description = "Create, list, change and delete topics.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia topics create orders --partitions 6 --replication-factor 3",
       "  almadia topics list",
@@ -61,16 +62,13 @@ public final class TopicsCommand {
   @Command(
       name = "list",
       description = "List topics by name.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia topics list",
         "  almadia topics list --stats",
         "  almadia topics list --filter order -o json",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class ListTopics extends ClientCommand {
-
+  static final class ListTopics extends AdminCommand {
     @Option(names = "--filter", paramLabel = "TEXT", description = "Only names that contain this")
     private String filter = "";
 
@@ -80,30 +78,25 @@ public final class TopicsCommand {
     private boolean stats;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        if (stats) {
-          TopicStatsView.print(client.admin().monitoring().topics(filter), output());
-          return ExitCode.OK;
-        }
-        List<Topic> topics = client.admin().listTopics(filter);
-        output()
-            .list(
-                ListTopicsResponse.newBuilder().addAllTopics(topics).build(),
-                topics,
-                table(topics));
-        if (topics.isEmpty() && filter.isEmpty()) {
-          console.hint("there are no topics yet; make one with: almadia topics create NAME");
-        }
+    protected int run(Admin admin) {
+      if (stats) {
+        TopicStatsView.print(admin.monitoring().topics(filter), output());
         return ExitCode.OK;
       }
+      List<Topic> topics = admin.listTopics(filter);
+      output()
+          .list(
+              ListTopicsResponse.newBuilder().addAllTopics(topics).build(), topics, table(topics));
+      if (topics.isEmpty() && filter.isEmpty()) {
+        console.hint("there are no topics yet; make one with: almadia topics create NAME");
+      }
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "create",
       description = "Create a topic.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia topics create orders --partitions 6 --replication-factor 3",
         "  almadia topics create clicks --partitions 12 --config durability=buffered",
@@ -111,9 +104,7 @@ public final class TopicsCommand {
         "  almadia topics create orders --partitions 6 --validate-only",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Create extends ClientCommand {
-
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
@@ -171,36 +162,30 @@ public final class TopicsCommand {
   @Command(
       name = "describe",
       description = "Describe a topic with its settings.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia topics describe orders", "  almadia topics describe orders -o yaml", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
-  static final class Describe extends ClientCommand {
-
+  static final class Describe extends AdminCommand {
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
     @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        Topic found = client.admin().getTopic(topic);
-        Table table =
-            new Table("FIELD", "VALUE")
-                .row("topic", found.getTopic())
-                .row("partitions", found.getPartitions())
-                .row("replication factor", found.getReplicationFactor());
-        if (global.format() == GlobalOptions.Format.table) {
-          table.row("size", size(client.admin().listPartitions(topic)));
-        }
-        TopicConfigs.show(found.getConfig()).forEach(table::row);
-        new TreeMap<>(found.getLabelsMap())
-            .forEach((key, value) -> table.row("label " + key, value));
-        table
-            .row("created", Timestamps.toString(found.getCreateTime()))
-            .row("topic id", found.getTopicId())
-            .row("etag", found.getEtag());
-        output().one(found, table);
-        return ExitCode.OK;
+    protected int run(Admin admin) {
+      Topic found = admin.getTopic(topic);
+      Table table =
+          new Table("FIELD", "VALUE")
+              .row("topic", found.getTopic())
+              .row("partitions", found.getPartitions())
+              .row("replication factor", found.getReplicationFactor());
+      if (global.format() == GlobalOptions.Format.table) {
+        table.row("size", size(admin.listPartitions(topic)));
       }
+      TopicConfigs.show(found.getConfig()).forEach(table::row);
+      new TreeMap<>(found.getLabelsMap()).forEach((key, value) -> table.row("label " + key, value));
+      table
+          .row("created", Timestamps.toString(found.getCreateTime()))
+          .row("topic id", found.getTopicId())
+          .row("etag", found.getEtag());
+      output().one(found, table);
+      return ExitCode.OK;
     }
 
     /** Counts one replica of each partition. */
@@ -212,11 +197,9 @@ public final class TopicsCommand {
     }
   }
 
-  /** Changes a topic. */
   @Command(
       name = "alter",
       description = "Change settings or labels of a topic, or add partitions.",
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia topics alter orders --config max.batch.bytes=2MiB",
         "  almadia topics alter orders --config retention.time=1h --dry-run",
@@ -225,9 +208,7 @@ public final class TopicsCommand {
         "  almadia topics alter orders --partitions 12 --wait-for-groups",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Alter extends ClientCommand {
-
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
@@ -346,11 +327,8 @@ public final class TopicsCommand {
   @Command(
       name = "delete",
       description = "Delete a topic and all its records.",
-      footerHeading = "Examples:%n",
       footer = {"  almadia topics delete orders --yes", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Delete extends ClientCommand {
-
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 

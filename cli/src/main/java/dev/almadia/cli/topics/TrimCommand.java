@@ -3,8 +3,8 @@ package dev.almadia.cli.topics;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.PartitionName;
@@ -12,7 +12,6 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
-import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ResolvedOffset;
@@ -36,16 +35,13 @@ import picocli.CommandLine.Parameters;
       "Only whole batches are removed, so a batch with a record to keep stays."
           + " Offsets do not change."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia topics trim orders/3 --before-offset 120000 --dry-run",
       "  almadia topics trim orders/3 --before-offset 120000 --yes",
       "  almadia topics trim orders --all",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
-final class TrimCommand extends ClientCommand {
-
+final class TrimCommand extends AdminCommand {
   @Parameters(
       paramLabel = "TOPIC[/PARTITION]",
       description = "A partition, such as orders/3; with --all also a topic")
@@ -75,21 +71,18 @@ final class TrimCommand extends ClientCommand {
   }
 
   @Override
-  public Integer call() {
-    try (AlmadiaClient client = global.connect()) {
-      Admin admin = client.admin();
-      Map<PartitionName, Long> ends = until.all ? ends(admin) : end(until.beforeOffset);
-      if (dryRun) {
-        long records = trim(admin, ends, true);
-        console.say("would remove " + Units.records(records) + "; nothing was removed");
-        return ExitCode.OK;
-      }
-      if (!yes) {
-        confirm(admin, ends);
-      }
-      console.say("removed " + Units.records(trim(admin, ends, false)));
+  protected int run(Admin admin) {
+    Map<PartitionName, Long> ends = until.all ? ends(admin) : end(until.beforeOffset);
+    if (dryRun) {
+      long records = trim(admin, ends, true);
+      console.say("would remove " + Units.records(records) + "; nothing was removed");
       return ExitCode.OK;
     }
+    if (!yes) {
+      confirm(admin, ends);
+    }
+    console.say("removed " + Units.records(trim(admin, ends, false)));
+    return ExitCode.OK;
   }
 
   private Map<PartitionName, Long> end(@Nullable Long beforeOffset) {

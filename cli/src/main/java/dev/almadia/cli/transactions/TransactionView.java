@@ -21,7 +21,6 @@ public final class TransactionView {
 
   private TransactionView() {}
 
-  /** One row for each transaction. */
   static Table list(List<TransactionInfo> transactions) {
     Table table =
         new Table("TRANSACTION", "STATE", "OWNER", "PARTITIONS", "RECORDS", "SIZE", "DEADLINE");

@@ -25,7 +25,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "transactions",
     description = "Show and abort transactions.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia transactions list",
       "  almadia transactions describe " + TransactionsCommand.EXAMPLE_ID,
@@ -54,11 +53,8 @@ public final class TransactionsCommand {
         "List the transactions that have staged records or wait for a partition.",
         "The earliest deadline comes first. Partitions without a leader are left out."
       },
-      footerHeading = "Examples:%n",
       footer = {"  almadia transactions list", "  almadia transactions list orders -o jsonl", ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class ListTransactions extends ClientCommand {
-
     @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Default: all topics")
     private String topic = "";
 
@@ -81,11 +77,8 @@ public final class TransactionsCommand {
         "States: open, committed (waits for a partition), released (readable everywhere),"
             + " aborted, expired, forgotten (ended too long ago)."
       },
-      footerHeading = "Examples:%n",
       footer = {"  almadia transactions describe " + EXAMPLE_ID, ""})
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Describe extends ClientCommand {
-
     @Parameters(paramLabel = "ID", description = "Id of the transaction")
     private String id;
 
@@ -105,13 +98,11 @@ public final class TransactionsCommand {
         "The deadline does the same. Exit code 4 if the transaction is committed, 8 if its"
             + " outcome is no longer kept."
       },
-      footerHeading = "Examples:%n",
       footer = {
         "  almadia transactions abort " + EXAMPLE_ID + " --dry-run",
         "  almadia transactions abort " + EXAMPLE_ID + " --yes",
         ""
       })
-  @SuppressWarnings("NullAway.Init") // Filled in by picocli.
   static final class Abort extends ClientCommand {
     @Mixin private DryRunOption dry;
 

@@ -81,7 +81,6 @@ public final class KafkaBatch {
     return bytes.limit();
   }
 
-  /** Offset of the first record. */
   public long baseOffset() {
     return bytes.getLong(0);
   }
@@ -96,7 +95,6 @@ public final class KafkaBatch {
     return bytes.getInt(LEADER_EPOCH_AT);
   }
 
-  /** Number of records. */
   public int count() {
     return bytes.getInt(COUNT_AT);
   }
@@ -116,12 +114,10 @@ public final class KafkaBatch {
     return bytes.getLong(PRODUCER_ID_AT);
   }
 
-  /** The idempotent producer's epoch. */
   public short producerEpoch() {
     return bytes.getShort(PRODUCER_EPOCH_AT);
   }
 
-  /** Sequence of the first record. */
   public int baseSequence() {
     return bytes.getInt(BASE_SEQUENCE_AT);
   }

@@ -137,7 +137,6 @@ public final class KafkaRecords {
     return true;
   }
 
-  /** The record's offset. */
   public long offset() {
     return batch.baseOffset() + number;
   }

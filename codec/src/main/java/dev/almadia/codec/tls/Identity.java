@@ -74,7 +74,6 @@ public record Identity(List<X509Certificate> chain, PrivateKey key) {
     }
   }
 
-  /** The certificate of the key. */
   public X509Certificate certificate() {
     return chain.get(0);
   }

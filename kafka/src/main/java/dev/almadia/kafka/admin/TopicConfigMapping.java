@@ -148,7 +148,6 @@ final class TopicConfigMapping {
         : Long.toString(limit);
   }
 
-  /** Every config of the topic. */
   List<ConfigRow> describe(Topic topic) {
     Map<String, String> overrides = overridesOf(topic);
     return TopicConfigKeys.all().stream()

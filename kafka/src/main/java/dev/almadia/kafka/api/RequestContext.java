@@ -26,7 +26,6 @@ public interface RequestContext {
   /** The client's address as Kafka shows it: {@code /10.0.0.7}. */
   String clientHost();
 
-  /** The authenticated identity. */
   Caller caller();
 
   /** Checks access to a resource that the request names. A refusal is audited. */

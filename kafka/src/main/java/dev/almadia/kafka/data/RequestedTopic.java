@@ -17,7 +17,6 @@ final class RequestedTopic {
   private final ClusterView cluster;
   private final @Nullable TopicImage topic;
 
-  /** Why there is no topic. */
   private final Errors refusal;
 
   private RequestedTopic(ClusterView cluster, @Nullable TopicImage topic, Errors refusal) {

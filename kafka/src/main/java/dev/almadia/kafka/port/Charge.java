@@ -15,6 +15,5 @@ public interface Charge {
 
   default void onResponse(int bytes) {}
 
-  /** Ends the request. */
   default void close() {}
 }

@@ -94,7 +94,6 @@ public final class KafkaPort implements KafkaModule.Port {
     port = ((InetSocketAddress) listener.localAddress()).getPort();
   }
 
-  /** Starts to accept connections. */
   public void serve(List<Api> served) {
     apis = new ApiTable(served, host);
     listener.config().setAutoRead(true);

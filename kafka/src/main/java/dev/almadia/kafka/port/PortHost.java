@@ -15,7 +15,6 @@ public interface PortHost {
    */
   Session open(Channel channel);
 
-  /** Whether connections may use TLS. */
   boolean hasTls();
 
   /** Checks that the broker may serve Kafka's clients now. */
@@ -27,7 +26,6 @@ public interface PortHost {
   /** Whether clients know this broker by these ids. */
   boolean isNode(String clusterId, int nodeId);
 
-  /** Counts an answered request. */
   void onAnswered(ApiKeys api, Errors error, long tookNanos);
 
   /** Counts a connection that the port has closed. */

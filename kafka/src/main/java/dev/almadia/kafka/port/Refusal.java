@@ -24,7 +24,6 @@ public final class Refusal extends RuntimeException {
     this.reason = reason;
   }
 
-  /** Why the connection ends. */
   public Reason reason() {
     return reason;
   }

@@ -31,7 +31,6 @@ final class ResponseFrame extends ByteBufferAccessor {
     unsentBytes = Integer.BYTES + contentBytes;
   }
 
-  /** A frame without content. */
   static ResponseFrame empty() {
     var frame = new ResponseFrame(0, 0);
     frame.endPiece();

@@ -17,7 +17,6 @@ public interface Session {
   /** The context of the connection's requests. */
   CallContext call();
 
-  /** The authenticated identity. */
   Caller caller();
 
   /** Whether the cluster demands credentials that the connection has not shown yet. */

@@ -117,7 +117,6 @@ public final class Effects {
     return commitIndex;
   }
 
-  /** Reads that may be served. */
   public List<ReadReady> readsReady() {
     return readsReady;
   }

@@ -93,12 +93,10 @@ public final class Entry {
     return payload;
   }
 
-  /** Term and index. */
   public EntryId id() {
     return new EntryId(header.term(), header.index());
   }
 
-  /** Raft index. */
   public long index() {
     return header.index();
   }
@@ -108,7 +106,6 @@ public final class Entry {
     return header.term();
   }
 
-  /** The entry's kind. */
   public EntryKind kind() {
     return header.kind();
   }

@@ -25,7 +25,6 @@ public enum EntryKind {
     this.number = number;
   }
 
-  /** The stored number. */
   public int number() {
     return number;
   }

@@ -9,7 +9,6 @@ package dev.almadia.raft.core;
 public final class InvariantViolation extends Error {
   private static final long serialVersionUID = 1;
 
-  /** A broken rule, in words. */
   public InvariantViolation(String message) {
     super(message);
   }

@@ -29,13 +29,10 @@ public sealed interface Message {
     RESET_RESPONSE
   }
 
-  /** Which message it is. */
   Kind kind();
 
-  /** Replica id of the sender. */
   int from();
 
-  /** Replica id of the receiver. */
   int to();
 
   /** Term, see the type's description. */
@@ -96,7 +93,6 @@ public sealed interface Message {
       long commitIndex,
       List<Entry> entries)
       implements Message {
-    /** The same with fewer entries. */
     AppendRequest withEntries(List<Entry> fewer) {
       return new AppendRequest(from, to, term, prev, prevNextOffset, commitIndex, fewer);
     }

@@ -243,17 +243,14 @@ public final class RaftCore {
     return state.log.termAt(index);
   }
 
-  /** Present role. */
   public Role role() {
     return state.role;
   }
 
-  /** Present term. */
   public long term() {
     return state.term();
   }
 
-  /** Replica id of this replica. */
   public int selfId() {
     return state.selfId();
   }
@@ -321,7 +318,6 @@ public final class RaftCore {
     return state.log.lastNextOffset();
   }
 
-  /** Highest timestamp in the log. */
   public long lastMaxTimestampMs() {
     return state.log.lastMaxTimestampMs();
   }
@@ -340,7 +336,6 @@ public final class RaftCore {
     return state.log.isInMemory(index) ? state.log.inMemory(index) : null;
   }
 
-  /** Configuration in force. */
   public GroupConfig groupConfig() {
     return state.members;
   }

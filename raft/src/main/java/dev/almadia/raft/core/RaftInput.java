@@ -20,7 +20,6 @@ public sealed interface RaftInput {
     ADVANCE_LOG_START
   }
 
-  /** Which input it is. */
   Kind kind();
 
   /** A message from another replica, or one to itself that had to wait for the disk. */

@@ -39,7 +39,6 @@ public final class RaftInvariants {
 
   private RaftInvariants() {}
 
-  /** How the replica is now. */
   public static Snapshot snapshot(RaftCore core) {
     RaftState state = core.state();
     long commitIndex = state.log.commitIndex();

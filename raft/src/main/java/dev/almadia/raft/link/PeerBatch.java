@@ -29,7 +29,6 @@ public record PeerBatch(
     public static final Synced UNKNOWN = new Synced(0, 0);
   }
 
-  /** A batch to send. */
   public PeerBatch(List<GroupMessage> messages, List<Leadership> leaderships) {
     this(messages, leaderships, List.of(), Synced.UNKNOWN);
   }

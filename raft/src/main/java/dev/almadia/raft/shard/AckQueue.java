@@ -90,7 +90,6 @@ final class AckQueue {
     return acks.isEmpty();
   }
 
-  /** Cost of all that wait. */
   long pendingBytes() {
     return pendingBytes;
   }

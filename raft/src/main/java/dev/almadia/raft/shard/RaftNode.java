@@ -57,7 +57,6 @@ public final class RaftNode implements RaftGroups, PeerInbox {
     this.shards = List.copyOf(made);
   }
 
-  /** The shards, by number. */
   public List<RaftShard> shards() {
     return shards;
   }

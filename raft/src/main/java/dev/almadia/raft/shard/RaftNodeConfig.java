@@ -20,7 +20,6 @@ public record RaftNodeConfig(
     }
   }
 
-  /** Defaults for this broker. */
   public static RaftNodeConfig defaults(int selfId, int shards) {
     return new RaftNodeConfig(
         selfId, shards, RaftTimings.defaults(), GroupLimits.defaults(), ShardLimits.defaults());

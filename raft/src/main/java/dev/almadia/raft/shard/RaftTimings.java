@@ -16,7 +16,6 @@ public record RaftTimings(int tickMillis, int electionTimeoutTicks, int heartbea
     return new RaftTimings(50, 30, 3);
   }
 
-  /** Length of a tick. */
   public long tickNanos() {
     return tickMillis * NANOS_PER_MILLI;
   }

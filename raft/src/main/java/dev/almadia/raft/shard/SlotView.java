@@ -29,7 +29,6 @@ final class SlotView {
     show();
   }
 
-  /** The newest view. */
   GroupView get() {
     return view;
   }

@@ -28,7 +28,6 @@ public final class StoreException extends RuntimeException {
 
   private final Reason reason;
 
-  /** One line for people. */
   public StoreException(Reason reason, String message) {
     super(message);
     this.reason = reason;

@@ -48,7 +48,6 @@ public class CoreBenchmark {
   @AuxCounters(AuxCounters.Type.OPERATIONS)
   @State(Scope.Thread)
   public static class Steps {
-    /** Inputs so far. */
     public long steps;
   }
 
@@ -62,7 +61,6 @@ public class CoreBenchmark {
   private final byte[] payload = new byte[1024];
   private int leader;
 
-  /** Elects a leader. */
   @Setup(Level.Iteration)
   public void elect() {
     SplittableRandom random = new SplittableRandom(7);

@@ -45,7 +45,6 @@ public class RecordBenchmark {
   private int count;
   private byte[] payload = {};
 
-  /** Makes the batch. */
   @Setup
   public void make() {
     set = Samples.records(recordBytes, BATCH_BYTES);
@@ -53,7 +52,6 @@ public class RecordBenchmark {
     payload = StoredBatches.write(Samples.stored(set, count));
   }
 
-  /** CRC32C of the records. */
   @Benchmark
   public int checksum() {
     return set.crc32c();

@@ -42,7 +42,6 @@ public record Admin(
     return new Admin(call, action, all, -1, -1, Outcome.UNKNOWN);
   }
 
-  /** A trim that has begun. */
   public static Admin trim(Call call, PartitionId partition, long beforeOffset) {
     return new Admin(call, Action.TRIM, partition, beforeOffset, -1, Outcome.UNKNOWN);
   }
@@ -53,7 +52,6 @@ public record Admin(
     return new Admin(call, Action.REMEMBER, all, -1, windowMillis, Outcome.UNKNOWN);
   }
 
-  /** Ended this way. */
   public Admin ended(Outcome how) {
     return new Admin(call, action, partition, beforeOffset, windowMillis, how);
   }

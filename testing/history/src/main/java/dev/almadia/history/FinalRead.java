@@ -17,7 +17,6 @@ public record FinalRead(
     Call call, PartitionId partition, long logStartOffset, long endOffset, List<Seen> records)
     implements Operation {
 
-  /** Copies the records. */
   public FinalRead {
     records = List.copyOf(records);
   }

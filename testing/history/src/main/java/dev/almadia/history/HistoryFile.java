@@ -21,7 +21,6 @@ public final class HistoryFile {
 
   private HistoryFile() {}
 
-  /** Writes all operations. */
   public static void write(History history, Writer writer) throws IOException {
     JsonObject header = new JsonObject();
     header.addProperty("format", FORMAT);

@@ -73,7 +73,6 @@ public record Produce(
   /** First offset of a request that was not acknowledged with one. */
   public static final long NO_OFFSET = -1;
 
-  /** Copies the values. */
   public Produce {
     values = List.copyOf(values);
     if (values.isEmpty()) {
@@ -81,7 +80,6 @@ public record Produce(
     }
   }
 
-  /** A request that has begun. */
   public static Produce begun(
       Call call, PartitionId partition, List<Value> values, Sending sending) {
     return new Produce(call, partition, values, sending, Written.OPEN);
@@ -103,7 +101,6 @@ public record Produce(
     return ended(new Written(Outcome.NOT_APPLIED, NO_OFFSET, reason));
   }
 
-  /** Failed with an unknown outcome. */
   public Produce unknown(String reason) {
     return ended(new Written(Outcome.UNKNOWN, NO_OFFSET, reason));
   }

@@ -45,7 +45,6 @@ public record Read(Call call, PartitionId partition, Kind kind, long requestedOf
       long lostRecords) {
     public static final Answer FAILED = new Answer(List.of(), -1, -1, -1, 0);
 
-    /** Copies the records. */
     public Answer {
       records = List.copyOf(records);
     }

@@ -15,12 +15,10 @@ import java.util.List;
 public record ReplicaLog(Call call, PartitionId partition, int broker, List<Seen> records)
     implements Operation {
 
-  /** Copies the records. */
   public ReplicaLog {
     records = List.copyOf(records);
   }
 
-  /** A look that has begun. */
   public static ReplicaLog begun(Call call, PartitionId partition, int broker) {
     return new ReplicaLog(call, partition, broker, List.of());
   }

@@ -59,7 +59,6 @@ public record Transaction(Call call, Kind kind, Identity identity, Content conte
 
   /** The values for one partition, in order; at least one. */
   public record Part(PartitionId partition, List<Value> values) {
-    /** Copies the values. */
     public Part {
       values = List.copyOf(values);
       if (values.isEmpty()) {
@@ -85,7 +84,6 @@ public record Transaction(Call call, Kind kind, Identity identity, Content conte
       this(parts, steps, "");
     }
 
-    /** Copies the lists. */
     public Content {
       parts = List.copyOf(parts);
       steps = List.copyOf(steps);
@@ -97,7 +95,6 @@ public record Transaction(Call call, Kind kind, Identity identity, Content conte
 
   /** The verdict of a call, and the partitions that are not pending. */
   public record Answer(Verdict verdict, List<Released> released) {
-    /** Copies the list. */
     public Answer {
       released = List.copyOf(released);
     }

@@ -27,7 +27,6 @@ public record Value(int client, long sequence, long topicId) {
     return client == Integer.MIN_VALUE;
   }
 
-  /** The bytes without padding. */
   public byte[] encode() {
     return encode(HEADER_BYTES);
   }

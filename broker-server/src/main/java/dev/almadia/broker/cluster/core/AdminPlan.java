@@ -12,7 +12,6 @@ import java.util.List;
  * @param moves the replica moves, as far as they are known now
  */
 public record AdminPlan(MetadataCommand command, List<Move> moves) {
-  /** Copies the list. */
   public AdminPlan {
     moves = List.copyOf(moves);
   }

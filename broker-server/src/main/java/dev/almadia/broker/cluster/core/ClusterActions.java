@@ -12,7 +12,6 @@ import java.util.List;
  * @param handOvers leader transfers to request from the current leaders
  */
 public record ClusterActions(List<MetadataCommand> commands, List<HandOver> handOvers) {
-  /** Copies the lists. */
   public ClusterActions {
     commands = List.copyOf(commands);
     handOvers = List.copyOf(handOvers);

@@ -64,7 +64,6 @@ public final class ClusterController {
     this.settings = settings;
   }
 
-  /** Computes the next actions. */
   public ClusterActions turn(MetadataImage image, ClusterFacts facts) {
     askedMillis.values().removeIf(asked -> facts.nowMillis() - asked >= settings.againMillis());
     List<MetadataCommand> commands = new ArrayList<>();

@@ -23,7 +23,6 @@ public record ClusterFacts(
     NavigableMap<Integer, Link> links,
     NavigableMap<Long, Integer> leaders,
     NavigableMap<Long, RaftGroupReport> reports) {
-  /** Copies the maps. */
   public ClusterFacts {
     links = Collections.unmodifiableNavigableMap(new TreeMap<>(links));
     leaders = Collections.unmodifiableNavigableMap(new TreeMap<>(leaders));

@@ -18,7 +18,6 @@ import java.util.TreeSet;
  */
 public record ClusterSnapshot(
     MetadataImage image, NavigableMap<Long, Leader> leaders, NavigableSet<Integer> connected) {
-  /** Copies the collections. */
   public ClusterSnapshot {
     leaders = Collections.unmodifiableNavigableMap(new TreeMap<>(leaders));
     connected = Collections.unmodifiableNavigableSet(new TreeSet<>(connected));

@@ -16,7 +16,6 @@ import java.util.List;
  */
 public record OperationProgress(
     int done, int total, long doneBytes, long totalBytes, boolean isDone, List<Blocker> blockers) {
-  /** Copies the list. */
   public OperationProgress {
     blockers = List.copyOf(blockers);
   }

@@ -19,7 +19,6 @@ public record RaftGroupReport(
     long lastIndex,
     List<Follower> followers,
     long logBytes) {
-  /** Copies the list. */
   public RaftGroupReport {
     followers = List.copyOf(followers);
   }

@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
 public record RecoveryPlan(List<RaftGroup> raftGroups, String confirm) {
   private static final int HASH_CHARS = 12;
 
-  /** Copies the list. */
   public RecoveryPlan {
     raftGroups = List.copyOf(raftGroups);
   }
@@ -61,7 +60,6 @@ public record RecoveryPlan(List<RaftGroup> raftGroups, String confirm) {
    */
   public record RaftGroup(
       long raftGroupId, @Nullable Replica survivor, List<Integer> voters, String loss) {
-    /** Copies the list. */
     public RaftGroup {
       voters = List.copyOf(voters);
     }

@@ -20,7 +20,6 @@ import java.util.List;
 public final class Upgrades {
   private Upgrades() {}
 
-  /** The state of the upgrade. */
   public static Upgrade describe(MetadataImage image) {
     int available = availableLevel(image);
     Upgrade.Builder upgrade =

@@ -87,7 +87,6 @@ public final class SecurityState {
     }
   }
 
-  /** The effective mode. */
   public SecurityMode mode() {
     MetadataImage image = current();
     if (image != null) {
@@ -123,7 +122,6 @@ public final class SecurityState {
         : image;
   }
 
-  /** Updates the directory's copy. */
   public void turn() {
     MetadataImage image = current();
     if (image == null) {
@@ -174,7 +172,6 @@ public final class SecurityState {
         && (config.network().isBeyondLoopback() || config.kafka().isBeyondLoopback());
   }
 
-  /** The certificate in use. */
   public BrokerCertificate certificate() {
     return tls.describe().toBuilder().setBrokerId(config.brokerId()).setTls(hasCerts()).build();
   }

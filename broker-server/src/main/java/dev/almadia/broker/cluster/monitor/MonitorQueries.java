@@ -92,7 +92,6 @@ public final class MonitorQueries {
         .build();
   }
 
-  /** Returns a broker's settings. */
   public CompletableFuture<GetSettingsResponse> settings(GetSettingsRequest request) {
     int brokerId = request.getBrokerId();
     if (isForwarded() || isSelf(brokerId)) {

@@ -182,7 +182,6 @@ final class ConsumerGroup {
     revision = index;
   }
 
-  /** Forgets topics that are gone. */
   void forgetTopics(Collection<Long> topicIds, long index) {
     for (PartitionRecord partition : List.copyOf(offsets.all())) {
       if (topicIds.contains(partition.getSource().getTopicId())) {

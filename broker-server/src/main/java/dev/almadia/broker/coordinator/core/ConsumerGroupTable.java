@@ -49,7 +49,6 @@ final class ConsumerGroupTable {
   /** The sum of {@link ClassicProtocol#memberBytes}. */
   private long kafkaMemberBytes;
 
-  /** An empty table. */
   ConsumerGroupTable() {}
 
   /** Restores a table from a checkpoint. */

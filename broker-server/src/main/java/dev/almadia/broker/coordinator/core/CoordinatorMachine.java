@@ -66,7 +66,6 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
 
   private TransactionTable transactions;
 
-  /** Creates a machine without groups. */
   public CoordinatorMachine(CoordinatorListener listener) {
     this.listener = listener;
     this.transactions =
@@ -180,7 +179,6 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
     return table.bytes();
   }
 
-  /** Number of groups. */
   public int groupCount() {
     return table.size();
   }

@@ -51,12 +51,10 @@ public final class Credit {
     return Math.min(LEFT_MAX, Math.min(more, LEFT_MAX) + (left == NEVER_GRANTED ? 0 : left));
   }
 
-  /** Whether anything was ever granted. */
   public boolean isGranted() {
     return records != NEVER_GRANTED || bytes != NEVER_GRANTED;
   }
 
-  /** Whether something may be sent. */
   public boolean isOpen() {
     return isGranted() && recordsLeft() > 0 && bytesLeft() > 0;
   }
@@ -71,7 +69,6 @@ public final class Credit {
     return bytes == NEVER_GRANTED ? Long.MAX_VALUE : bytes;
   }
 
-  /** Takes away what is sent. */
   public void charge(long sentRecords, long sentBytes) {
     records = records == NEVER_GRANTED ? records : records - sentRecords;
     bytes = bytes == NEVER_GRANTED ? bytes : bytes - sentBytes;

@@ -11,7 +11,6 @@ import dev.almadia.v1.ErrorReason;
 public final class GroupErrors {
   private GroupErrors() {}
 
-  /** There is no such group. */
   public static BrokerError groupNotFound(String group) {
     String shown = SafeText.of(group);
     return BrokerError.of(

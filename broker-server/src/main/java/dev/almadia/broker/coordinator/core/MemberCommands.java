@@ -51,7 +51,6 @@ public final class MemberCommands {
   private List<Request> inFlight = List.of();
   private List<OffsetToCommit> committing = List.of();
 
-  /** Commands of a membership. */
   public MemberCommands(String group, String memberId, long memberEpoch) {
     this.group = group;
     this.memberId = memberId;

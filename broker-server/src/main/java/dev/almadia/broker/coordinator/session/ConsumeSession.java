@@ -297,7 +297,6 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
     }
   }
 
-  /** The client has disconnected. */
   private void disconnected() {
     if (state != State.ENDED) {
       state = State.ENDED;

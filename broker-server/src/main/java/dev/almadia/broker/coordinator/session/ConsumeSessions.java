@@ -29,7 +29,6 @@ public final class ConsumeSessions implements ConsumeHandler, AutoCloseable {
   private final Queue<ConsumeSession> sessions = new ConcurrentLinkedQueue<>();
   private final Future<?> ticker;
 
-  /** Sessions of this broker. */
   public ConsumeSessions(
       BrokerContext broker, PartitionReads reads, GroupCalls calls, DecisionCalls decisions) {
     Counter delivered = Metric.GROUP_DELIVERED_RECORDS.counter(broker.meters());

@@ -61,7 +61,6 @@ final class Membership {
     /** A watch failed: its reports may not have arrived. */
     void notRenewed(BrokerError error);
 
-    /** A command was answered. */
     void commandAnswered();
 
     void over(BrokerError error);
@@ -202,7 +201,6 @@ final class Membership {
     }
   }
 
-  /** Whether all commands are answered. */
   boolean isSettled() {
     return commands.isEmpty();
   }

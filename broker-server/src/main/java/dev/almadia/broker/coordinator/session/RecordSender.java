@@ -70,7 +70,6 @@ final class RecordSender {
   private final ReadTurns turns;
   private final Credit credit = new Credit();
 
-  /** Partitions with buffered batches. */
   private final SendQueue<OwnedPartition> sendQueue = new SendQueue<>();
 
   /** Partitions whose promised piece is committed and can be sent. */

@@ -50,7 +50,6 @@ interface DecidingLog {
     return outcomes.leaderTimeMs(broker.wallMillis(), broker.nanoTime());
   }
 
-  /** An answer that refuses. */
   static DecideResponse refusal(BrokerError error) {
     return DecideResponse.newBuilder().setFailure(Failures.of(error)).build();
   }

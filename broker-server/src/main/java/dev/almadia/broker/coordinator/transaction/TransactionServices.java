@@ -71,7 +71,6 @@ public final class TransactionServices {
     return calls;
   }
 
-  /** Lists the unfinished transactions. */
   public TransactionLister lister() {
     return queries::list;
   }

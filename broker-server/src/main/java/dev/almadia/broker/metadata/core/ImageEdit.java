@@ -169,7 +169,6 @@ final class ImageEdit {
     return changed == null ? placed : new PartitionOfTopic(placed.topic(), changed);
   }
 
-  /** The image after the command. */
   MetadataImage build() {
     changedPartitions.forEach(this::replacePartitions);
     return new MetadataImage(

@@ -40,7 +40,6 @@ public record MetadataGroupImage(
           0,
           true);
 
-  /** Copies the collections. */
   public MetadataGroupImage {
     voters = List.copyOf(voters);
     learners = List.copyOf(learners);

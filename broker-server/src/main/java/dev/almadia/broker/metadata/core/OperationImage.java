@@ -39,7 +39,6 @@ public record OperationImage(
     String message,
     String requestedBy,
     long throttleBytesPerSecond) {
-  /** Copies the list. */
   public OperationImage {
     moves = List.copyOf(moves);
   }
@@ -52,19 +51,16 @@ public record OperationImage(
    * @param after broker ids that it is to have
    */
   public record Move(long raftGroupId, List<Integer> before, List<Integer> after) {
-    /** Copies the lists. */
     public Move {
       before = List.copyOf(before);
       after = List.copyOf(after);
     }
   }
 
-  /** Whether it has not ended. */
   public boolean isRunning() {
     return state == OperationState.OPERATION_STATE_RUNNING;
   }
 
-  /** Its name in the API. */
   public String name() {
     return "operations/" + id;
   }

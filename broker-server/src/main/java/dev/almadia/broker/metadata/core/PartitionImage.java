@@ -33,7 +33,6 @@ public record PartitionImage(
     List<Integer> createdWith,
     long targetRevision,
     boolean isSettled) {
-  /** Copies the collections. */
   public PartitionImage {
     target = List.copyOf(target);
     leaving = List.copyOf(leaving);

@@ -41,7 +41,6 @@ public record TopicImage(
    */
   public record Growth(int partitionsBefore, long revision) {}
 
-  /** Copies the collections. */
   public TopicImage {
     labels = Map.copyOf(labels);
     partitions = List.copyOf(partitions);

@@ -58,7 +58,7 @@ final class LogReader {
   Scan scan(GroupView view, Scan.Range range, Scan.Sink sink) {
     long index = range.index() >= view.firstIndex() ? range.index() : indexOf(view, range.offset());
     Scan scan = new Scan(range, sink, index, true);
-    EntryBatches source = batchesOf(view);
+    EntryBatches source = storedBatches();
     // The entries between two releases are staged for later ones, or aborted. Where they are large,
     // a search for the next release costs less than reading them.
     boolean searches = machine.staged().summary().lastUsedIndex() >= view.firstIndex();
@@ -89,10 +89,7 @@ final class LogReader {
         kept != null
             ? List.of(kept)
             : entries(
-                view,
-                index,
-                onlyOne ? index : view.commitIndex(),
-                onlyOne ? 1 : scan.bytesToLoad());
+                index, onlyOne ? index : view.commitIndex(), onlyOne ? 1 : scan.bytesToLoad());
     scan.take(entries, view.commitIndex(), source);
     Entry last = entries.get(entries.size() - 1);
     if (last.index() == scan.nextIndex()
@@ -140,7 +137,7 @@ final class LogReader {
 
     @Override
     public EntryBatches batches() {
-      return batchesOf(view);
+      return storedBatches();
     }
 
     @Override
@@ -193,7 +190,7 @@ final class LogReader {
       EntryHeader header =
           middle <= view.durableIndex()
               ? header(middle)
-              : entries(view, middle, middle, 1).get(0).header();
+              : entries(middle, middle, 1).get(0).header();
       if (header.term() <= term) {
         endOffset = Math.max(endOffset, header.nextOffset());
         low = middle + 1;
@@ -206,7 +203,7 @@ final class LogReader {
 
   /** Entries from an index that is committed; at least one. Read pool only. */
   List<Entry> entries(GroupView view, long index, long bytesMax) {
-    return entries(view, index, view.commitIndex(), bytesMax);
+    return entries(index, view.commitIndex(), bytesMax);
   }
 
   /** Finds the entry of an offset. It tries the next few entries before it searches. */
@@ -220,16 +217,16 @@ final class LogReader {
     return Math.max(fromIndex, indexOf(view, offset));
   }
 
-  private EntryBatches batchesOf(GroupView view) {
-    return new EntryBatches((from, to, bytesMax) -> entries(view, from, to, bytesMax));
+  private EntryBatches storedBatches() {
+    return new EntryBatches(this::entries);
   }
 
-  private List<Entry> entries(GroupView view, long index, long toIndex, long bytesMax) {
+  private List<Entry> entries(long index, long toIndex, long bytesMax) {
     List<Entry> cached = broker.raft().cached(raftGroupId, index, bytesMax);
     if (!cached.isEmpty()) {
       return cached;
     }
-    // A newer view, because the entry may have become durable and left the cache since.
+    // The newest view, because the entry may have become durable and left the cache.
     GroupView now = broker.raft().view(raftGroupId);
     long lastIndex = Math.min(toIndex, now == null ? 0 : now.durableIndex());
     if (index > lastIndex) {

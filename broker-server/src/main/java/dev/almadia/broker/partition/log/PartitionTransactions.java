@@ -70,7 +70,6 @@ public final class PartitionTransactions {
         });
   }
 
-  /** A replica's table in numbers. */
   public StagedTable.Summary summary(long partition) {
     PartitionMachine machine = shared.machineOf(partition);
     return machine != null ? machine.staged().summary() : StagedTable.Summary.UNUSED;

@@ -99,7 +99,6 @@ final class TransactionProposal<R> implements PartitionProposal {
     return entry;
   }
 
-  /** Appends a control entry. */
   void control(Place place, PartitionControl.Builder control) {
     entry =
         new EntryDraft(

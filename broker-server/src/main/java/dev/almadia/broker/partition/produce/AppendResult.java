@@ -29,7 +29,6 @@ public sealed interface AppendResult {
       return results;
     }
 
-    /** From {@link #forwarded}. */
     static Applied of(List<PartitionResult> forwarded) {
       List<Long> duplicateOffsets = new ArrayList<>(forwarded.size() - 1);
       for (PartitionResult one : forwarded.subList(1, forwarded.size())) {

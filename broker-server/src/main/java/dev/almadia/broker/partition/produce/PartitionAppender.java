@@ -66,7 +66,6 @@ public final class PartitionAppender {
     this.meters = new ProduceMeters(broker.meters());
   }
 
-  /** Starts a write. */
   public void write(PartitionAppend part) {
     Write write = new Write(part);
     Async.whenDone(

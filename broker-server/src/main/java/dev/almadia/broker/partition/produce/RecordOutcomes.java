@@ -25,7 +25,6 @@ final class RecordOutcomes {
     this.duplicates = duplicates;
   }
 
-  /** The outcomes of zero records. */
   static RecordOutcomes none(PartitionResult template) {
     return new RecordOutcomes(template, new long[0], new boolean[0]);
   }

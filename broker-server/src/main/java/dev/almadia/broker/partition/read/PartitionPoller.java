@@ -103,7 +103,6 @@ public final class PartitionPoller {
     return busy;
   }
 
-  /** Whether the last poll failed. */
   public boolean isFailing() {
     return failing;
   }

@@ -167,7 +167,6 @@ final class SubscribeSession {
     executor.execute(this::drain);
   }
 
-  /** The client has disconnected. */
   void cancelled() {
     executor.execute(() -> ended = true);
   }

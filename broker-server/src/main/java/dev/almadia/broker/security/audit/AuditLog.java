@@ -86,7 +86,6 @@ public final class AuditLog {
     this(runtime, LOG::info);
   }
 
-  /** Writes to {@code lines}. */
   public AuditLog(SecurityRuntime runtime, Consumer<String> lines) {
     this.runtime = runtime;
     this.lines = lines;

@@ -62,7 +62,6 @@ public final class OidcLogin {
     return ask(() -> issuer.endpoint("authorization_endpoint").toString());
   }
 
-  /** Redeems an authorization code. */
   public CompletableFuture<Tokens> redeem(String code, String verifier, String redirectUri) {
     return tokens(
         Map.of(
@@ -78,7 +77,6 @@ public final class OidcLogin {
             redirectUri));
   }
 
-  /** Gets fresh tokens. */
   public CompletableFuture<Tokens> refresh(String refreshToken) {
     return tokens(
         Map.of(

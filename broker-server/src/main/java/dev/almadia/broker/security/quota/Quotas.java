@@ -109,7 +109,6 @@ public final class Quotas {
 
   /** One call's use of its principal's quota. */
   public final class Usage implements AutoCloseable {
-    /** Counts request messages. */
     public final Pace requests;
 
     /** Counts the bytes of writes. */

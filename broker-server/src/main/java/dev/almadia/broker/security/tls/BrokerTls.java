@@ -147,7 +147,6 @@ public final class BrokerTls {
     }
   }
 
-  /** Whether the broker has certificates. */
   public boolean isEnabled() {
     return loaded != null;
   }

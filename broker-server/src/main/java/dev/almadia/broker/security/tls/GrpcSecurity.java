@@ -32,7 +32,6 @@ public final class GrpcSecurity {
     }
   }
 
-  /** The broker's certificate. */
   public BrokerTls tls() {
     return tls;
   }

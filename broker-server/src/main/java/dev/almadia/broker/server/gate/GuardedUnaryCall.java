@@ -32,7 +32,6 @@ final class GuardedUnaryCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     this.permit = permit;
   }
 
-  /** Wraps the handler's listener. */
   Listener<Q> guard(Listener<Q> handler) {
     return new SimpleForwardingServerCallListener<>(handler) {
       private @Nullable Message received;

@@ -14,7 +14,6 @@ import java.util.zip.CRC32C;
 public record ByteSlice(byte[] array, int offset, int length) {
   public static final ByteSlice EMPTY = new ByteSlice(new byte[0], 0, 0);
 
-  /** Checks the bounds. */
   public ByteSlice {
     java.util.Objects.checkFromIndexSize(offset, length, array.length);
   }
@@ -34,7 +33,6 @@ public record ByteSlice(byte[] array, int offset, int length) {
     return offset + length;
   }
 
-  /** CRC32C of the bytes. */
   public int crc32c() {
     CRC32C crc = new CRC32C();
     crc.update(array, offset, length);

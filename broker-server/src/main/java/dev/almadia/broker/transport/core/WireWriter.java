@@ -67,14 +67,12 @@ public final class WireWriter {
     }
   }
 
-  /** Bytes as they are. */
   public void raw(byte[] bytes, int from, int length) {
     reserve(length);
     System.arraycopy(bytes, from, out, at, length);
     at += length;
   }
 
-  /** Bytes that are written. */
   public int length() {
     return at;
   }

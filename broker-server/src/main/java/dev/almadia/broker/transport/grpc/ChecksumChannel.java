@@ -4,7 +4,6 @@ package dev.almadia.broker.transport.grpc;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -12,7 +11,6 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -24,11 +22,10 @@ import org.jspecify.annotations.Nullable;
  * then spoiled, and its owner must replace it: HTTP/2 caches headers, so a corrupted header would
  * recur in every later call.
  */
-public final class ChecksumChannel extends ManagedChannel {
+public final class ChecksumChannel extends ForwardingChannel {
   private static final int NUMBER_RADIX = 36;
   private static final String NOT_FOUND = "Method not found: ";
 
-  private final ManagedChannel channel;
   private final Runnable onDamage;
   private final AtomicInteger calls = new AtomicInteger();
   // Written and read by all that call.
@@ -40,7 +37,7 @@ public final class ChecksumChannel extends ManagedChannel {
    * @param onDamage hears of each answer that was damaged
    */
   public ChecksumChannel(ManagedChannel channel, Runnable onDamage) {
-    this.channel = channel;
+    super(channel);
     this.onDamage = onDamage;
   }
 
@@ -218,47 +215,5 @@ public final class ChecksumChannel extends ManagedChannel {
           && text.startsWith(NOT_FOUND)
           && !text.equals(NOT_FOUND + method.getFullMethodName());
     }
-  }
-
-  @Override
-  public String authority() {
-    return channel.authority();
-  }
-
-  @Override
-  public ConnectivityState getState(boolean requestConnection) {
-    return channel.getState(requestConnection);
-  }
-
-  @Override
-  public void resetConnectBackoff() {
-    channel.resetConnectBackoff();
-  }
-
-  @Override
-  public ManagedChannel shutdown() {
-    var unused = channel.shutdown();
-    return this;
-  }
-
-  @Override
-  public ManagedChannel shutdownNow() {
-    var unused = channel.shutdownNow();
-    return this;
-  }
-
-  @Override
-  public boolean isShutdown() {
-    return channel.isShutdown();
-  }
-
-  @Override
-  public boolean isTerminated() {
-    return channel.isTerminated();
-  }
-
-  @Override
-  public boolean awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
-    return channel.awaitTermination(timeout, unit);
   }
 }

@@ -28,7 +28,6 @@ public final class ForwardedCallers {
 
   private ForwardedCallers() {}
 
-  /** The header's value. */
   public static String encode(Caller caller, long revision, boolean isListedAdmin) {
     return Base64.getEncoder()
         .encodeToString(

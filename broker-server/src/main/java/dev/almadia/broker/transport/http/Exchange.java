@@ -66,7 +66,6 @@ final class Exchange implements Executor {
     return capacity;
   }
 
-  /** The headers of the response. */
   HttpHeaders headers() {
     return headers;
   }
@@ -127,7 +126,6 @@ final class Exchange implements Executor {
     body.write(bytes, 0, bytes.length);
   }
 
-  /** The decompressed body. */
   ByteString body() {
     return decompress(body.toByteString(), request.token("content-encoding"));
   }
@@ -214,7 +212,6 @@ final class Exchange implements Executor {
     }
   }
 
-  /** Whether the status was sent. */
   boolean isAnswered() {
     return isAnswered;
   }

@@ -131,7 +131,6 @@ public final class HttpFront implements AutoCloseable {
     port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
   }
 
-  /** The port that was bound. */
   public int port() {
     return port;
   }

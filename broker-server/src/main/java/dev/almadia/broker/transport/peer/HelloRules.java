@@ -56,7 +56,6 @@ public final class HelloRules {
     this.extension = extension;
   }
 
-  /** This broker's own hello. */
   public PeerHello helloTo(int brokerId) {
     PeerHello.Builder hello =
         PeerHello.newBuilder()

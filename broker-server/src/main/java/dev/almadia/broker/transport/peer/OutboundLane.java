@@ -98,7 +98,6 @@ final class OutboundLane<Q> {
     } while (missed != 0);
   }
 
-  /** Ends the stream. */
   void end() {
     ended = true;
     drain();

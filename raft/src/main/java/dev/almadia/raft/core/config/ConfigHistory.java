@@ -26,7 +26,6 @@ public final class ConfigHistory {
     placed.add(new Placed(index, config));
   }
 
-  /** The active configuration. */
   public Placed newest() {
     return placed.get(placed.size() - 1);
   }
@@ -60,7 +59,6 @@ public final class ConfigHistory {
     return placed.get(0).index() <= index;
   }
 
-  /** Begins anew. */
   public void reset(long index, GroupConfig config) {
     placed.clear();
     placed.add(new Placed(index, config));

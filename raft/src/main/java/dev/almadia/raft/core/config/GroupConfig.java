@@ -23,7 +23,6 @@ public record GroupConfig(
     List<Integer> learners,
     long targetVersion,
     List<Integer> barred) {
-  /** Copies the lists. */
   public GroupConfig {
     voters = List.copyOf(voters);
     outgoing = List.copyOf(outgoing);
@@ -31,7 +30,6 @@ public record GroupConfig(
     barred = List.copyOf(barred);
   }
 
-  /** A configuration without barred replicas. */
   public GroupConfig(
       List<Integer> voters, List<Integer> outgoing, List<Integer> learners, long targetVersion) {
     this(voters, outgoing, learners, targetVersion, List.of());

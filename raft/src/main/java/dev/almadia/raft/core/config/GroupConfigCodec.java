@@ -20,7 +20,6 @@ public final class GroupConfigCodec {
 
   private GroupConfigCodec() {}
 
-  /** Encodes a configuration. */
   public static byte[] encode(GroupConfig config) {
     int members = config.voters().size() + config.outgoing().size() + config.learners().size();
     boolean hasBarred = !config.barred().isEmpty();

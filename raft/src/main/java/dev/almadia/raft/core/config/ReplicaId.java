@@ -34,7 +34,6 @@ public final class ReplicaId {
     return life << LIFE_SHIFT | brokerId;
   }
 
-  /** The broker that holds it. */
   public static int broker(int replicaId) {
     return replicaId & BROKER_ID_MAX;
   }

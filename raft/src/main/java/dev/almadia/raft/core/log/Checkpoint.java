@@ -23,7 +23,6 @@ public final class Checkpoint {
     this.state = state;
   }
 
-  /** The last entry in it. */
   public EntryId id() {
     return id;
   }

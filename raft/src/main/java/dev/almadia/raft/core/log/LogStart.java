@@ -23,7 +23,6 @@ public record LogStart(EntryId id, long nextOffset, long maxTimestampMs) {
     return id.index();
   }
 
-  /** Encodes the log start. */
   public byte[] encode() {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES).putInt(VERSION);
     bytes.putLong(id.index()).putLong(id.term()).putLong(nextOffset).putLong(maxTimestampMs);

@@ -135,17 +135,14 @@ public final class RaftLog {
     return start;
   }
 
-  /** Last index. */
   public long lastIndex() {
     return runs.lastIndex();
   }
 
-  /** Last entry. */
   public EntryId last() {
     return new EntryId(runs.lastTerm(), runs.lastIndex());
   }
 
-  /** Term of the last entry. */
   public long lastTerm() {
     return runs.lastTerm();
   }
@@ -155,7 +152,6 @@ public final class RaftLog {
     return tail.size() == 0 ? baseNextOffset : tail.get(tail.size() - 1).nextOffset();
   }
 
-  /** Highest timestamp in the log. */
   public long lastMaxTimestampMs() {
     return tail.size() == 0
         ? baseMaxTimestampMs
@@ -366,7 +362,6 @@ public final class RaftLog {
     }
   }
 
-  /** Raises the commit index. */
   public void commitTo(long index) {
     Invariant.check(index >= commitIndex, "commit falls from {} to {}", commitIndex, index);
     Invariant.check(index <= lastIndex(), "commit {} behind the end {}", index, lastIndex());
@@ -419,7 +414,6 @@ public final class RaftLog {
     baseMaxTimestampMs = released.header().maxTimestampMs();
   }
 
-  /** Terms of all entries. */
   public List<TermRun> runs() {
     return runs.toList();
   }

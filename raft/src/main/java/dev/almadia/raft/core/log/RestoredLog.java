@@ -43,7 +43,6 @@ public record RestoredLog(
     long commitMaxTimestampMs,
     List<Entry> tail,
     @Nullable Checkpoint checkpoint) {
-  /** Copies the lists. */
   public RestoredLog {
     runs = List.copyOf(runs);
     tail = List.copyOf(tail);

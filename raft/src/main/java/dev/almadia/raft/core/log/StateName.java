@@ -13,7 +13,6 @@ import java.util.zip.CRC32C;
  * @param crc32c the state's checksum
  */
 public record StateName(EntryId id, int bytes, int crc32c) {
-  /** The name of this checkpoint. */
   public static StateName of(Checkpoint checkpoint) {
     CRC32C crc = new CRC32C();
     crc.update(checkpoint.state());

@@ -56,7 +56,6 @@ public final class TermRuns {
     this.lastIndex = lastIndex;
   }
 
-  /** Last index. */
   public long lastIndex() {
     return lastIndex;
   }
@@ -74,7 +73,6 @@ public final class TermRuns {
     return index == prev.index() ? prev.term() : terms[runOf(index)];
   }
 
-  /** Takes the next entry's term. */
   public void append(long term) {
     Invariant.check(term >= lastTerm(), "term {} after {}", term, lastTerm());
     lastIndex++;

@@ -10,7 +10,6 @@ public interface FaultKind {
   /** Its name in plans: lower case, with hyphens. */
   String name();
 
-  /** One line for people. */
   String text();
 
   /** The reason and remedy if the site does not support this fault; otherwise empty. */

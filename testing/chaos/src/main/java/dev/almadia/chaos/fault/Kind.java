@@ -25,7 +25,6 @@ record Kind(String name, String text, Need need, Drawing drawing, boolean mayCos
     /** Why it does not have it. */
     Optional<String> missing(Site site);
 
-    /** Enough brokers for that shape. */
     static Need brokers(int least) {
       return site ->
           site.brokers().size() >= least
@@ -33,7 +32,6 @@ record Kind(String name, String text, Need need, Drawing drawing, boolean mayCos
               : Optional.of("needs at least " + least + " brokers");
     }
 
-    /** This one, and another. */
     default Need and(Need other) {
       return site -> missing(site).or(() -> other.missing(site));
     }

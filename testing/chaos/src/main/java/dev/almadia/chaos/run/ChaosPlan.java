@@ -40,7 +40,6 @@ public record ChaosPlan(
   static final int BROKERS_MAX = 9;
   private static final int FAULTS_MAX = 4;
 
-  /** Copies, and checks. */
   public ChaosPlan {
     faults = List.copyOf(faults);
     workloads = List.copyOf(workloads);

@@ -58,7 +58,6 @@ public record ChaosReport(
       List<Verdict> verdicts,
       List<Meter.Second> load,
       List<String> problems) {
-    /** Whether a guarantee was violated. */
     public boolean isBroken() {
       return verdicts.stream().anyMatch(verdict -> !verdict.broken().isEmpty());
     }
@@ -99,7 +98,6 @@ public record ChaosReport(
         growth, place);
   }
 
-  /** Whether a guarantee was violated. */
   public boolean isBroken() {
     return episodes.stream().anyMatch(Episode::isBroken) || !growth.isEmpty();
   }
@@ -126,7 +124,6 @@ public record ChaosReport(
         .orElse(0);
   }
 
-  /** All operations of all workloads. */
   public long operations() {
     return episodes.stream()
         .flatMap(episode -> episode.verdicts().stream())

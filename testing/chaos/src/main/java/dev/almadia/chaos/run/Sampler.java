@@ -66,7 +66,6 @@ final class Sampler implements AutoCloseable {
     }
   }
 
-  /** All so far. */
   List<ProcessSample> samples() {
     synchronized (samples) {
       return List.copyOf(samples);

@@ -7,7 +7,6 @@ import java.util.Locale;
 public final class Summary {
   private Summary() {}
 
-  /** An episode in one line. */
   static String of(ChaosReport.Episode episode) {
     long operations = episode.verdicts().stream().mapToLong(ChaosReport.Verdict::count).sum();
     double recovery =

@@ -31,7 +31,6 @@ final class BrokerProcess {
     return process != null && process.isAlive();
   }
 
-  /** Gives the new process. */
   synchronized Process start(List<String> command, Map<String, String> environment) {
     if (isRunning()) {
       throw new IllegalStateException("broker " + broker + " runs already");

@@ -8,7 +8,6 @@ import java.util.SplittableRandom;
 
 /** A broker's disk, with fault injection. Any thread. */
 public interface Disk {
-  /** The broker's data directory. */
   Path directory();
 
   /**

@@ -12,13 +12,10 @@ interface HostNetwork extends Network, AutoCloseable {
   /** Makes room for one more broker. */
   void add(int broker);
 
-  /** Where clients reach it. */
   String address(int broker);
 
-  /** Where Kafka's clients reach it. */
   String kafkaAddress(int broker);
 
-  /** Where other brokers reach it. */
   String internalAddress(int broker);
 
   /** Where this process asks how it is; cuts between brokers and clients may not hold for it. */

@@ -101,7 +101,6 @@ final class LocalSite implements Site {
     return network.kafkaAddress(broker);
   }
 
-  /** Where other brokers reach it. */
   String internalAddress(int broker) {
     return network.internalAddress(broker);
   }

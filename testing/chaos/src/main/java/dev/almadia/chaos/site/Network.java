@@ -9,7 +9,6 @@ public interface Network {
   /** The host number of this process's clients. */
   int CLIENTS = 0;
 
-  /** Whether directions can be cut. */
   boolean canCut();
 
   /** Whether in-order delay without loss is supported. */
@@ -31,6 +30,5 @@ public interface Network {
    */
   void degrade(int from, int to, double loss, int delayMillis, int jitterMillis);
 
-  /** Removes all network faults. */
   void heal();
 }

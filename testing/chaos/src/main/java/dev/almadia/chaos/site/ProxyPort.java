@@ -59,7 +59,6 @@ final class ProxyPort {
     return channel.write(bytes);
   }
 
-  /** Says what to wait for. */
   void watch() {
     if (!key.isValid()) {
       return;
@@ -74,7 +73,6 @@ final class ProxyPort {
     }
   }
 
-  /** Closes both ends. */
   void close() {
     for (ProxyPort port : new ProxyPort[] {this, other}) {
       try {

@@ -49,7 +49,6 @@ final class ProxyStream {
     sinkFull = false;
   }
 
-  /** No more bytes come. */
   void end() {
     sourceEnded = true;
   }
@@ -86,7 +85,6 @@ final class ProxyStream {
     return TimeUnit.MILLISECONDS.toNanos((long) trouble.delayMillis() + jitterMillis);
   }
 
-  /** Passes on what is due. */
   void pass(ProxyPort sink) throws IOException {
     long nowNanos = System.nanoTime();
     while (!sinkFull && !chunks.isEmpty() && chunks.element().dueNanos() - nowNanos <= 0) {

@@ -23,7 +23,6 @@ public record SiteSpec(
     Map<String, String> environment,
     boolean keepData,
     @Nullable Certificates certificates) {
-  /** Copies, and checks. */
   public SiteSpec {
     if (brokers < 1 || brokers > Site.BROKERS_MAX) {
       throw new IllegalArgumentException("brokers: 1 to " + Site.BROKERS_MAX + ", not " + brokers);

@@ -93,7 +93,6 @@ final class Volume {
     return Files.getFileStore(directory).getUsableSpace();
   }
 
-  /** Gives the space back. */
   void free() throws IOException {
     try (var files = Files.newDirectoryStream(directory, "filler-*")) {
       for (Path file : files) {

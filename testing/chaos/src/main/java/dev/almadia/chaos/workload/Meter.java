@@ -64,7 +64,6 @@ public final class Meter implements SteadyWriters.Listener {
   private long acknowledged;
   private long failed;
 
-  /** Nothing was due yet. */
   public Meter(long startNanos) {
     this.startNanos = startNanos;
   }
@@ -82,7 +81,6 @@ public final class Meter implements SteadyWriters.Listener {
     return (int) Math.min(SLOTS_MAX, Math.max(0, slot));
   }
 
-  /** A record is due. */
   public synchronized void due(long dueNanos) {
     slot(dueNanos).due++;
   }
@@ -105,12 +103,10 @@ public final class Meter implements SteadyWriters.Listener {
     failed++;
   }
 
-  /** The number of acknowledged records. */
   public synchronized long acknowledged() {
     return acknowledged;
   }
 
-  /** Records that failed. */
   public synchronized long failed() {
     return failed;
   }
@@ -143,7 +139,6 @@ public final class Meter implements SteadyWriters.Listener {
     return disturbed;
   }
 
-  /** All seconds so far. */
   public synchronized List<Second> seconds() {
     List<Second> seconds = new ArrayList<>();
     for (int first = 0; first < slots.size(); first += SLOTS_OF_A_SECOND) {

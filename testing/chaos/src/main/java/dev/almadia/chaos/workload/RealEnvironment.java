@@ -206,7 +206,6 @@ final class RealEnvironment implements ClientEnvironment {
     return time.runUntil(millisMax, holds);
   }
 
-  /** Gives up all connections. */
   void close() {
     channels.forEach(ManagedChannel::shutdownNow);
     // What is under way hears of it on this thread.

@@ -179,7 +179,6 @@ public final class SteadyReaders {
     }
   }
 
-  /** Why readers gave up. */
   public List<AlmadiaException> failures() {
     synchronized (failures) {
       return List.copyOf(failures);

@@ -54,14 +54,12 @@ public final class SteadyWorkload implements Workload {
   // Set by who finishes, read by the writing thread.
   private volatile boolean stopping;
 
-  /** Nothing is written yet. */
   public SteadyWorkload(ClientOptions cluster, Terms terms) {
     this.cluster = cluster;
     this.terms = terms;
     thread.setDaemon(true);
   }
 
-  /** How it is served. */
   public Meter meter() {
     return meter;
   }

@@ -46,7 +46,6 @@ public final class SteadyWriters implements AutoCloseable {
 
   /** Hears what becomes of the records of streams. Any thread; all times are System.nanoTime. */
   public interface Listener {
-    /** One is there. */
     void acknowledged(long dueNanos, long nowNanos);
 
     default void failed(long dueNanos, long nowNanos) {}
@@ -274,7 +273,6 @@ public final class SteadyWriters implements AutoCloseable {
     return failed.get();
   }
 
-  /** Number of failed unary calls. */
   public long failedProbeCount() {
     return failedProbes.get();
   }

@@ -27,7 +27,6 @@ public record WorkloadContext(
     String prefix,
     long seed,
     int ratePerSecond) {
-  /** Copies the addresses. */
   public WorkloadContext {
     addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
     kafkaAddresses = List.copyOf(kafkaAddresses);

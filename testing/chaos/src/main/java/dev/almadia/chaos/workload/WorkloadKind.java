@@ -8,7 +8,6 @@ public interface WorkloadKind {
   /** Its name in plans: lower case, with hyphens. */
   String name();
 
-  /** One line for people. */
   String text();
 
   /** The settings that it needs on all brokers, each as {@code name=value}. */

@@ -12,7 +12,6 @@ import java.util.List;
  * @param operationIds the operations that prove it
  */
 public record Anomaly(String name, String guarantee, String text, List<Long> operationIds) {
-  /** Copies the ids. */
   public Anomaly {
     operationIds = List.copyOf(operationIds);
   }

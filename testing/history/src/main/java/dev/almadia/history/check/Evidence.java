@@ -161,7 +161,6 @@ final class Evidence {
     return creations.get(topicId);
   }
 
-  /** The calls about transactions. */
   TransactionIndex transactions() {
     return transactions;
   }

@@ -86,12 +86,10 @@ public enum Rule {
     this.guarantee = guarantee;
   }
 
-  /** Its name in reports. */
   public String title() {
     return title;
   }
 
-  /** The guarantee that it breaks. */
   public String guarantee() {
     return guarantee;
   }

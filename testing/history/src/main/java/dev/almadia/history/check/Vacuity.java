@@ -35,12 +35,10 @@ public record Vacuity(Map<String, Count> kinds) {
 
   private static final Count NONE = new Count(0, 0);
 
-  /** Copies the counts. */
   public Vacuity {
     kinds = Collections.unmodifiableMap(new TreeMap<>(kinds));
   }
 
-  /** Counts a history. */
   public static Vacuity of(History history) {
     Map<String, Count> kinds = new TreeMap<>();
     for (Operation operation : history.operations()) {

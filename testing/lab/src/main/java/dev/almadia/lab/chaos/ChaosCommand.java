@@ -13,7 +13,6 @@ import picocli.CommandLine.Option;
       "As root, each broker gets its own network and disk, which allows more faults."
           + " Everything is cleaned up at the end."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia chaos run   # two minutes: a kill and a partition",
       "  almadia chaos run mixed --minutes 20",

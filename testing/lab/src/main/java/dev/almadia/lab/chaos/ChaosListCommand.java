@@ -30,9 +30,8 @@ import picocli.CommandLine.Option;
     name = "list",
     description =
         "List plans, workloads and faults, and any prerequisites that this machine lacks.",
-    footerHeading = "Examples:%n",
     footer = {"  almadia chaos list", "  almadia chaos list -o json", ""})
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 final class ChaosListCommand extends ConsoleCommand {
   private static final int BROKERS = 3;
 

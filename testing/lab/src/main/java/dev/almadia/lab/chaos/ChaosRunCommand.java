@@ -47,7 +47,6 @@ import picocli.CommandLine.Parameters;
       "Exit code 0 if all guarantees held, 10 if one was violated (histories, logs"
           + " and data are then kept), 11 if the run is inconclusive."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia chaos run             # the plan smoke: two minutes",
       "  almadia chaos run each --report /tmp/each",
@@ -57,9 +56,8 @@ import picocli.CommandLine.Parameters;
       ""
     },
     optionListHeading = "%nOptions:%n")
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 final class ChaosRunCommand extends ConsoleCommand {
-
   @Parameters(
       arity = "0..1",
       paramLabel = "PLAN",

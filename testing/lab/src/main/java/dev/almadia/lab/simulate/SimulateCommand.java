@@ -43,7 +43,6 @@ import picocli.CommandLine.Option;
           + " runs are inconclusive (too little traffic, a fault that never occurred, a"
           + " nondeterministic run, or a simulator defect)."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia simulate  # 100 fresh seeds on all cores",
       "  almadia simulate --seeds 1..10000",
@@ -55,7 +54,7 @@ import picocli.CommandLine.Option;
       ""
     },
     optionListHeading = "%nOptions:%n")
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 final class SimulateCommand implements Callable<Integer> {
   private static final String ALL = "all";
   private static final int JOBS_MAX = 1_024;

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class SimulateJson {
   private SimulateJson() {}
 
-  /** The searches of all scenarios. */
   static JsonObject of(List<SearchResult> results, Map<Failure, Shrunk> shrunk) {
     JsonArray scenarios = new JsonArray();
     results.forEach(result -> scenarios.add(of(result, shrunk)));
@@ -88,7 +87,6 @@ final class SimulateJson {
     return tree;
   }
 
-  /** A single run. */
   static JsonObject of(RunSpec spec, RunResult result) {
     JsonObject tree = new JsonObject();
     tree.addProperty("seed", result.seed());

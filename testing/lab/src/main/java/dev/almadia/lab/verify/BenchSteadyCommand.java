@@ -55,7 +55,6 @@ import picocli.CommandLine.Option;
       "Exit code 0 if all writes and checks succeeded, 7 if writes failed, 1 if a"
           + " check failed."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia topics create steady --partitions 200",
       "  almadia bench steady --topic steady --rate 2000 --duration 1m",
@@ -63,7 +62,6 @@ import picocli.CommandLine.Option;
           + " steady --phases",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class BenchSteadyCommand extends ClientCommand {
   private static final int RATE_MAX = 100_000;
   private static final int CLIENTS_MAX = 100;

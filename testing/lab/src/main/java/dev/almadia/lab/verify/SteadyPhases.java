@@ -64,7 +64,6 @@ final class SteadyPhases implements SteadyWriters.Listener {
     }
   }
 
-  /** Another phase begins. */
   synchronized void next(String nextName, long nowMillis, long nowNanos) {
     end(nowNanos);
     begin(nextName, nowMillis, nowNanos);

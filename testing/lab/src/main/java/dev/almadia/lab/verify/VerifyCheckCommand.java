@@ -23,11 +23,9 @@ import picocli.CommandLine.Parameters;
       "Exit code 0 if all guarantees held, 10 if one was violated, 11 if the history"
           + " is inconclusive."
     },
-    footerHeading = "Examples:%n",
     footer = {"  almadia verify check check.jsonl", ""})
-@SuppressWarnings({"NullAway.Init", "unused"}) // Filled in by picocli.
+@SuppressWarnings("unused") // Filled in by picocli.
 final class VerifyCheckCommand extends ConsoleCommand {
-
   @Parameters(
       paramLabel = "HISTORY",
       description = "File from `verify run --history` or `chaos run`")

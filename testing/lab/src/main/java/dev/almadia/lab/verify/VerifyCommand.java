@@ -8,7 +8,6 @@ import picocli.CommandLine.Option;
 @Command(
     name = "verify",
     description = "Write known records into a cluster and check order, losses and duplicates.",
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia verify run --topic check --duration 1m",
       "  almadia verify run --topic check --history check.jsonl && almadia verify check check.jsonl",

@@ -29,14 +29,12 @@ import picocli.CommandLine.Option;
       "Exit code 0 if all guarantees held, 10 if one was violated, 11 if too little"
           + " was written to tell."
     },
-    footerHeading = "Examples:%n",
     footer = {
       "  almadia verify run --topic check",
       "  almadia verify run --topic check --duration 10m --rate 50 --server a:9400,b:9400",
       "  almadia verify run --topic check --history check.jsonl --keep",
       ""
     })
-@SuppressWarnings("NullAway.Init") // Filled in by picocli.
 final class VerifyRunCommand extends ClientCommand {
   private static final int RATE_MAX = 1_000;
   private static final int PARTITIONS_MAX = 1_000;

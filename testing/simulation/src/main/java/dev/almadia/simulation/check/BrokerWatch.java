@@ -12,7 +12,6 @@ public interface BrokerWatch {
   /** Its id, from 1 to 31. */
   int id();
 
-  /** Views of all its replicas. */
   List<GroupView> views();
 
   /** An entry of its log as this view has it; null if it cannot be looked at now. */

@@ -149,7 +149,6 @@ final class GroupLedger {
     return sent.get(new LeaderIndex(leaderTerm, index));
   }
 
-  /** Last committed index. */
   long committed() {
     return committed;
   }

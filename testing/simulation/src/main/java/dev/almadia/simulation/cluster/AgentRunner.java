@@ -42,7 +42,6 @@ final class AgentRunner {
     this.onFailure = onFailure;
   }
 
-  /** There is work. */
   void wake() {
     if (!awake && !ended) {
       awake = true;
@@ -78,7 +77,6 @@ final class AgentRunner {
     }
   }
 
-  /** No turn comes any more. */
   void end() {
     ended = true;
   }

@@ -42,7 +42,6 @@ public record BrokerLimits(
     return random.below(3) == 0 ? usual() : tiny(random);
   }
 
-  /** Returns the production limits. */
   public static BrokerLimits usual() {
     GroupLimits group = GroupLimits.defaults();
     ShardLimits shard = ShardLimits.defaults();

@@ -32,7 +32,6 @@ public record ClusterOptions(
     boolean secure) {
   private static final int[] SIZES = {3, 3, 3, 3, 3, 5, 5, 5, 1, 2, 4, 7};
 
-  /** Without spare machines. */
   public ClusterOptions(
       int brokers,
       int shards,

@@ -25,7 +25,6 @@ final class Hosts {
     return new Endpoint(PREFIX + brokerId, INTERNAL_PORT);
   }
 
-  /** The broker at this address. */
   static int of(Endpoint address) {
     return Integer.parseInt(address.host().substring(PREFIX.length()));
   }

@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.cluster;
 
+import dev.almadia.broker.transport.grpc.ForwardingChannel;
 import dev.almadia.simulation.check.Violations;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import java.util.concurrent.TimeUnit;
 
 /** A channel between brokers that detects a call being forwarded twice. */
-final class OneHopChannel extends ManagedChannel {
-  private final ManagedChannel channel;
+final class OneHopChannel extends ForwardingChannel {
   private final Violations violations;
 
   OneHopChannel(ManagedChannel channel, Violations violations) {
-    this.channel = channel;
+    super(channel);
     this.violations = violations;
   }
 
@@ -25,42 +24,5 @@ final class OneHopChannel extends ManagedChannel {
           "G12", "a call is forwarded once", method.getFullMethodName() + " was forwarded again");
     }
     return channel.newCall(method, options);
-  }
-
-  @Override
-  public String authority() {
-    return channel.authority();
-  }
-
-  @Override
-  public void resetConnectBackoff() {
-    channel.resetConnectBackoff();
-  }
-
-  @Override
-  public ManagedChannel shutdown() {
-    var unused = channel.shutdown();
-    return this;
-  }
-
-  @Override
-  public ManagedChannel shutdownNow() {
-    var unused = channel.shutdownNow();
-    return this;
-  }
-
-  @Override
-  public boolean isShutdown() {
-    return channel.isShutdown();
-  }
-
-  @Override
-  public boolean isTerminated() {
-    return channel.isTerminated();
-  }
-
-  @Override
-  public boolean awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
-    return channel.awaitTermination(timeout, unit);
   }
 }

@@ -103,7 +103,6 @@ public final class SimBroker implements BrokerWatch {
     return clock;
   }
 
-  /** How fast it is. */
   public MachineSpeed speed() {
     return speed;
   }
@@ -367,7 +366,6 @@ public final class SimBroker implements BrokerWatch {
     }
   }
 
-  /** Resumes a paused process. */
   public void resume() {
     if (life != null && life.process().isPaused()) {
       world.trace().add(id, "goes on");
@@ -559,7 +557,6 @@ public final class SimBroker implements BrokerWatch {
     public void viewChanged(GroupView view) {}
   }
 
-  /** How often it has started. */
   public int starts() {
     return lives;
   }

@@ -125,7 +125,6 @@ public final class SimCluster {
         && broker(id).toldOf().stream().noneMatch(other -> other != id && there.contains(other));
   }
 
-  /** The machine with this id. */
   public SimBroker broker(int id) {
     return brokers.get(id - 1);
   }

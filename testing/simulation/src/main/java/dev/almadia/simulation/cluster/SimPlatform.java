@@ -43,7 +43,6 @@ final class SimPlatform implements Platform {
 
   /** Hears of what the broker does with its machine. */
   interface Listener {
-    /** A shard did something. */
     void turned();
 
     /** The broker sends this to another one. */

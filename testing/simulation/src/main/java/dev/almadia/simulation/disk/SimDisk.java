@@ -480,17 +480,14 @@ public final class SimDisk {
     ballastBytes = Math.max(0, capacityBytes - usedBytes - remainingBytes);
   }
 
-  /** Frees the filled space. */
   public void free() {
     ballastBytes = 0;
   }
 
-  /** Multiplies the write latency. */
   public void slow(int factor) {
     speed.slow(factor);
   }
 
-  /** Restores the normal write latency. */
   public void normal() {
     speed.slow(1);
   }
@@ -562,7 +559,6 @@ public final class SimDisk {
     return speed.nanos(bytes(round), round.sync());
   }
 
-  /** Bytes that are not taken. */
   public long freeBytes() {
     return Math.max(0, capacityBytes - usedBytes - ballastBytes);
   }

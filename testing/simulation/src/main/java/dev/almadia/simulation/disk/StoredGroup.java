@@ -75,7 +75,6 @@ public final class StoredGroup {
     return replica.selfId();
   }
 
-  /** Where its log begins. */
   public LogOrigin origin() {
     return origin;
   }
@@ -128,7 +127,6 @@ public final class StoredGroup {
     return checkpoint;
   }
 
-  /** Known to be committed. */
   public long commitIndex() {
     return commitIndex;
   }
@@ -168,7 +166,6 @@ public final class StoredGroup {
     return (int) (index - firstIndex());
   }
 
-  /** Whether it has the entry. */
   public boolean holds(long index) {
     return index >= firstIndex() && index <= lastIndex();
   }
@@ -464,7 +461,6 @@ public final class StoredGroup {
     }
   }
 
-  /** Takes back the newest change. */
   void undo(GroupChange change) {
     destroyed = false;
     entries.subList(entries.size() - change.appended().size(), entries.size()).clear();

@@ -23,7 +23,6 @@ public final class ActiveFault {
   /** Chooses directions between brokers. */
   @FunctionalInterface
   public interface Directions {
-    /** Whether this one is chosen. */
     boolean test(int from, int to);
   }
 
@@ -69,7 +68,6 @@ public final class ActiveFault {
     return random;
   }
 
-  /** The possible targets. */
   public FaultShape shape() {
     return injector.shape();
   }

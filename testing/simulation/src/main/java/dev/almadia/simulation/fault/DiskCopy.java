@@ -10,7 +10,6 @@ import dev.almadia.simulation.disk.SimDisk;
  * @param peerStarts how often the other brokers had started when it was made
  */
 public record DiskCopy(int broker, SimDisk.Backup content, int peerStarts) {
-  /** Copies the disk now. */
   public static DiskCopy of(SimCluster cluster, int broker) {
     return new DiskCopy(
         broker, cluster.broker(broker).disk().backup(), startsOfPeers(cluster, broker));

@@ -31,7 +31,6 @@ public record FaultPlan(List<PlannedFault> faults, long lengthNanos, boolean atE
     faults = List.copyOf(faults);
   }
 
-  /** A plan without faults. */
   public static FaultPlan none(long lengthNanos) {
     return new FaultPlan(List.of(), lengthNanos, false);
   }

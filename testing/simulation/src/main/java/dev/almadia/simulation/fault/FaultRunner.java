@@ -179,7 +179,6 @@ public final class FaultRunner {
     return Collections.unmodifiableSortedMap(new TreeMap<>(injected));
   }
 
-  /** How many faults are active. */
   public int active() {
     return active.size();
   }

@@ -30,7 +30,6 @@ public record FaultShape(int brokers, int clients, List<Integer> victims) {
     return new FaultShape(brokers, clients, all.some(random, most));
   }
 
-  /** Ids of all brokers. */
   public List<Integer> all() {
     List<Integer> ids = new ArrayList<>();
     for (int id = 1; id <= brokers; id++) {
@@ -39,7 +38,6 @@ public record FaultShape(int brokers, int clients, List<Integer> victims) {
     return ids;
   }
 
-  /** Ids of all clients. */
   public List<Integer> allClients() {
     List<Integer> ids = new ArrayList<>();
     for (int client = 1; client <= clients; client++) {
@@ -57,7 +55,6 @@ public record FaultShape(int brokers, int clients, List<Integer> victims) {
     return 1 + random.below(brokers);
   }
 
-  /** All brokers in some order. */
   public List<Integer> shuffled(SimRandom random) {
     List<Integer> left = all();
     List<Integer> order = new ArrayList<>();

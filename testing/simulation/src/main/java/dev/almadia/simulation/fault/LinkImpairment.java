@@ -31,7 +31,6 @@ public record LinkImpairment(
 
   public static final LinkImpairment CUT = new LinkImpairment(true, 0, 0, 0, 0, 0, 0, 0, 0);
 
-  /** It takes longer. */
   public static LinkImpairment slow(long minNanos, long jitterNanos) {
     return new LinkImpairment(false, minNanos, jitterNanos, 0, 0, 0, 0, 0, 0);
   }
@@ -41,22 +40,18 @@ public record LinkImpairment(
     return new LinkImpairment(false, 0, 0, share, nanosMax, 0, 0, 0, 0);
   }
 
-  /** Some is lost. */
   public static LinkImpairment loss(double share) {
     return new LinkImpairment(false, 0, 0, 0, 0, share, 0, 0, 0);
   }
 
-  /** Some arrives twice. */
   public static LinkImpairment duplicates(double share) {
     return new LinkImpairment(false, 0, 0, 0, 0, 0, share, 0, 0);
   }
 
-  /** Some is overtaken. */
   public static LinkImpairment reorder(double share) {
     return new LinkImpairment(false, 0, 0, 0, 0, 0, 0, share, 0);
   }
 
-  /** Some bits flip. */
   public static LinkImpairment flips(double share) {
     return new LinkImpairment(false, 0, 0, 0, 0, 0, 0, 0, share);
   }

@@ -15,7 +15,6 @@ import java.util.Locale;
 public record PlannedFault(int number, long atNanos, long lastsNanos, String kind, Fault fault) {
   private static final double NANOS_PER_SECOND = 1e9;
 
-  /** One line for people. */
   public String line() {
     return String.format(
         Locale.ROOT,

@@ -21,12 +21,10 @@ public final class EventLoop {
       this.action = action;
     }
 
-    /** Prevents the event from running. */
     public void cancel() {
       action = null;
     }
 
-    /** When it happens. */
     public long atNanos() {
       return atNanos;
     }
@@ -53,12 +51,10 @@ public final class EventLoop {
   private long made;
   private long done;
 
-  /** Nanoseconds since the start. */
   public long nowNanos() {
     return nowNanos;
   }
 
-  /** Events run so far. */
   public long done() {
     return done;
   }

@@ -38,22 +38,18 @@ public final class SimProcess {
     this.defects = defects;
   }
 
-  /** For the trace. */
   public int id() {
     return id;
   }
 
-  /** The world's events. */
   public EventLoop loop() {
     return loop;
   }
 
-  /** This process's generator. */
   public SimRandom random() {
     return random;
   }
 
-  /** Whether it has not ended. */
   public boolean isAlive() {
     return alive;
   }
@@ -62,12 +58,10 @@ public final class SimProcess {
     return paused;
   }
 
-  /** Its monotonic clock. */
   public long nanoTime() {
     return clock.monotonicNanos(loop.nowNanos());
   }
 
-  /** Its wall clock. */
   public long wallMillis() {
     return clock.wallMillis(loop.nowNanos());
   }

@@ -73,7 +73,6 @@ public final class SimRandom {
     return (nextLong() >>> 11) * 0x1.0p-53 < probability;
   }
 
-  /** Picks a random element. */
   public <T> T pick(List<T> some) {
     return some.get(below(some.size()));
   }

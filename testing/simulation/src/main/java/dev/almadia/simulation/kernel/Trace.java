@@ -94,7 +94,6 @@ public final class Trace {
     }
   }
 
-  /** Events so far. */
   public long count() {
     return count;
   }

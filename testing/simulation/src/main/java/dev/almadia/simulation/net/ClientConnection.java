@@ -45,7 +45,6 @@ final class ClientConnection {
     }
   }
 
-  /** The server said so. */
   void goneAway() {
     channel.left(this);
     leave();

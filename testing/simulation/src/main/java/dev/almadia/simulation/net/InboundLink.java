@@ -39,7 +39,6 @@ final class InboundLink {
     boolean unused = links.receive(from, frame);
   }
 
-  /** Ends it from this side. */
   void end() {
     socket.close();
     leave();

@@ -26,7 +26,6 @@ public record LinkOptions(Mode mode, long laneBytesMax, double codecShare) {
     return new LinkOptions(Mode.STREAMS, LANE_BYTES_MAX, 0);
   }
 
-  /** The harsher mode. */
   public static LinkOptions datagrams() {
     return new LinkOptions(Mode.DATAGRAMS, LANE_BYTES_MAX, 0);
   }

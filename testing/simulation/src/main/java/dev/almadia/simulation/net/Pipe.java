@@ -46,7 +46,6 @@ final class Pipe {
     held.add(task);
   }
 
-  /** The way is open again. */
   void flush() {
     while (way.isOpen()) {
       Runnable task = held.poll();

@@ -44,7 +44,6 @@ final class ServerConnection {
     return socket;
   }
 
-  /** To the client. */
   NetworkPath way() {
     return socket.host().network().way(socket.host().id(), socket.peerId());
   }
@@ -77,7 +76,6 @@ final class ServerConnection {
     return socket.host().network().trace();
   }
 
-  /** Headers of a call arrived. */
   void open(Opening opening) {
     trace("call {} opens", opening.exchange().number);
     ServerMethodDefinition<?, ?> method = server.method(opening.method());

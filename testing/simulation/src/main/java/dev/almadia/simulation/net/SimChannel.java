@@ -73,7 +73,6 @@ public final class SimChannel extends ManagedChannel {
     return new SimChannel(host.network(), process, toHost, port);
   }
 
-  /** A call wants a connection. */
   void begin(SimClientCall<?, ?> call) {
     ClientConnection connection = current;
     if (shutdown) {
@@ -94,7 +93,6 @@ public final class SimChannel extends ManagedChannel {
     }
   }
 
-  /** A waiting call ended. */
   void forget(SimClientCall<?, ?> call) {
     waiting.remove(call);
   }
@@ -170,7 +168,6 @@ public final class SimChannel extends ManagedChannel {
     }
   }
 
-  /** The connection ended. */
   void gone(ClientConnection connection) {
     connections.remove(connection);
   }

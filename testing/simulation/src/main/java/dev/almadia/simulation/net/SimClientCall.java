@@ -103,7 +103,6 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
     return options.isWaitForReady();
   }
 
-  /** There is a connection. */
   void attach(ClientConnection made) {
     connection = made;
     made.begin(this);
@@ -273,7 +272,6 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
     }
   }
 
-  /** From the server. */
   void headersArrived(Metadata received) {
     ClientCall.Listener<R> taker = listener;
     if (taker != null && !ending) {
@@ -281,7 +279,6 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
     }
   }
 
-  /** From the server. */
   void messageArrived(byte[] message) {
     if (!ending) {
       trace("call {} gets {} bytes", message.length);

@@ -45,7 +45,6 @@ public final class SimHost {
     return ticker;
   }
 
-  /** Timers for deadlines. */
   SimTimers timers() {
     return timers;
   }
@@ -58,7 +57,6 @@ public final class SimHost {
     return random;
   }
 
-  /** Takes connections to a port. */
   void listen(String port, Consumer<SimSocket> acceptor) {
     if (ports.putIfAbsent(port, acceptor) != null) {
       throw new IllegalStateException("port " + port + " of host " + id() + " is in use");

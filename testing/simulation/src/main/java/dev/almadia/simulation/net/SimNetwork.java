@@ -113,7 +113,6 @@ public final class SimNetwork {
     }
   }
 
-  /** Reverts a cut. */
   public void open(int from, int to) {
     if (way(from, to).open()) {
       trace.add(0, "net opens {} > {}", from, to);
@@ -135,7 +134,6 @@ public final class SimNetwork {
     set(from, to, way(from, to).state().withClogs(share, nanosMax));
   }
 
-  /** Stalls a direction once. */
   public void clog(int from, int to, long nanos) {
     trace.add(0, "net clogs {} > {} for {} us", from, to, nanos / 1000);
     way(from, to).clog(nanos);

@@ -50,7 +50,6 @@ final class SimServerCall<Q, R> extends ServerCall<Q, R> {
     context.addListener(this::contextEnded, Runnable::run);
   }
 
-  /** The handler took the call. */
   void begin(ServerCall.Listener<Q> taker) {
     listener = taker;
     if (isReady()) {
@@ -58,7 +57,6 @@ final class SimServerCall<Q, R> extends ServerCall<Q, R> {
     }
   }
 
-  /** The handler threw instead. */
   void refuse(Throwable thrown) {
     if (!closed) {
       close(Status.fromThrowable(thrown), new Metadata());

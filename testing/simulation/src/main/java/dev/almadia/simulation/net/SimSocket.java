@@ -101,7 +101,6 @@ final class SimSocket {
     }
   }
 
-  /** Something arrived for this end. */
   void read(Runnable task) {
     if (open) {
       lastReadNanos = process().nanoTime();

@@ -12,7 +12,6 @@ public final class Topology {
   private final SimNetwork network;
   private final List<Integer> brokers;
 
-  /** Shapes of these brokers. */
   public Topology(SimNetwork network, List<Integer> brokers) {
     this.network = network;
     this.brokers = List.copyOf(brokers);
@@ -83,7 +82,6 @@ public final class Topology {
     }
   }
 
-  /** All hear each other. */
   public void whole() {
     shape((from, to) -> true);
   }

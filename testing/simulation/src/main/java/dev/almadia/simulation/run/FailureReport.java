@@ -9,7 +9,6 @@ import java.util.Locale;
 public final class FailureReport {
   private FailureReport() {}
 
-  /** All about a violation. */
   public static List<String> of(Shrunk shrunk) {
     RunResult result = shrunk.result();
     Violation violation = shrunk.violation();

@@ -40,7 +40,6 @@ public final class Search {
   private boolean isTimeUp;
   private boolean isOver;
 
-  /** A search; nothing runs yet. */
   public Search(SeedRunner runner, SearchSpec spec) {
     this(runner, spec, System::nanoTime);
   }

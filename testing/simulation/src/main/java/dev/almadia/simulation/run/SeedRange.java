@@ -18,7 +18,6 @@ public record SeedRange(long first, long last) {
   private static final long FRESH_DEFAULT = 100;
   private static final int FRESH_BITS = 40;
 
-  /** Checks the order. */
   public SeedRange {
     if (first < 0 || last < first) {
       throw new IllegalArgumentException("no seeds from " + first + " to " + last);

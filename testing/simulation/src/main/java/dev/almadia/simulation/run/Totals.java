@@ -39,22 +39,18 @@ public record Totals(
     return realNanos == 0 ? 0 : (double) virtualNanos / realNanos;
   }
 
-  /** Virtual time in hours. */
   public double virtualHours() {
     return virtualNanos / 3.6e12;
   }
 
-  /** Faults of all kinds. */
   public long faultCount() {
     return faults.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Operations of all kinds. */
   public long operationCount() {
     return Traffic.all(operations);
   }
 
-  /** Operations that ended well. */
   public long operationsSucceeded() {
     return Traffic.succeeded(operations);
   }

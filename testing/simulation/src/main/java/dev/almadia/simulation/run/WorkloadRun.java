@@ -209,7 +209,6 @@ public final class WorkloadRun {
     }
   }
 
-  /** Starts the plain clients. */
   public void start() {
     clients.forEach(WorkloadClient::start);
   }
@@ -292,7 +291,6 @@ public final class WorkloadRun {
     clients.forEach(WorkloadClient::stop);
   }
 
-  /** Whether nothing is under way. */
   public boolean isIdle() {
     return clients.stream().allMatch(WorkloadClient::isIdle);
   }

@@ -25,7 +25,6 @@ public record ClusterHints(
     sizes = List.copyOf(sizes);
   }
 
-  /** One of these sizes. */
   static ClusterHints sizes(Integer... sizes) {
     return new ClusterHints(List.of(sizes), false, 0, false, false);
   }
@@ -35,7 +34,6 @@ public record ClusterHints(
     return new ClusterHints(List.of(sizes), false, 0, false, true);
   }
 
-  /** A cluster as wanted. */
   ClusterOptions draw(SimRandom random) {
     ClusterOptions drawn = ClusterOptions.draw(random.split("cluster"));
     BrokerLimits limits = tiny ? BrokerLimits.tiny(random.split("tiny")) : drawn.limits();

@@ -142,7 +142,6 @@ public record CallError(
     return code == Status.Code.UNAUTHENTICATED || code == Status.Code.PERMISSION_DENIED;
   }
 
-  /** Whether it is this reason. */
   public boolean is(String name) {
     return reason.equals(name);
   }

@@ -125,7 +125,6 @@ public final class Caller {
     return Deadline.after(millis, TimeUnit.MILLISECONDS, ticker);
   }
 
-  /** In words, for reports. */
   public String where(String method, int brokerId) {
     return "client " + client() + ", " + method + " at broker " + brokerId;
   }

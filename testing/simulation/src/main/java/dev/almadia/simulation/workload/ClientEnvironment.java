@@ -55,7 +55,6 @@ public interface ClientEnvironment {
   /** A client was told that records are in a partition. */
   void acknowledged(PartitionId partition, long firstOffset, int records);
 
-  /** Reports a {@link dev.almadia.simulation.run.Violation}. */
   void broken(String guarantee, String rule, String text);
 
   /** Runs until the condition holds. Returns false on timeout. */

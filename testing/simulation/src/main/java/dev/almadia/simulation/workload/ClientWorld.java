@@ -96,7 +96,6 @@ public final class ClientWorld {
     return environment.topicId(topic).orElseGet(() -> topics.idOf(topic));
   }
 
-  /** A new client process. */
   public Caller newCaller() {
     return new Caller(this, environment.newClient());
   }

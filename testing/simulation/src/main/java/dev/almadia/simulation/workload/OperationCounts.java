@@ -13,7 +13,6 @@ public final class OperationCounts {
     counts.merge(kind + " " + outcome, 1L, Long::sum);
   }
 
-  /** One more change. */
   public void add(String kind, Outcome outcome) {
     add(
         kind,
@@ -24,7 +23,6 @@ public final class OperationCounts {
         });
   }
 
-  /** One more read. */
   public void addRead(String kind, boolean succeeded) {
     add(kind, succeeded ? "ok" : "failed");
   }

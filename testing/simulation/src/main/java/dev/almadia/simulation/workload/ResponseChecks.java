@@ -42,7 +42,6 @@ public final class ResponseChecks {
     forbidsDenials = true;
   }
 
-  /** Reports a violated guarantee. */
   public void broken(String guarantee, String rule, String text) {
     judge.add(guarantee, rule, text);
   }

@@ -8,6 +8,5 @@ public interface WorkloadClient {
   /** Called once after {@link ClientWorld#stop}: what has no end of its own is ended. */
   void stop();
 
-  /** Whether nothing is under way. */
   boolean isIdle();
 }

@@ -96,7 +96,6 @@ public final class AccessPlanner {
         .toList();
   }
 
-  /** Replaces a principal's quota. */
   public static Decision<ChangeAccess> setQuota(AccessImage access, PrincipalQuota requested) {
     for (var field : requested.getAllFields().entrySet()) {
       if (field.getValue() instanceof Number limit && limit.longValue() < 0) {
@@ -120,7 +119,6 @@ public final class AccessPlanner {
         .map(ok -> ChangeAccess.newBuilder().addPutQuotas(quota).build());
   }
 
-  /** Removes a principal's quota. */
   public static Decision<ChangeAccess> deleteQuota(AccessImage access, String name) {
     return parseQuotaHolder("principal", name)
         .then(

@@ -16,7 +16,6 @@ public final class Shares {
 
   private Shares() {}
 
-  /** Adds two brokers' rates. */
   public static Traffic sum(Traffic a, Traffic b) {
     return Traffic.newBuilder()
         .setRecordsInPerSecond(a.getRecordsInPerSecond() + b.getRecordsInPerSecond())

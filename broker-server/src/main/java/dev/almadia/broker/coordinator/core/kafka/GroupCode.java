@@ -35,7 +35,6 @@ public enum GroupCode {
     return Arrays.stream(values()).filter(code -> code.number == number).findAny().orElseThrow();
   }
 
-  /** The code on the wire. */
   public int number() {
     return number;
   }

@@ -168,7 +168,6 @@ public final class AccessImage {
     return bindings.sorted().flatMap(List::stream).map(CompiledBinding::source).toList();
   }
 
-  /** The number of bindings. */
   public int bindingCount() {
     return bindings.sum(List::size);
   }

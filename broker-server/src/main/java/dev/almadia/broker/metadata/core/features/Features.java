@@ -14,7 +14,6 @@ import java.util.List;
 public final class Features {
   private Features() {}
 
-  /** Whether the feature is enabled. */
   public static boolean isUsed(Feature feature, MetadataImage image) {
     return feature.level() <= image.featureLevel();
   }

@@ -16,7 +16,6 @@ public final class GroupNames {
 
   private GroupNames() {}
 
-  /** Validates a group name. */
   public static Decision<Ok> check(String field, String name) {
     return isValid(name)
         ? Decision.ok()

@@ -13,7 +13,6 @@ public final class NamePattern {
     return text.indexOf('*') >= 0 || text.indexOf('?') >= 0;
   }
 
-  /** Whether the whole name fits. */
   public static boolean matches(String pattern, String name) {
     int at = 0;
     int next = 0;

@@ -11,7 +11,6 @@ import java.util.List;
  * @param <T> kind of items
  */
 public record Page<T>(List<T> items, String nextPageToken) {
-  /** Copies the list. */
   public Page {
     items = List.copyOf(items);
   }

@@ -145,7 +145,6 @@ public final class TopicConfigs {
             "topic.config." + numbers));
   }
 
-  /** Validates a topic's settings. */
   public static Decision<Ok> check(TopicConfig config) {
     if (config.getDurability() == Durability.UNRECOGNIZED) {
       return Decision.refuse(

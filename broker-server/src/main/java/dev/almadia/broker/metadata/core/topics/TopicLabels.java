@@ -14,7 +14,6 @@ public final class TopicLabels {
 
   private TopicLabels() {}
 
-  /** Validates a topic's labels. */
   static Decision<Ok> check(Map<String, String> labels) {
     if (labels.size() > LABELS_MAX) {
       return Decision.refuse(

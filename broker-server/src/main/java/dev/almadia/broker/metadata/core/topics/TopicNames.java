@@ -30,7 +30,6 @@ public final class TopicNames {
 
   private TopicNames() {}
 
-  /** Validates a topic name. */
   public static Decision<Ok> check(String field, String name) {
     return isValid(name) ? Decision.ok() : Decision.refuse(Errors.invalid(field, name, RULE));
   }

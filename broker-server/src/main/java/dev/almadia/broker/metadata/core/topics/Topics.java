@@ -12,7 +12,6 @@ public final class Topics {
 
   private Topics() {}
 
-  /** The topic for an answer. */
   public static Topic toProto(TopicImage image) {
     return Topic.newBuilder()
         .setTopic(image.name())

@@ -41,7 +41,6 @@ public final class PartitionProducers {
   /** Term of all pending entries; 0 after they were cleared. */
   private long term;
 
-  /** Creates an empty table. */
   public PartitionProducers() {
     this(FrozenLimits.TRANSIENT_PRODUCERS_MAX);
   }
@@ -167,7 +166,6 @@ public final class PartitionProducers {
     applied(entryTerm, stamp.producerId(), wasNew);
   }
 
-  /** Applies a committed opening. */
   public void applyOpening(long entryTerm, String producerId, long epoch, long session) {
     boolean wasNew = isNewLasting(producerId);
     table.open(producerId, epoch, session);
@@ -201,7 +199,6 @@ public final class PartitionProducers {
     return table.lastRoutedSequences();
   }
 
-  /** Whether a producer is applied. */
   public boolean has(String producerId) {
     return table.has(producerId);
   }
@@ -221,7 +218,6 @@ public final class PartitionProducers {
     return table.size();
   }
 
-  /** Encodes the applied table. */
   public byte[] checkpoint() {
     return table.encode();
   }

@@ -25,7 +25,6 @@ public record ProducerClaim(String producerId, long epoch, long firstSequence) {
       "must be 1 to 128 characters of a-z, A-Z, 0-9, dot, underscore and minus, not starting with a"
           + " dot; ~ before it makes it transient";
 
-  /** Whether the caller named itself. */
   public boolean isNamed() {
     return !producerId.isEmpty();
   }

@@ -12,7 +12,6 @@ import dev.almadia.internal.v1.ProducerOpening;
  * @param session random number that distinguishes two instances that try the same epoch
  */
 public record ProducerEpochEntry(String producerId, long epoch, long session) {
-  /** Checks the bounds. */
   public ProducerEpochEntry {
     if (producerId.isEmpty() || epoch < 1) {
       throw new IllegalArgumentException("producer '" + producerId + "' with epoch " + epoch);

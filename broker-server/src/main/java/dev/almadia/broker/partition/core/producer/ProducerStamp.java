@@ -15,7 +15,6 @@ import java.util.List;
  */
 public record ProducerStamp(
     String producerId, long epoch, boolean routed, long completeFrom, List<Segment> segments) {
-  /** Copies the list. */
   public ProducerStamp {
     segments = List.copyOf(segments);
     if (segments.isEmpty()) {

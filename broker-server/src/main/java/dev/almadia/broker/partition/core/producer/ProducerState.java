@@ -53,7 +53,6 @@ public record ProducerState(
    * @param last the last
    */
   public record Span(long first, long last) {
-    /** Checks the bounds. */
     public Span {
       if (first < 1 || last < first) {
         throw new IllegalArgumentException("sequences from " + first + " to " + last);
@@ -65,7 +64,6 @@ public record ProducerState(
   static final ProducerState NEW =
       new ProducerState(0, 0, Numbering.NONE, 0, -1, 0, List.of(), List.of());
 
-  /** Copies the lists. */
   public ProducerState {
     runs = List.copyOf(runs);
     complete = List.copyOf(complete);

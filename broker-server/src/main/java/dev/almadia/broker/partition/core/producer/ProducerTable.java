@@ -91,7 +91,6 @@ final class ProducerTable {
     return lasting.size();
   }
 
-  /** Number of all. */
   int size() {
     return lasting.size() + transients.size() + kafka.size();
   }

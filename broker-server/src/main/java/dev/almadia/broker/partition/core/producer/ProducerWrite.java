@@ -25,7 +25,6 @@ public record ProducerWrite(
    */
   public record Part(Segment segment, long previousSequence) {}
 
-  /** Copies the list. */
   public ProducerWrite {
     parts = List.copyOf(parts);
     if (parts.isEmpty()) {

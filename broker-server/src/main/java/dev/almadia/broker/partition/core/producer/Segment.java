@@ -10,7 +10,6 @@ package dev.almadia.broker.partition.core.producer;
  * @param count number of records, at least 1
  */
 public record Segment(long firstSequence, long lastSequence, int count) {
-  /** Checks the bounds. */
   public Segment {
     if (firstSequence < 1 || count < 1 || lastSequence - firstSequence < count - 1L) {
       throw new IllegalArgumentException(

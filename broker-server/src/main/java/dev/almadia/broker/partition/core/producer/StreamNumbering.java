@@ -80,7 +80,6 @@ public final class StreamNumbering {
     return new StreamNumbering(owner, List.of(), Long.MAX_VALUE);
   }
 
-  /** Name of the producer. */
   public String producerId() {
     return owner.producerId();
   }

@@ -41,7 +41,6 @@ public final class Murmur2 {
     return h;
   }
 
-  /** Partition of a key. */
   public static int partition(byte[] data, int offset, int length, int partitions) {
     return (hash(data, offset, length) & 0x7fffffff) % partitions;
   }

@@ -178,7 +178,6 @@ public final class StoredBatches {
     return CompressedSet.readChecked(batch.records()).uncompressedBytes() + OVERHEAD_BYTES_MAX;
   }
 
-  /** Serializes a batch. */
   public static byte[] write(Stored batch) {
     int stampBytes = batch.producer().length() + batch.recordIds().length();
     WireWriter around = new WireWriter(OVERHEAD_BYTES_MAX + stampBytes);

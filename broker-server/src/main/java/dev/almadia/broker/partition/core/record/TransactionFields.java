@@ -62,7 +62,6 @@ public record TransactionFields(ByteSlice id, ByteSlice staged, ByteSlice releas
     return released.length() > 0;
   }
 
-  /** The content of a release. */
   public Release release() {
     return parse(Release.parser(), released);
   }

@@ -12,7 +12,6 @@ public record DedupSetting(long revision, long windowMs) {
   /** The setting of a topic that never had deduplication. */
   public static final DedupSetting NEVER = new DedupSetting(0, 0);
 
-  /** Checks the bounds. */
   public DedupSetting {
     if (revision < 0 || windowMs < 0) {
       throw new IllegalArgumentException("a window of " + windowMs + " ms, revision " + revision);

@@ -92,7 +92,6 @@ final class IdRing {
     table[slotOf(high, low)] = cell + 1;
   }
 
-  /** Drops the oldest ones. */
   void dropOldest(int count) {
     if (count == 0) {
       return;

@@ -54,7 +54,6 @@ public final class Originals {
     return records;
   }
 
-  /** Describes a batch without duplicates. */
   public static Originals none(int recordCount) {
     long[] origins = new long[recordCount];
     Arrays.fill(origins, NEW);

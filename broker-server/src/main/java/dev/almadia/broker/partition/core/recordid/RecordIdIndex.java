@@ -46,7 +46,6 @@ final class RecordIdIndex {
     return setting;
   }
 
-  /** Time of the log. */
   long timeMs() {
     return timeMs;
   }

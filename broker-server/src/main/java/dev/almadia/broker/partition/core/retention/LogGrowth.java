@@ -88,7 +88,6 @@ public final class LogGrowth {
     bytes += payloadBytes + LoggedBatch.OVERHEAD_BYTES;
   }
 
-  /** A committed batch. */
   public void applied(StoredBatches.Marks marks, int payloadBytes) {
     appliedTimeMs = marks.appendTimeMs();
     appliedBytes = marks.logBytes() + payloadBytes + LoggedBatch.OVERHEAD_BYTES;

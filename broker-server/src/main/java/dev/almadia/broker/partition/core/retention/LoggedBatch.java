@@ -26,7 +26,6 @@ public record LoggedBatch(
    */
   public static final int OVERHEAD_BYTES = 100;
 
-  /** The batch in an entry. */
   public static LoggedBatch of(long index, byte[] payload) {
     StoredBatches.Stored batch = StoredBatches.read(payload);
     return new LoggedBatch(

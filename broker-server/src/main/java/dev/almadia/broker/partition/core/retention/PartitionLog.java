@@ -19,7 +19,6 @@ public record PartitionLog(
     LoggedBatch at(long offset);
   }
 
-  /** Whether it holds no record. */
   public boolean isEmpty() {
     return startOffset == endOffset;
   }

@@ -34,7 +34,6 @@ public final class Outcomes {
   /** The latest deadline of a forgotten outcome; at most {@link #closedUntilMs}. */
   private long forgottenUntilMs;
 
-  /** Restores a checkpoint. */
   public Outcomes(OutcomesState state) {
     closedUntilMs = state.getClosedUntilMs();
     forgottenUntilMs = state.getForgottenUntilMs();
@@ -75,7 +74,6 @@ public final class Outcomes {
     }
   }
 
-  /** Applies a close entry. */
   public void close(CloseTransactions close) {
     advance(close.getTimeMs());
     close.getAbortIdsList().forEach(id -> abort(TransactionId.of(id)));
@@ -88,7 +86,6 @@ public final class Outcomes {
     }
   }
 
-  /** Commits an open transaction. */
   public void commit(TransactionId id, long fingerprint) {
     Invariant.check(
         isOpen(id), "commit of a transaction that is over, deadline {}", id.deadlineMs());

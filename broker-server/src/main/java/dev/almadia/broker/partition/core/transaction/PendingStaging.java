@@ -26,7 +26,6 @@ public final class PendingStaging {
   private int entries;
   private int recordIds;
 
-  /** Nothing is pending. */
   public PendingStaging(StagedTable table) {
     this.table = table;
   }

@@ -80,7 +80,6 @@ public final class ReleasePlan {
     }
   }
 
-  /** The content of the entry. */
   public Release release() {
     return release.build();
   }

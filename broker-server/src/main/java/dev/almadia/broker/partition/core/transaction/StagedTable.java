@@ -76,7 +76,6 @@ public final class StagedTable {
     }
   }
 
-  /** Applies a staged entry. */
   public void stage(Entry entry) {
     StoredBatches.Stored batch = StoredBatches.read(entry.payload());
     StagedStamp stamp = batch.transaction().stamp();

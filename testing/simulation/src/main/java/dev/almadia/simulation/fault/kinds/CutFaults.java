@@ -55,7 +55,6 @@ final class CutFaults {
             .withBrokers(2));
   }
 
-  /** One broker is cut off. */
   private static Fault isolate(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
     boolean withClients = random.chance(0.3);
@@ -82,7 +81,6 @@ final class CutFaults {
         active -> active.shapeNetwork((from, to) -> side.contains(from) == side.contains(to)));
   }
 
-  /** A majority on one side. */
   private static Fault majoritySplit(SimRandom random, FaultShape shape) {
     int most = shape.brokers() - shape.majority();
     List<Integer> side = shape.some(random, random.between(1, most));
@@ -125,7 +123,6 @@ final class CutFaults {
         active -> active.shapeNetwork((from, to) -> from == hub || to == hub));
   }
 
-  /** One broker hears nobody. */
   private static Fault deaf(SimRandom random, FaultShape shape) {
     Target target = Target.draw(random, shape);
     return Fault.of(
@@ -147,7 +144,6 @@ final class CutFaults {
     active.shapeNetwork((from, to) -> from != broker);
   }
 
-  /** One direction is cut. */
   private static Fault oneWay(SimRandom random, FaultShape shape) {
     List<Integer> two = shape.two(random);
     return Fault.of(

@@ -79,7 +79,6 @@ final class DiskFaults {
         active -> active.slowDisk(broker, millis));
   }
 
-  /** One disk stands still. */
   private static Fault diskStall(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     return Fault.of(
@@ -143,7 +142,6 @@ final class DiskFaults {
         });
   }
 
-  /** One disk runs full. */
   private static Fault diskFull(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     long bytes = random.pick(ROOMS_BYTES);

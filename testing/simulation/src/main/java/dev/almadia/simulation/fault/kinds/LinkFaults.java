@@ -81,34 +81,29 @@ final class LinkFaults {
         active -> active.clog(two.get(0), two.get(1)));
   }
 
-  /** A network that loses. */
   private static Fault lossy(SimRandom random, FaultShape shape) {
     double share = random.pick(SHARES);
     return Fault.of("share lost " + share, active -> active.troubleAll(LinkImpairment.loss(share)));
   }
 
-  /** A network that repeats. */
   private static Fault duplicates(SimRandom random, FaultShape shape) {
     double share = random.pick(DUPLICATES_SHARES);
     return Fault.of(
         "share twice " + share, active -> active.troubleAll(LinkImpairment.duplicates(share)));
   }
 
-  /** A network that shuffles. */
   private static Fault reorder(SimRandom random, FaultShape shape) {
     double share = random.pick(REORDER_SHARES);
     return Fault.of(
         "share overtaken " + share, active -> active.troubleAll(LinkImpairment.reorder(share)));
   }
 
-  /** A network that changes bytes. */
   private static Fault wireFlips(SimRandom random, FaultShape shape) {
     double share = random.pick(WIRE_FLIPS_SHARES);
     return Fault.of(
         "share changed " + share, active -> active.troubleAll(LinkImpairment.flips(share)));
   }
 
-  /** Connections do not last. */
   private static Fault resets(SimRandom random, FaultShape shape) {
     List<Integer> two = shape.two(random);
     int millisMax = random.pick(EVERY_MILLIS_MAX);

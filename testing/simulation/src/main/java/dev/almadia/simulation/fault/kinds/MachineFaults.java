@@ -116,7 +116,6 @@ final class MachineFaults {
     }
   }
 
-  /** One broker computes slowly. */
   private static Fault slowShards(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     long millis = random.pick(PAUSES_MILLIS);

@@ -81,24 +81,20 @@ final class ProcessFaults {
             .withBrokers(2));
   }
 
-  /** One process dies. */
   private static Fault crash(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     return Fault.of("kill " + FaultShape.text(broker), active -> active.kill(broker));
   }
 
-  /** Several processes die. */
   private static Fault crashSome(SimRandom random, FaultShape shape) {
     List<Integer> some = shape.some(random, random.between(2, shape.brokers()));
     return Fault.of("kill " + FaultShape.text(some), active -> some.forEach(active::kill));
   }
 
-  /** All processes die. */
   private static Fault crashAll(SimRandom random, FaultShape shape) {
     return Fault.of("kill all", active -> shape.all().forEach(active::kill));
   }
 
-  /** A process dies that leads. */
   private static Fault crashLeader(SimRandom random, FaultShape shape) {
     return Fault.of("kill a leader", active -> active.kill(active.someLeader()));
   }
@@ -123,20 +119,17 @@ final class ProcessFaults {
         });
   }
 
-  /** One machine loses power. */
   private static Fault powerOne(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     return Fault.of("power loss " + FaultShape.text(broker), active -> active.losePower(broker));
   }
 
-  /** Several machines lose power. */
   private static Fault powerSome(SimRandom random, FaultShape shape) {
     List<Integer> some = shape.some(random, random.between(2, shape.brokers()));
     return Fault.of(
         "power loss " + FaultShape.text(some), active -> some.forEach(active::losePower));
   }
 
-  /** All machines lose power. */
   private static Fault powerAll(SimRandom random, FaultShape shape) {
     return Fault.of("power loss of all", active -> shape.all().forEach(active::losePower));
   }
@@ -147,7 +140,6 @@ final class ProcessFaults {
     return Fault.of("stop " + FaultShape.text(broker), active -> active.stop(broker));
   }
 
-  /** The usual upgrade. */
   private static Fault rollingRestart(SimRandom random, FaultShape shape) {
     List<Integer> order = shape.shuffled(random);
     double downShare = random.between(2, 8) / 10.0;
@@ -166,7 +158,6 @@ final class ProcessFaults {
     }
   }
 
-  /** One process stands still. */
   private static Fault pause(SimRandom random, FaultShape shape) {
     int broker = shape.one(random);
     return Fault.of("pause " + FaultShape.text(broker), active -> active.pause(broker));
@@ -177,7 +168,6 @@ final class ProcessFaults {
     return Fault.of("pause a leader", active -> active.pause(active.someLeader()));
   }
 
-  /** All processes stand still. */
   private static Fault pauseAll(SimRandom random, FaultShape shape) {
     return Fault.of("pause all", active -> shape.all().forEach(active::pause));
   }

@@ -61,7 +61,6 @@ public final class GroupOperator implements WorkloadClient {
 
   private int underWay;
 
-  /** An operator of these groups. */
   public GroupOperator(Caller caller, List<GroupTerms> groups) {
     this.caller = caller;
     this.groups = List.copyOf(groups);

@@ -89,7 +89,6 @@ final class MemberPartition {
     return partition;
   }
 
-  /** Where its records began. */
   long startOffset() {
     return startOffset;
   }

@@ -29,7 +29,6 @@ final class MemberStream implements ConsumeCall.Listener {
     /** The broker says which member it is. */
     void joined(String memberId);
 
-    /** The stream is over. */
     void ended(MemberStream stream, @Nullable CallError problem);
   }
 

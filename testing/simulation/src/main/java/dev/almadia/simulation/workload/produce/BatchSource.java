@@ -6,6 +6,5 @@ import dev.almadia.simulation.workload.KnownTopic;
 /** Makes the batches of a client. */
 @FunctionalInterface
 interface BatchSource {
-  /** A batch that begins now. */
   ClientBatch next(KnownTopic topic, InFlightBatch.Plan plan);
 }

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A client's batch, from the first attempt to its final outcome. */
 interface ClientBatch {
-  /** Where it goes. */
   KnownTopic topic();
 
   /** The partition that the request has to name, null if it names none. */

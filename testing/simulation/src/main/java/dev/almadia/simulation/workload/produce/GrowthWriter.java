@@ -42,7 +42,6 @@ final class GrowthWriter {
   private final String name;
   private long epoch;
 
-  /** Numbers of batches. */
   private int sent;
 
   private int acknowledged;

@@ -44,7 +44,6 @@ public final class IdempotentUnaryClient implements WorkloadClient {
   private final Style style;
   private final Pace pace;
 
-  /** Calls without an answer. */
   private int underWay;
 
   private boolean waiting;

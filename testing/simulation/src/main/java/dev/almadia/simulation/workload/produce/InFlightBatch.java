@@ -184,7 +184,6 @@ public final class InFlightBatch implements ClientBatch {
     return numbers == null ? 0 : numbers.firstSequence();
   }
 
-  /** Sequence of the last record. */
   public long lastSequence() {
     return firstSequence() + items.size() - 1;
   }

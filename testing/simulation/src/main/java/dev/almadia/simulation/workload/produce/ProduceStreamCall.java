@@ -104,7 +104,6 @@ final class ProduceStreamCall<B extends ClientBatch>
     return session;
   }
 
-  /** Batches sent so far. */
   int sent() {
     return sent;
   }

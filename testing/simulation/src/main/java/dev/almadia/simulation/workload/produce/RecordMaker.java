@@ -40,7 +40,6 @@ public final class RecordMaker {
     return new Value(client, ++sequence, topic.topicId());
   }
 
-  /** One of a few keys. */
   public ByteString key() {
     return ByteString.copyFromUtf8("key-" + process.random().below(KEYS));
   }

@@ -235,7 +235,6 @@ final class SequenceTracker {
     }
   }
 
-  /** Draws a partition. */
   int anyPartition() {
     return caller.random().below(topic.partitions());
   }

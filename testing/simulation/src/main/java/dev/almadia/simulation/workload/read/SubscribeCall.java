@@ -21,7 +21,6 @@ public final class SubscribeCall
     /** Records of a partition. */
     void records(SubscribedRecords message, String where);
 
-    /** How far a partition is. */
     void progress(SubscribeProgress message, String where);
 
     /** Nothing more comes; null if the client or the broker ended it in peace. */

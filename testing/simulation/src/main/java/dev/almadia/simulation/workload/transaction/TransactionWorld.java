@@ -18,10 +18,8 @@ final class TransactionWorld {
   /** The group that clients advance by compared offsets. */
   final String copiers;
 
-  /** The exactly-once group. */
   final String pipeline;
 
-  /** The named producer. */
   final String importer;
 
   /** Transactions with a commit and without a verdict. */
