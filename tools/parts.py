@@ -16,6 +16,7 @@ from typing import Iterable, NamedTuple
 INCONCLUSIVE_EXIT_CODE = 11
 # A part that is asked to end stops its brokers, and removes its mounts and networks.
 STOP_SECONDS_MAX = 90
+POLL_SECONDS = 0.05
 SUMMARY_CHARACTERS_MAX = 200
 
 
@@ -60,11 +61,16 @@ def run_part(command: list[str], logs: pathlib.Path, seconds_max: float) -> Outc
 
 
 def stop(process: "subprocess.Popen[bytes]") -> None:
-    """Lets the part clean up, then kills what is left of its process group."""
+    """Lets the part clean up, then the processes that it left, and kills what still runs."""
+    deadline = time.monotonic() + STOP_SECONDS_MAX
     process.terminate()
     with contextlib.suppress(subprocess.TimeoutExpired):
         process.wait(timeout=STOP_SECONDS_MAX)
     with contextlib.suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGTERM)
+        while time.monotonic() < deadline:
+            os.killpg(process.pid, 0)  # Fails when the process group is empty.
+            time.sleep(POLL_SECONDS)
         os.killpg(process.pid, signal.SIGKILL)
     process.wait()
 

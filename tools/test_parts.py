@@ -42,6 +42,12 @@ class PartsTest(unittest.TestCase):
             os.set_blocking(reader.fileno(), True)
             self.assertEqual(reader.read(), b"")
 
+    def test_a_process_that_its_part_left_may_clean_up(self) -> None:
+        ready, cleaned = self.folder / "ready", self.folder / "cleaned"
+        os.mkfifo(ready)
+        self.run_shell(f"(trap 'touch {cleaned}; exit' TERM; sleep {HANG_SECONDS} & echo >{ready}; wait) & read line <{ready}")
+        self.assertTrue(cleaned.exists())
+
     def test_a_run_with_an_inconclusive_part_has_not_passed(self) -> None:
         passed, failed = Outcome(Verdict.PASSED, 60, "ok"), Outcome(Verdict.FAILED, 60, "no")
         self.assertEqual([exit_code(run) for run in ([passed], [passed, Outcome.not_run()], [Outcome.not_run(), failed])], [0, 11, 1])

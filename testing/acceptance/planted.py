@@ -25,6 +25,8 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ("testing/simulation/src/test/mutants", "testing/chaos/src/test/mutants")
 BROKEN_PROMISE = 10
 INCONCLUSIVE = 11
+# A busy machine causes this violation without any bug.
+TOO_SLOW = "a whole cluster serves as usual"
 
 # Where each shows: fault, workload.
 BUGS = {
@@ -114,7 +116,7 @@ def find(name, options, class_path):
     if options.unchanged:
         print(f"{name}: without the bug, exit code {run.returncode}: {run.stdout.splitlines()[:2] or said}", flush=True)
         return run.returncode == 0
-    is_found = run.returncode == BROKEN_PROMISE
+    is_found = run.returncode == BROKEN_PROMISE and not all(TOO_SLOW in line for line in said)
     print(f"{name}: {'found' if is_found else f'NOT FOUND, exit code {run.returncode}'}: {(said or ['nothing said'])[0][:300]}", flush=True)
     return is_found
 
