@@ -23,8 +23,8 @@ record PartitionAllowance(Map<Long, Integer> counts, int leftOut) {
     List<Addition> additions = new ArrayList<>();
     for (TopicImage topic : topics) {
       int before = 0;
-      for (int generation = 0; generation <= topic.growthCount(); generation++) {
-        int after = topic.partitionsAt(generation);
+      for (int growthCount = 0; growthCount <= topic.growthCount(); growthCount++) {
+        int after = topic.partitionsAt(growthCount);
         additions.add(new Addition(topic.createdRevision(before), topic.topicId(), after - before));
         before = after;
       }

@@ -144,7 +144,7 @@ final class ImageEdit {
     }
   }
 
-  void setNextGroupId(long next) {
+  void setNextRaftGroupId(long next) {
     nextRaftGroupId = next;
   }
 

@@ -46,7 +46,7 @@ final class TopicChanges {
         isInternal ? MetadataImage.FIRST_COORDINATOR_RAFT_GROUP : image.nextRaftGroupId();
     List<PartitionImage> partitions =
         created(create.getAssignmentsList(), 0, raftGroupId, edit.index());
-    edit.setNextGroupId(isInternal ? image.nextRaftGroupId() : raftGroupId + partitions.size());
+    edit.setNextRaftGroupId(isInternal ? image.nextRaftGroupId() : raftGroupId + partitions.size());
     edit.putTopic(
         new TopicImage(
             topic.getTopic(),
@@ -92,7 +92,7 @@ final class TopicChanges {
           old.withAdded(
               created(added, old.partitions().size(), image.nextRaftGroupId(), edit.index()),
               edit.index()));
-      edit.setNextGroupId(image.nextRaftGroupId() + added.size());
+      edit.setNextRaftGroupId(image.nextRaftGroupId() + added.size());
     }
     return checked;
   }

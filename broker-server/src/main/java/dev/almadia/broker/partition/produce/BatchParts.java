@@ -102,11 +102,11 @@ final class BatchParts {
     int[] slots =
         KeySplitter.hashes(
             records, batch.count(), Murmur2.hash(name, 0, name.length) & Integer.MAX_VALUE);
-    int oldest = cuts.generationOf(claim.firstSequence());
+    int oldest = cuts.growthCountOf(claim.firstSequence());
     int growthCounts = topic.growthCount() - oldest + 1;
     for (int i = 0; i < slots.length; i++) {
       // A sequence that overflows is refused later.
-      int growthCount = Math.max(oldest, cuts.generationOf(claim.firstSequence() + i));
+      int growthCount = Math.max(oldest, cuts.growthCountOf(claim.firstSequence() + i));
       slots[i] = (slots[i] % topic.partitionsAt(growthCount)) * growthCounts + growthCount - oldest;
     }
     return KeySplitter.split(records, slots, topic.partitions().size() * growthCounts).stream()

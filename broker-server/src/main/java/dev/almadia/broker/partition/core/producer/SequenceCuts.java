@@ -11,7 +11,7 @@ import java.util.List;
  */
 public record SequenceCuts(List<Long> lastSequences) {
   /** The growth count among whose partitions this sequence is routed. */
-  public int generationOf(long sequence) {
+  public int growthCountOf(long sequence) {
     int growthCount = 0;
     while (growthCount < lastSequences.size() && sequence > lastSequences.get(growthCount)) {
       growthCount++;
