@@ -84,8 +84,9 @@ def keep_logs(data: pathlib.Path, logs: pathlib.Path) -> None:
 
 
 def summary_of(output: pathlib.Path, verdict: Verdict) -> str:
-    """The first line that reports a failure, or else the last line."""
-    lines = [line for line in output.read_text(encoding="utf-8", errors="replace").splitlines() if line.strip()]
+    """The first line that reports a failure, or else the last line before a chaos run's hints."""
+    text = output.read_text(encoding="utf-8", errors="replace")
+    lines = [line for line in text.splitlines() if line.strip() and not line.startswith(("kept: ", "report: ", "again: "))]
     failures = [line for line in lines if "FAILED" in line and verdict == Verdict.FAILED]
     return textwrap.shorten("".join(failures[:1] or lines[-1:]), SUMMARY_CHARACTERS_MAX)
 
