@@ -36,7 +36,7 @@ BUGS = {
     "fenced-epoch-accepted": ("kill-leader", "idempotent"),
     "known-record-with-wrong-offset": ("kill-leader", "record-ids"),
     "next-member-begins-anew": ("kill-leader", "groups"),
-    "latest-from-the-view": ("flapping", "latest"),
+    "latest-from-the-view": ("freeze", "latest"),
     "entries-not-synced": ("power-loss", "appends"),
     "payload-file-not-synced": ("power-loss", "large"),
     "recovered-payloads-cut-off": ("kill-all", "large"),
