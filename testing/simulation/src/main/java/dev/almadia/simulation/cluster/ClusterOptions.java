@@ -83,6 +83,14 @@ public record ClusterOptions(
         true);
   }
 
+  /**
+   * Each piece of a state takes a round trip. Slow links get larger pieces, because hundreds of
+   * round trips would outlast the time in which a healed cluster must serve.
+   */
+  int statePieceBytes() {
+    return limits.statePieceBytes() * (1 + linkMillisMean / 3);
+  }
+
   public int machines() {
     return brokers + spares;
   }

@@ -164,7 +164,7 @@ final class SimPlatform implements Platform {
 
   @Override
   public int statePieceBytes() {
-    return ground.world().options().limits().statePieceBytes();
+    return ground.world().options().statePieceBytes();
   }
 
   @Override
