@@ -8,6 +8,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.helpers.NOPLogger;
+import org.slf4j.helpers.SubstituteLogger;
 
 /**
  * Logs failures that an application could overlook. A failure that goes on is logged once; it is
@@ -33,7 +34,7 @@ final class FailureLog {
     if (!isNew(kind)) {
       return;
     }
-    if (log instanceof NOPLogger) {
+    if (!hasProvider()) {
       // The application has no SLF4J provider. The JDK's logger writes to standard error.
       System.getLogger(FailureLog.class.getPackageName())
           .log(System.Logger.Level.WARNING, message, cause);
@@ -46,6 +47,13 @@ final class FailureLog {
   void warn(String what, AlmadiaException failure, String remedy) {
     String reason = failure.reason().isEmpty() ? failure.code().name() : failure.reason();
     warn(what + reason, what + " (" + reason + "): " + failure.getMessage() + ". " + remedy, null);
+  }
+
+  /** A thread that asks for a logger while another one starts SLF4J gets a substitute. */
+  private boolean hasProvider() {
+    return log instanceof SubstituteLogger substitute
+        ? !substitute.isDelegateNull() && !substitute.isDelegateNOP()
+        : !(log instanceof NOPLogger);
   }
 
   private synchronized boolean isNew(String kind) {

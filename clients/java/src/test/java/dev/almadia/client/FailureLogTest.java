@@ -4,6 +4,7 @@ package dev.almadia.client;
 import static dev.almadia.client.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.helpers.NOPLogger;
+import org.slf4j.helpers.SubstituteLogger;
 
 /** The tests have no SLF4J provider, so the client logs to the JDK's logger. */
 class FailureLogTest {
@@ -60,6 +62,18 @@ class FailureLogTest {
     log.warn("kind", "goes on", null);
 
     assertThat(about("goes on")).hasSize(2);
+  }
+
+  @Test
+  void aLoggerThatWasMadeWhileSlf4jStartedLosesNoFailure() {
+    SubstituteLogger substitute = new SubstituteLogger("early", new ArrayDeque<>(), false);
+    FailureLog log = new FailureLog(substitute, () -> 0);
+
+    log.warn("first", "substitute, during the start", null);
+    substitute.setDelegate(NOPLogger.NOP_LOGGER);
+    log.warn("second", "substitute, after the start", null);
+
+    assertThat(about("substitute, ")).hasSize(2);
   }
 
   @Test
