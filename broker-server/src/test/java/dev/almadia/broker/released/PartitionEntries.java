@@ -5,7 +5,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
 import dev.almadia.broker.partition.core.producer.ProducerStamp;
 import dev.almadia.broker.partition.core.producer.ProducerStamps;
-import dev.almadia.broker.partition.core.producer.Segment;
+import dev.almadia.broker.partition.core.producer.SequenceRange;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.recordid.DedupSetting;
@@ -88,7 +88,7 @@ final class PartitionEntries {
             epochs.getOrDefault(producer, 0L),
             routed,
             completeFrom,
-            List.of(new Segment(first, end, count))));
+            List.of(new SequenceRange(first, end, count))));
   }
 
   private ByteSlice ids(int count) {

@@ -165,7 +165,7 @@ final class AppendValidator {
     if (remaining == null) {
       int duplicates = 0;
       for (ProducerWrite.Part first : write.parts().subList(0, duplicateOffsets.size())) {
-        duplicates += first.segment().count();
+        duplicates += first.range().count();
       }
       remaining = part.batch().from(duplicates);
       newRecords = remaining;

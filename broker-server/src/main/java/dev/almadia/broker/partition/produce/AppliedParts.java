@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.partition.core.producer.Segment;
+import dev.almadia.broker.partition.core.producer.SequenceRange;
 import dev.almadia.broker.partition.core.transaction.Receipt;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.WriteOutcome;
@@ -17,7 +17,7 @@ public final class AppliedParts {
    * @param count number of its records
    * @param sequences of them, null if the producer has no name
    */
-  public record Batch(int count, @Nullable Segment sequences) {}
+  public record Batch(int count, @Nullable SequenceRange sequences) {}
 
   private final AppendResult.Applied applied;
   private int item;
@@ -65,7 +65,7 @@ public final class AppliedParts {
       result.setFirstOffset(nextOffset);
       nextOffset += batch.count();
     }
-    Segment sequences = batch.sequences();
+    SequenceRange sequences = batch.sequences();
     if (sequences != null) {
       result.setFirstSequence(sequences.firstSequence()).setLastSequence(sequences.lastSequence());
     }

@@ -9,7 +9,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
-import dev.almadia.broker.partition.core.producer.Segment;
+import dev.almadia.broker.partition.core.producer.SequenceRange;
 import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.partition.log.ProduceMeters;
 import dev.almadia.broker.routing.Async;
@@ -342,8 +342,8 @@ public final class ProduceHandler {
         } else {
           applied = true;
           ProducerWrite producer = conditions.get(i).producer();
-          Segment segment = producer == null ? null : producer.parts().get(0).segment();
-          AppliedParts.Batch batch = new AppliedParts.Batch(part.batch().count(), segment);
+          SequenceRange range = producer == null ? null : producer.parts().get(0).range();
+          AppliedParts.Batch batch = new AppliedParts.Batch(part.batch().count(), range);
           for (PartitionResult one : AppliedParts.of(result, List.of(batch)).get(0)) {
             response.addResults(part.inRequest(one));
           }

@@ -2,7 +2,7 @@
 package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
-import dev.almadia.broker.partition.core.producer.Segment;
+import dev.almadia.broker.partition.core.producer.SequenceRange;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
@@ -43,8 +43,8 @@ final class ProduceLane {
       ProducerWrite.@Nullable Part sequences,
       AppendConditions conditions) {
     /** Sequences of its records, null if the producer has no name. */
-    @Nullable Segment segment() {
-      return sequences == null ? null : sequences.segment();
+    @Nullable SequenceRange range() {
+      return sequences == null ? null : sequences.range();
     }
 
     private boolean isAlone() {
@@ -62,7 +62,7 @@ final class ProduceLane {
     /** Describes the merged batches, so that the result can be split among them. */
     List<AppliedParts.Batch> batches() {
       return parts.stream()
-          .map(one -> new AppliedParts.Batch(one.part().batch().count(), one.segment()))
+          .map(one -> new AppliedParts.Batch(one.part().batch().count(), one.range()))
           .toList();
     }
 

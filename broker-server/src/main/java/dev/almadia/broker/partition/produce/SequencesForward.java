@@ -8,7 +8,7 @@ import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerStamp;
 import dev.almadia.broker.partition.core.producer.ProducerStamps;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
-import dev.almadia.broker.partition.core.producer.Segment;
+import dev.almadia.broker.partition.core.producer.SequenceRange;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.internal.v1.ForwardedSequences;
 import dev.almadia.raft.core.NewerVersionException;
@@ -42,17 +42,17 @@ final class SequencesForward {
       if (validId.isRefused()) {
         return Decision.refuse(validId.error());
       }
-      List<ProducerWrite.Part> parts = new ArrayList<>(stamp.segments().size());
+      List<ProducerWrite.Part> parts = new ArrayList<>(stamp.ranges().size());
       long previous = in.getPreviousSequence();
       long last = 0;
       long count = 0;
-      for (Segment segment : stamp.segments()) {
-        if (segment.firstSequence() <= last || segment.lastSequence() == Long.MAX_VALUE) {
+      for (SequenceRange range : stamp.ranges()) {
+        if (range.firstSequence() <= last || range.lastSequence() == Long.MAX_VALUE) {
           return refuse("sequences must rise");
         }
-        parts.add(new ProducerWrite.Part(segment, previous));
-        count += segment.count();
-        last = segment.lastSequence();
+        parts.add(new ProducerWrite.Part(range, previous));
+        count += range.count();
+        last = range.lastSequence();
         previous = last;
       }
       if (count != recordCount || stamp.epoch() < 0) {

@@ -6,11 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
-import dev.almadia.broker.partition.core.producer.Segment;
+import dev.almadia.broker.partition.core.producer.SequenceRange;
 import dev.almadia.internal.v1.ForwardedSequences;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProducerStamp;
-import dev.almadia.v1.SequenceRange;
 import dev.almadia.v1.WriteOutcome;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -20,7 +19,7 @@ class MergedWritesTest {
   private static final WriteOutcome APPLIED = WriteOutcome.WRITE_OUTCOME_APPLIED;
 
   private static ProducerWrite.Part part(long first, long last, int count, long previous) {
-    return new ProducerWrite.Part(new Segment(first, last, count), previous);
+    return new ProducerWrite.Part(new SequenceRange(first, last, count), previous);
   }
 
   private static void assertResult(
@@ -51,9 +50,9 @@ class MergedWritesTest {
           AppliedParts.of(
                   one,
                   List.of(
-                      new AppliedParts.Batch(5, new Segment(1, 5, 5)),
-                      new AppliedParts.Batch(2, new Segment(6, 9, 2)),
-                      new AppliedParts.Batch(3, new Segment(10, 14, 3)),
+                      new AppliedParts.Batch(5, new SequenceRange(1, 5, 5)),
+                      new AppliedParts.Batch(2, new SequenceRange(6, 9, 2)),
+                      new AppliedParts.Batch(3, new SequenceRange(10, 14, 3)),
                       new AppliedParts.Batch(1, null)))
               .stream()
               .flatMap(List::stream)
@@ -128,7 +127,7 @@ class MergedWritesTest {
             new ProducerWrite("p", 3, true, 4, List.of(part(5, 9, 3, 0), part(12, 12, 1, 9))),
             new ProducerWrite("p", 3, true, 4, List.of(part(20, 22, 2, 12))));
     for (ProducerWrite write : writes) {
-      int count = write.parts().stream().mapToInt(one -> one.segment().count()).sum();
+      int count = write.parts().stream().mapToInt(one -> one.range().count()).sum();
 
       assertThat(SequencesForward.read(SequencesForward.of(write), count))
           .isEqualTo(Decision.accept(write));
@@ -155,7 +154,8 @@ class MergedWritesTest {
                 .clearRanges()
                 .addRanges(range(Long.MAX_VALUE - 1, Long.MAX_VALUE))
                 .build())) {
-      int count = bad.getRangesList().stream().mapToInt(SequenceRange::getRecordCount).sum();
+      int count =
+          bad.getRangesList().stream().mapToInt(dev.almadia.v1.SequenceRange::getRecordCount).sum();
       assertThat(read(bad, count)).as("%s", bad).isInstanceOf(Decision.Refused.class);
     }
     assertThat(
@@ -164,8 +164,8 @@ class MergedWritesTest {
         .isInstanceOf(Decision.Refused.class);
   }
 
-  private static SequenceRange range(long first, long last) {
-    return SequenceRange.newBuilder()
+  private static dev.almadia.v1.SequenceRange range(long first, long last) {
+    return dev.almadia.v1.SequenceRange.newBuilder()
         .setFirstSequence(first)
         .setLastSequence(last)
         .setRecordCount((int) (last - first + 1))

@@ -51,7 +51,7 @@ public final class KafkaProducers {
     for (KafkaBatch batch : batches) {
       parts.add(
           new ProducerWrite.Part(
-              new Segment(last + 1, last + batch.count(), batch.count()),
+              new SequenceRange(last + 1, last + batch.count(), batch.count()),
               switch (order) {
                 case UNKNOWN -> 0;
                 case FOLLOWS -> Math.max(1, last);
@@ -84,17 +84,17 @@ public final class KafkaProducers {
 
   /** Adds the multiple of 2^31 that brings the write nearest to the producer's last sequence. */
   static ProducerWrite unfold(ProducerState state, ProducerWrite write) {
-    long behind = state.lastSequence() - write.parts().get(0).segment().firstSequence();
+    long behind = state.lastSequence() - write.parts().get(0).range().firstSequence();
     long shift = (behind + (1L << 30)) >> 31 << 31;
     if (shift <= 0 || write.epoch() != state.epoch()) {
       return write;
     }
     List<ProducerWrite.Part> parts = new ArrayList<>(write.parts().size());
     for (ProducerWrite.Part part : write.parts()) {
-      Segment folded = part.segment();
+      SequenceRange folded = part.range();
       parts.add(
           new ProducerWrite.Part(
-              new Segment(
+              new SequenceRange(
                   folded.firstSequence() + shift, folded.lastSequence() + shift, folded.count()),
               part.previousSequence()));
     }
@@ -118,21 +118,21 @@ public final class KafkaProducers {
     if (isUnknown || write.epoch() > state.epoch()) {
       ProducerWrite.Part first = write.parts().get(0);
       boolean mayStart =
-          first.segment().firstSequence() == 1 || (isUnknown && (mayBeEvicted || isOldest(write)));
+          first.range().firstSequence() == 1 || (isUnknown && (mayBeEvicted || isOldest(write)));
       return mayStart && first.previousSequence() <= 0
           ? new Verdict.Append(List.of())
           : new Verdict.Refused(Verdict.Refusal.GAP, state);
     }
     List<Long> offsets = new ArrayList<>(0);
     for (ProducerWrite.Part part : write.parts()) {
-      Segment segment = part.segment();
-      if (segment.firstSequence() == state.lastSequence() + 1) {
+      SequenceRange range = part.range();
+      if (range.firstSequence() == state.lastSequence() + 1) {
         return new Verdict.Append(offsets);
       }
-      long offset = state.offsetOf(segment);
+      long offset = state.offsetOf(range);
       if (offset < 0) {
         return new Verdict.Refused(
-            segment.firstSequence() > state.lastSequence()
+            range.firstSequence() > state.lastSequence()
                 ? Verdict.Refusal.GAP
                 : Verdict.Refusal.REGRESSED,
             state);

@@ -82,8 +82,8 @@ public record ProducerClaim(String producerId, long epoch, long firstSequence) {
 
   /** The write to a partition that the caller named. */
   public ProducerWrite named(int recordCount) {
-    Segment segment = new Segment(firstSequence, firstSequence + recordCount - 1, recordCount);
-    return ProducerWrite.of(producerId, epoch, false, segment, firstSequence - 1);
+    SequenceRange range = new SequenceRange(firstSequence, firstSequence + recordCount - 1, recordCount);
+    return ProducerWrite.of(producerId, epoch, false, range, firstSequence - 1);
   }
 
   /**
@@ -92,12 +92,12 @@ public record ProducerClaim(String producerId, long epoch, long firstSequence) {
    * @param recordIndexes positions of the records in the batch, ascending
    */
   public ProducerWrite routed(int[] recordIndexes) {
-    Segment segment =
-        new Segment(
+    SequenceRange range =
+        new SequenceRange(
             firstSequence + recordIndexes[0],
             firstSequence + recordIndexes[recordIndexes.length - 1],
             recordIndexes.length);
     return new ProducerWrite(
-        producerId, epoch, true, firstSequence, List.of(new ProducerWrite.Part(segment, 0)));
+        producerId, epoch, true, firstSequence, List.of(new ProducerWrite.Part(range, 0)));
   }
 }

@@ -176,7 +176,7 @@ public final class ProducerErrors {
         "last_sequence",
         state.lastSequence(),
         "got",
-        write.parts().get(0).segment().firstSequence());
+        write.parts().get(0).range().firstSequence());
   }
 
   /** The partition's next offset is another one than the caller expected. */

@@ -30,19 +30,19 @@ final class ProducerRules {
     List<Long> offsets = new ArrayList<>(0);
     long lastSequence = state.lastSequence();
     for (ProducerWrite.Part part : write.parts()) {
-      Segment segment = part.segment();
-      if (segment.lastSequence() <= state.lastSequence()) {
-        long offset = state.offsetOf(segment);
-        if (offset < 0 && !isInLog(state, write, segment)) {
+      SequenceRange range = part.range();
+      if (range.lastSequence() <= state.lastSequence()) {
+        long offset = state.offsetOf(range);
+        if (offset < 0 && !isInLog(state, write, range)) {
           return new Verdict.Refused(Refusal.REGRESSED, state);
         }
         offsets.add(offset);
-      } else if (segment.firstSequence() <= lastSequence) {
+      } else if (range.firstSequence() <= lastSequence) {
         return new Verdict.Refused(Refusal.REGRESSED, state);
       } else if (part.previousSequence() > lastSequence) {
         return new Verdict.Refused(Refusal.GAP, state);
       }
-      lastSequence = Math.max(lastSequence, segment.lastSequence());
+      lastSequence = Math.max(lastSequence, range.lastSequence());
     }
     return offsets.size() == write.parts().size()
         ? new Verdict.Duplicate(offsets)
@@ -58,8 +58,8 @@ final class ProducerRules {
    * two concurrent routed calls: 6..10 arrives first and is appended; 1..5 is then refused
    * </pre>
    */
-  private static boolean isInLog(ProducerState state, ProducerWrite write, Segment segment) {
-    return !write.routed() || state.isComplete(segment);
+  private static boolean isInLog(ProducerState state, ProducerWrite write, SequenceRange range) {
+    return !write.routed() || state.isComplete(range);
   }
 
   /** An opening needs a higher epoch. The same epoch with the same session is a duplicate. */

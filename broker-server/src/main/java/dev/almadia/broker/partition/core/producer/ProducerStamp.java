@@ -11,20 +11,20 @@ import java.util.List;
  * @param routed whether the broker chose the partition of each record
  * @param completeFrom if routed: the partition has all its records from this sequence up to this
  *     entry
- * @param segments one per batch in the entry, in record order
+ * @param ranges one per batch in the entry, in record order
  */
 public record ProducerStamp(
-    String producerId, long epoch, boolean routed, long completeFrom, List<Segment> segments) {
+    String producerId, long epoch, boolean routed, long completeFrom, List<SequenceRange> ranges) {
   public ProducerStamp {
-    segments = List.copyOf(segments);
-    if (segments.isEmpty()) {
+    ranges = List.copyOf(ranges);
+    if (ranges.isEmpty()) {
       throw new IllegalArgumentException("no records");
     }
-    checkComplete(routed, completeFrom, segments.get(0));
+    checkComplete(routed, completeFrom, ranges.get(0));
   }
 
   /** Checks that the range that a sender vouches for does not start after its records. */
-  static void checkComplete(boolean routed, long completeFrom, Segment first) {
+  static void checkComplete(boolean routed, long completeFrom, SequenceRange first) {
     if (routed && (completeFrom < 1 || completeFrom > first.firstSequence())) {
       throw new IllegalArgumentException(
           "complete from " + completeFrom + " up to " + first.firstSequence());

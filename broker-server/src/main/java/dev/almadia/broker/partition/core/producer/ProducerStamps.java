@@ -45,22 +45,22 @@ public final class ProducerStamps {
 
   // hot path
   public static ByteSlice encode(ProducerStamp stamp) {
-    WireWriter out = new WireWriter(HEAD_BYTES + stamp.segments().size() * RANGE_BYTES);
+    WireWriter out = new WireWriter(HEAD_BYTES + stamp.ranges().size() * RANGE_BYTES);
     byte[] id = stamp.producerId().getBytes(StandardCharsets.UTF_8);
     out.varint(ID_TAG);
     out.varint(id.length);
     out.raw(id, 0, id.length);
     out.number(EPOCH_TAG, stamp.epoch());
     out.number(ROUTED_TAG, stamp.routed() ? 1 : 0);
-    for (Segment segment : stamp.segments()) {
+    for (SequenceRange range : stamp.ranges()) {
       out.varint(RANGE_TAG);
       out.varint(
-          bytesOf(segment.firstSequence())
-              + bytesOf(segment.lastSequence())
-              + bytesOf(segment.count()));
-      out.number(FIRST_TAG, segment.firstSequence());
-      out.number(LAST_TAG, segment.lastSequence());
-      out.number(COUNT_TAG, segment.count());
+          bytesOf(range.firstSequence())
+              + bytesOf(range.lastSequence())
+              + bytesOf(range.count()));
+      out.number(FIRST_TAG, range.firstSequence());
+      out.number(LAST_TAG, range.lastSequence());
+      out.number(COUNT_TAG, range.count());
     }
     out.number(COMPLETE_FROM_TAG, stamp.completeFrom());
     return out.slice();
@@ -92,7 +92,7 @@ public final class ProducerStamps {
     long epoch = 0;
     boolean routed = false;
     long completeFrom = 0;
-    List<Segment> segments = new ArrayList<>();
+    List<SequenceRange> ranges = new ArrayList<>();
     while (in.at() < end) {
       int tag = (int) in.number(end);
       switch (tag) {
@@ -103,15 +103,15 @@ public final class ProducerStamps {
         }
         case EPOCH_TAG -> epoch = in.number(end);
         case ROUTED_TAG -> routed = in.number(end) != 0;
-        case RANGE_TAG -> segments.add(segment(length(end)));
+        case RANGE_TAG -> ranges.add(range(length(end)));
         case COMPLETE_FROM_TAG -> completeFrom = in.number(end);
         default -> throw newer(tag);
       }
     }
-    return new ProducerStamp(id, epoch, routed, completeFrom, segments);
+    return new ProducerStamp(id, epoch, routed, completeFrom, ranges);
   }
 
-  private Segment segment(int length) {
+  private SequenceRange range(int length) {
     int stop = in.at() + length;
     long first = 0;
     long last = 0;
@@ -128,7 +128,7 @@ public final class ProducerStamps {
     if (count > Integer.MAX_VALUE) {
       throw new IllegalArgumentException("a count of " + count);
     }
-    return new Segment(first, last, (int) count);
+    return new SequenceRange(first, last, (int) count);
   }
 
   private static NewerVersionException newer(int tag) {

@@ -41,10 +41,10 @@ public record ProducerState(
   /**
    * Records at consecutive offsets.
    *
-   * @param segment their sequences
+   * @param range their sequences
    * @param firstOffset offset of the first
    */
-  public record Run(Segment segment, long firstOffset) {}
+  public record Run(SequenceRange range, long firstOffset) {}
 
   /**
    * Sequences side by side; some of their records may have gone to other partitions.
@@ -85,10 +85,10 @@ public record ProducerState(
     List<Run> newRuns = new ArrayList<>(restarts ? List.of() : runs);
     long offset = firstOffset;
     long last = lastSequence;
-    for (Segment segment : stamp.segments()) {
-      addRun(newRuns, segment, offset);
-      offset += segment.count();
-      last = segment.lastSequence();
+    for (SequenceRange range : stamp.ranges()) {
+      addRun(newRuns, range, offset);
+      offset += range.count();
+      last = range.lastSequence();
     }
     return new ProducerState(
         Math.max(epoch, stamp.epoch()),
@@ -107,16 +107,16 @@ public record ProducerState(
     return all.size() > max ? all.subList(all.size() - max, all.size()) : all;
   }
 
-  private static void addRun(List<Run> known, Segment segment, long firstOffset) {
+  private static void addRun(List<Run> known, SequenceRange range, long firstOffset) {
     Run last = known.isEmpty() ? null : known.get(known.size() - 1);
-    if (last != null && continues(last, segment, firstOffset)) {
-      Segment before = last.segment();
-      Segment joined =
-          new Segment(
-              before.firstSequence(), segment.lastSequence(), before.count() + segment.count());
+    if (last != null && continues(last, range, firstOffset)) {
+      SequenceRange before = last.range();
+      SequenceRange joined =
+          new SequenceRange(
+              before.firstSequence(), range.lastSequence(), before.count() + range.count());
       known.set(known.size() - 1, new Run(joined, last.firstOffset()));
     } else {
-      known.add(new Run(segment, firstOffset));
+      known.add(new Run(range, firstOffset));
     }
   }
 
@@ -137,37 +137,37 @@ public record ProducerState(
   }
 
   /** Joined runs have no gaps, so that a sequence in them tells its offset. */
-  private static boolean continues(Run last, Segment segment, long firstOffset) {
-    Segment before = last.segment();
+  private static boolean continues(Run last, SequenceRange range, long firstOffset) {
+    SequenceRange before = last.range();
     return before.isDense()
-        && segment.isDense()
-        && before.lastSequence() + 1 == segment.firstSequence()
+        && range.isDense()
+        && before.lastSequence() + 1 == range.firstSequence()
         && last.firstOffset() + before.count() == firstOffset
-        && before.count() + (long) segment.count() <= Integer.MAX_VALUE;
+        && before.count() + (long) range.count() <= Integer.MAX_VALUE;
   }
 
   /** Whether these records are certainly in the log. They must not exceed the last sequence. */
-  boolean isComplete(Segment segment) {
+  boolean isComplete(SequenceRange range) {
     for (Span span : complete) {
-      if (span.first() <= segment.firstSequence() && segment.lastSequence() <= span.last()) {
+      if (span.first() <= range.firstSequence() && range.lastSequence() <= span.last()) {
         return true;
       }
     }
     return false;
   }
 
-  /** Offset of a segment's first record, -1 if it is not known any more. */
-  long offsetOf(Segment segment) {
+  /** Offset of a range's first record, -1 if it is not known any more. */
+  long offsetOf(SequenceRange range) {
     for (Run run : runs) {
-      Segment known = run.segment();
-      if (known.equals(segment)) {
+      SequenceRange known = run.range();
+      if (known.equals(range)) {
         return run.firstOffset();
       }
       if (known.isDense()
-          && segment.isDense()
-          && known.firstSequence() <= segment.firstSequence()
-          && segment.lastSequence() <= known.lastSequence()) {
-        return run.firstOffset() + segment.firstSequence() - known.firstSequence();
+          && range.isDense()
+          && known.firstSequence() <= range.firstSequence()
+          && range.lastSequence() <= known.lastSequence()) {
+        return run.firstOffset() + range.firstSequence() - known.firstSequence();
       }
     }
     return -1;

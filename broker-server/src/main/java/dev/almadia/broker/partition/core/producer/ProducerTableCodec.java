@@ -72,13 +72,13 @@ final class ProducerTableCodec {
     long sequence = 0;
     long offset = 0;
     for (Run run : state.runs()) {
-      Segment segment = run.segment();
-      out.varint(segment.firstSequence() - sequence);
-      out.varint(segment.count());
-      out.varint(segment.lastSequence() - segment.firstSequence() - (segment.count() - 1));
+      SequenceRange range = run.range();
+      out.varint(range.firstSequence() - sequence);
+      out.varint(range.count());
+      out.varint(range.lastSequence() - range.firstSequence() - (range.count() - 1));
       out.varint(run.firstOffset() - offset);
-      sequence = segment.lastSequence();
-      offset = run.firstOffset() + segment.count();
+      sequence = range.lastSequence();
+      offset = run.firstOffset() + range.count();
     }
     out.varint(state.complete().size());
     sequence = 0;
@@ -140,7 +140,7 @@ final class ProducerTableCodec {
       long first = sequence + in.number(end);
       int count = in.count(end, Integer.MAX_VALUE);
       long last = first + count - 1 + in.number(end);
-      Run run = new Run(new Segment(first, last, count), offset + in.number(end));
+      Run run = new Run(new SequenceRange(first, last, count), offset + in.number(end));
       runs.add(run);
       sequence = last;
       offset = run.firstOffset() + count;

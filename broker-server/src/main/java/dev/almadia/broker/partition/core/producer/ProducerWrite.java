@@ -19,37 +19,37 @@ public record ProducerWrite(
   /**
    * One batch contributes these sequences.
    *
-   * @param segment its sequences
+   * @param range its sequences
    * @param previousSequence the sequence that the partition must have before it, 0 if it does not
    *     matter or is not known
    */
-  public record Part(Segment segment, long previousSequence) {}
+  public record Part(SequenceRange range, long previousSequence) {}
 
   public ProducerWrite {
     parts = List.copyOf(parts);
     if (parts.isEmpty()) {
       throw new IllegalArgumentException("nothing to write");
     }
-    ProducerStamp.checkComplete(routed, completeFrom, parts.get(0).segment());
+    ProducerStamp.checkComplete(routed, completeFrom, parts.get(0).range());
   }
 
   /** A write of one batch. If it is routed, it says nothing about sequences outside the batch. */
   public static ProducerWrite of(
-      String producerId, long epoch, boolean routed, Segment segment, long previousSequence) {
+      String producerId, long epoch, boolean routed, SequenceRange range, long previousSequence) {
     return new ProducerWrite(
         producerId,
         epoch,
         routed,
-        routed ? segment.firstSequence() : 0,
-        List.of(new Part(segment, previousSequence)));
+        routed ? range.firstSequence() : 0,
+        List.of(new Part(range, previousSequence)));
   }
 
   /** The stamp of an entry that holds the parts from this one on. */
   public ProducerStamp stampFrom(int part) {
-    List<Segment> segments = new ArrayList<>(parts.size() - part);
+    List<SequenceRange> ranges = new ArrayList<>(parts.size() - part);
     for (Part appended : parts.subList(part, parts.size())) {
-      segments.add(appended.segment());
+      ranges.add(appended.range());
     }
-    return new ProducerStamp(producerId, epoch, routed, completeFrom, segments);
+    return new ProducerStamp(producerId, epoch, routed, completeFrom, ranges);
   }
 }

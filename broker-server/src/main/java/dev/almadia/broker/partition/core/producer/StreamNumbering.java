@@ -194,7 +194,7 @@ public final class StreamNumbering {
     long last = isNamed ? batchFirst + count - 1 : batchFirst + recordIndexes[count - 1];
     Long before = lastSent.put(partition, last);
     long previous = isNamed ? first - 1 : before == null ? 0 : before;
-    return new ProducerWrite.Part(new Segment(first, last, count), previous);
+    return new ProducerWrite.Part(new SequenceRange(first, last, count), previous);
   }
 
   /** Parts of one partition, in order, to be written together. */

@@ -105,7 +105,7 @@ class KafkaProducersTest {
     }
     ProducerStamp stamp = write.stampFrom(append.offsets().size());
     producers.apply(1, ProducerStamps.decode(ProducerStamps.encode(stamp)), nextOffset, 1);
-    nextOffset += stamp.segments().stream().mapToInt(Segment::count).sum();
+    nextOffset += stamp.ranges().stream().mapToInt(SequenceRange::count).sum();
     byte[] checkpoint = producers.checkpoint();
     producers = new PartitionProducers(REMEMBERED);
     producers.restore(checkpoint);

@@ -23,25 +23,25 @@ class PartitionProducersTest {
   private long nextOffset;
 
   private static ProducerWrite named(long first, int count) {
-    Segment segment = new Segment(first, first + count - 1, count);
-    return ProducerWrite.of("p", 0, false, segment, first - 1);
+    SequenceRange range = new SequenceRange(first, first + count - 1, count);
+    return ProducerWrite.of("p", 0, false, range, first - 1);
   }
 
   private static ProducerWrite routed(long first, long last, int count, long previous) {
-    return ProducerWrite.of("p", 0, true, new Segment(first, last, count), previous);
+    return ProducerWrite.of("p", 0, true, new SequenceRange(first, last, count), previous);
   }
 
   /** Two records of a stream that began with some sequence. */
   private static ProducerWrite streamed(long start, long first, long last) {
-    Segment segment = new Segment(first, last, 2);
-    return new ProducerWrite("p", 0, true, start, List.of(new ProducerWrite.Part(segment, 0)));
+    SequenceRange range = new SequenceRange(first, last, 2);
+    return new ProducerWrite("p", 0, true, start, List.of(new ProducerWrite.Part(range, 0)));
   }
 
   /** Committed by the leader of term 1. */
   private void apply(ProducerWrite write) {
     ProducerStamp stamp = write.stampFrom(0);
     producers.apply(1, stamp, nextOffset, 1000);
-    nextOffset += stamp.segments().stream().mapToInt(Segment::count).sum();
+    nextOffset += stamp.ranges().stream().mapToInt(SequenceRange::count).sum();
   }
 
   private Verdict validate(ProducerWrite write) {
@@ -139,7 +139,7 @@ class PartitionProducersTest {
     producers.applyOpening(1, "p", 1, 77);
 
     assertRefused(named(6, 1), Refusal.FENCED);
-    Segment next = new Segment(6, 6, 1);
+    SequenceRange next = new SequenceRange(6, 6, 1);
     assertRefused(ProducerWrite.of("p", 2, false, next, 5), Refusal.UNKNOWN_EPOCH);
     assertThat(validate(ProducerWrite.of("p", 1, false, next, 5)))
         .isEqualTo(new Verdict.Append(List.of()));
@@ -161,11 +161,11 @@ class PartitionProducersTest {
   @Test
   void onlySoManyProducersAreTakenAlsoOfThoseOnTheirWay() {
     apply(named(1, 5));
-    ProducerStamp stamp = new ProducerStamp("q", 0, false, 0, List.of(new Segment(1, 1, 1)));
+    ProducerStamp stamp = new ProducerStamp("q", 0, false, 0, List.of(new SequenceRange(1, 1, 1)));
     assertThat(validate(named(6, 1))).isInstanceOf(Verdict.Append.class);
     int place = producers.appended(stamp, 5, 1000);
 
-    ProducerWrite third = ProducerWrite.of("r", 0, false, new Segment(1, 1, 1), 0);
+    ProducerWrite third = ProducerWrite.of("r", 0, false, new SequenceRange(1, 1, 1), 0);
     assertThat(producers.validate(2, third, 2))
         .isEqualTo(new Verdict.Refused(Refusal.LIMIT, ProducerState.NEW));
     assertThat(producers.validate(2, named(6, 1), 2)).isInstanceOf(Verdict.Append.class);
@@ -176,9 +176,9 @@ class PartitionProducersTest {
   @Test
   void aMergedWriteLeavesOutWhatIsThereAndIsRefusedAsAWhole() {
     apply(named(1, 5));
-    ProducerWrite.Part known = new ProducerWrite.Part(new Segment(4, 5, 2), 3);
-    ProducerWrite.Part next = new ProducerWrite.Part(new Segment(6, 6, 1), 5);
-    ProducerWrite.Part behindAGap = new ProducerWrite.Part(new Segment(8, 8, 1), 7);
+    ProducerWrite.Part known = new ProducerWrite.Part(new SequenceRange(4, 5, 2), 3);
+    ProducerWrite.Part next = new ProducerWrite.Part(new SequenceRange(6, 6, 1), 5);
+    ProducerWrite.Part behindAGap = new ProducerWrite.Part(new SequenceRange(8, 8, 1), 7);
 
     assertThat(validate(new ProducerWrite("p", 0, false, 0, List.of(known, next))))
         .isEqualTo(new Verdict.Append(List.of(3L)));
@@ -188,7 +188,7 @@ class PartitionProducersTest {
 
   @Test
   void aNewTermForgetsWhatWasAppendedInTheOneBefore() {
-    ProducerStamp stamp = new ProducerStamp("p", 0, false, 0, List.of(new Segment(1, 3, 3)));
+    ProducerStamp stamp = new ProducerStamp("p", 0, false, 0, List.of(new SequenceRange(1, 3, 3)));
     assertThat(validate(named(1, 3))).isInstanceOf(Verdict.Append.class);
     int unused = producers.appended(stamp, 0, 1000);
 
@@ -311,7 +311,7 @@ class PartitionProducersTest {
       ProducerWrite write = nextWrite(producer());
       ProducerTwin.Said said = ahead.validate(write);
       Verdict verdict = real.validate(term, write, MAX);
-      List<Segment> newest = ahead.newestFirst(write.producerId());
+      List<SequenceRange> newest = ahead.newestFirst(write.producerId());
       compare(
           verdict,
           said,
@@ -327,7 +327,7 @@ class PartitionProducersTest {
         real.rollBack(term, place);
         return;
       }
-      nextOffset = first + stamp.segments().stream().mapToInt(Segment::count).sum();
+      nextOffset = first + stamp.ranges().stream().mapToInt(SequenceRange::count).sum();
       ahead.append(stamp, first);
       long inTerm = term;
       uncommitted.add(
@@ -341,14 +341,14 @@ class PartitionProducersTest {
           Math.max(0, ahead.epoch(id) + (random.nextInt(8) == 0 ? random.nextInt(3) - 1 : 0));
       boolean numbering = (random.nextInt(30) == 0) != routed;
       List<ProducerWrite.Part> parts = new ArrayList<>();
-      List<Segment> known = ahead.newestFirst(id);
+      List<SequenceRange> known = ahead.newestFirst(id);
       long last = ahead.lastSequence(id);
       if (!known.isEmpty() && random.nextInt(3) == 0) {
         // A resend from some batch on.
         for (int at = random.nextInt(Math.min(known.size(), 30)); at >= 0; at--) {
-          Segment segment = known.get(at);
-          long before = !numbering || random.nextBoolean() ? segment.firstSequence() - 1 : 0;
-          parts.add(new ProducerWrite.Part(segment, before));
+          SequenceRange range = known.get(at);
+          long before = !numbering || random.nextBoolean() ? range.firstSequence() - 1 : 0;
+          parts.add(new ProducerWrite.Part(range, before));
           if (random.nextInt(4) == 0) {
             return write(id, epoch, numbering, parts);
           }
@@ -361,7 +361,7 @@ class PartitionProducersTest {
         long first = last + 1 + (numbering ? random.nextInt(3) : 0);
         long end = first + count - 1 + (numbering ? random.nextInt(2) : 0);
         long previous = numbering ? (random.nextInt(4) == 0 ? 0 : last) : first - 1;
-        parts.add(new ProducerWrite.Part(new Segment(first, end, count), previous));
+        parts.add(new ProducerWrite.Part(new SequenceRange(first, end, count), previous));
         last = end;
       }
       return write(id, epoch, numbering, parts);
@@ -370,13 +370,13 @@ class PartitionProducersTest {
     /** Whoever sends it knows nothing of what was before, or all from some sequence on. */
     private ProducerWrite write(
         String id, long epoch, boolean numbering, List<ProducerWrite.Part> parts) {
-      long first = parts.get(0).segment().firstSequence();
+      long first = parts.get(0).range().firstSequence();
       long known = ahead.lastSequence(id) + random.nextInt(6) - 3;
       long from = random.nextInt(4) == 0 ? first : Math.max(1, Math.min(first, known));
       return new ProducerWrite(id, epoch, numbering, numbering ? from : 0, parts);
     }
 
-    private void compare(Verdict verdict, ProducerTwin.Said said, List<Segment> unused) {
+    private void compare(Verdict verdict, ProducerTwin.Said said, List<SequenceRange> unused) {
       if (verdict instanceof Verdict.Refused refused) {
         refusals++;
         if (refused.refusal() == Refusal.REGRESSED && said.mayRegress()) {
@@ -394,7 +394,7 @@ class PartitionProducersTest {
 
     /** Right where given, and given for the newest batches. */
     private void compareOffsets(
-        Verdict verdict, ProducerTwin.Said said, ProducerWrite write, List<Segment> newest) {
+        Verdict verdict, ProducerTwin.Said said, ProducerWrite write, List<SequenceRange> newest) {
       List<Long> offsets =
           verdict instanceof Verdict.Append append
               ? append.offsets()
@@ -404,7 +404,7 @@ class PartitionProducersTest {
       }
       assertThat(offsets).hasSameSizeAs(said.offsets());
       for (int i = 0; i < offsets.size(); i++) {
-        int age = newest.indexOf(write.parts().get(i).segment());
+        int age = newest.indexOf(write.parts().get(i).range());
         if (age < 0) {
           // Not a batch that was sent: any answer but a wrong one is right.
           continue;

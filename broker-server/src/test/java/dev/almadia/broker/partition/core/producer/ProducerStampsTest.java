@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.UnknownFieldSet;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.raft.core.NewerVersionException;
-import dev.almadia.v1.SequenceRange;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,14 +16,14 @@ import org.junit.jupiter.api.Test;
 /** Stamps by hand against protobuf. */
 class ProducerStampsTest {
   private static ProducerStamp random(Random random) {
-    List<Segment> segments = new ArrayList<>();
+    List<SequenceRange> ranges = new ArrayList<>();
     long next = 1 + (random.nextLong() >>> (2 + random.nextInt(60)));
     long from = 1 + random.nextInt((int) Math.min(next, 1000));
     boolean routed = random.nextBoolean();
     for (int left = 1 + random.nextInt(5); left > 0; left--) {
       int count = 1 + random.nextInt(random.nextBoolean() ? 3 : 1_000_000);
       long last = next + count - 1 + (routed ? random.nextInt(100) : 0);
-      segments.add(new Segment(next, last, count));
+      ranges.add(new SequenceRange(next, last, count));
       next = last + 1;
     }
     return new ProducerStamp(
@@ -32,7 +31,7 @@ class ProducerStampsTest {
         random.nextInt(3) == 0 ? 0 : random.nextLong() >>> (1 + random.nextInt(62)),
         routed,
         routed ? from : 0,
-        segments);
+        ranges);
   }
 
   private static dev.almadia.v1.ProducerStamp message(ProducerStamp stamp) {
@@ -42,12 +41,12 @@ class ProducerStampsTest {
             .setEpoch(stamp.epoch())
             .setRouted(stamp.routed())
             .setCompleteFrom(stamp.completeFrom());
-    for (Segment segment : stamp.segments()) {
+    for (SequenceRange range : stamp.ranges()) {
       message.addRanges(
-          SequenceRange.newBuilder()
-              .setFirstSequence(segment.firstSequence())
-              .setLastSequence(segment.lastSequence())
-              .setRecordCount(segment.count()));
+          dev.almadia.v1.SequenceRange.newBuilder()
+              .setFirstSequence(range.firstSequence())
+              .setLastSequence(range.lastSequence())
+              .setRecordCount(range.count()));
     }
     return message.build();
   }
@@ -92,12 +91,18 @@ class ProducerStampsTest {
             .isInstanceOf(IllegalStateException.class);
       }
     }
-    for (SequenceRange bad :
+    for (var bad :
         List.of(
-            SequenceRange.getDefaultInstance(),
-            SequenceRange.newBuilder().setFirstSequence(5).setLastSequence(4).build(),
-            SequenceRange.newBuilder().setFirstSequence(1).setLastSequence(9).build(),
-            SequenceRange.newBuilder()
+            dev.almadia.v1.SequenceRange.getDefaultInstance(),
+            dev.almadia.v1.SequenceRange.newBuilder()
+                .setFirstSequence(5)
+                .setLastSequence(4)
+                .build(),
+            dev.almadia.v1.SequenceRange.newBuilder()
+                .setFirstSequence(1)
+                .setLastSequence(9)
+                .build(),
+            dev.almadia.v1.SequenceRange.newBuilder()
                 .setFirstSequence(1)
                 .setLastSequence(9)
                 .setRecordCount(-1)

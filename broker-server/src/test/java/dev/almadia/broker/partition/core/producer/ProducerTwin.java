@@ -13,7 +13,7 @@ import java.util.stream.LongStream;
 /** The rules as they are written down, over everything that was ever appended. Remembers all. */
 final class ProducerTwin {
   /** A batch in the log, or on its way. */
-  private record Stored(Segment segment, boolean routed, long firstOffset) {}
+  private record Stored(SequenceRange range, boolean routed, long firstOffset) {}
 
   private static final class One {
     long epoch;
@@ -27,7 +27,7 @@ final class ProducerTwin {
     final List<Long> breaks = new ArrayList<>();
 
     long lastSequence() {
-      return stored.stream().mapToLong(one -> one.segment().lastSequence()).max().orElse(0);
+      return stored.stream().mapToLong(one -> one.range().lastSequence()).max().orElse(0);
     }
   }
 
@@ -77,45 +77,45 @@ final class ProducerTwin {
     boolean mayRegress = false;
     long last = one.lastSequence();
     for (ProducerWrite.Part part : write.parts()) {
-      Segment segment = part.segment();
-      if (segment.lastSequence() <= one.lastSequence()) {
-        if (write.routed() && !isStored(one, segment) && !isComplete(one, segment)) {
+      SequenceRange range = part.range();
+      if (range.lastSequence() <= one.lastSequence()) {
+        if (write.routed() && !isStored(one, range) && !isComplete(one, range)) {
           return new Said("REGRESSED", List.of(), true);
         }
-        mayRegress |= write.routed() && !isNew(one, segment) && !isNewComplete(one, segment);
+        mayRegress |= write.routed() && !isNew(one, range) && !isNewComplete(one, range);
         offsets.add(
             one.stored.stream()
-                .filter(stored -> stored.segment().equals(segment))
+                .filter(stored -> stored.range().equals(range))
                 .map(Stored::firstOffset)
                 .findFirst()
                 .orElse(-1L));
         continue;
       }
-      if (segment.firstSequence() <= last) {
+      if (range.firstSequence() <= last) {
         return new Said("REGRESSED", List.of(), mayRegress);
       }
       if (part.previousSequence() > last) {
         return new Said("GAP", List.of(), mayRegress);
       }
-      last = segment.lastSequence();
+      last = range.lastSequence();
     }
     boolean isAll = offsets.size() == write.parts().size();
     return new Said(isAll ? "duplicate" : "append", offsets, mayRegress);
   }
 
   /** Whether it was appended: as this batch, or as a piece of others without gaps. */
-  private static boolean isStored(One one, Segment segment) {
-    if (one.stored.stream().anyMatch(stored -> stored.segment().equals(segment))) {
+  private static boolean isStored(One one, SequenceRange range) {
+    if (one.stored.stream().anyMatch(stored -> stored.range().equals(range))) {
       return true;
     }
-    return segment.isDense()
-        && LongStream.rangeClosed(segment.firstSequence(), segment.lastSequence())
+    return range.isDense()
+        && LongStream.rangeClosed(range.firstSequence(), range.lastSequence())
             .allMatch(sequence -> isStored(one, sequence));
   }
 
   private static boolean isStored(One one, long sequence) {
     return one.stored.stream()
-        .map(Stored::segment)
+        .map(Stored::range)
         .anyMatch(
             known ->
                 known.isDense()
@@ -123,21 +123,21 @@ final class ProducerTwin {
                     && sequence <= known.lastSequence());
   }
 
-  private static boolean isComplete(One one, Segment segment) {
-    return LongStream.rangeClosed(segment.firstSequence(), segment.lastSequence())
+  private static boolean isComplete(One one, SequenceRange range) {
+    return LongStream.rangeClosed(range.firstSequence(), range.lastSequence())
         .allMatch(one.complete::contains);
   }
 
   /** With less breaks behind it than are remembered. */
-  private static boolean isNewComplete(One one, Segment segment) {
-    long behind = one.breaks.stream().filter(first -> first > segment.lastSequence()).count();
-    return isComplete(one, segment) && behind < FrozenLimits.SPANS_OF_PRODUCER_MAX;
+  private static boolean isNewComplete(One one, SequenceRange range) {
+    long behind = one.breaks.stream().filter(first -> first > range.lastSequence()).count();
+    return isComplete(one, range) && behind < FrozenLimits.SPANS_OF_PRODUCER_MAX;
   }
 
-  private static boolean isNew(One one, Segment segment) {
+  private static boolean isNew(One one, SequenceRange range) {
     int old = Math.max(0, one.stored.size() - FrozenLimits.RUNS_OF_PRODUCER_MAX);
     return one.stored.subList(old, one.stored.size()).stream()
-        .anyMatch(stored -> stored.segment().equals(segment));
+        .anyMatch(stored -> stored.range().equals(range));
   }
 
   Said validateOpening(String id, long epoch, long session) {
@@ -151,7 +151,7 @@ final class ProducerTwin {
 
   void append(ProducerStamp stamp, long firstOffset) {
     One one = producers.computeIfAbsent(stamp.producerId(), id -> new One());
-    long last = stamp.segments().get(stamp.segments().size() - 1).lastSequence();
+    long last = stamp.ranges().get(stamp.ranges().size() - 1).lastSequence();
     if (stamp.routed()) {
       if (one.complete.isEmpty() || stamp.completeFrom() > one.lastSequence() + 1) {
         one.breaks.add(stamp.completeFrom());
@@ -160,9 +160,9 @@ final class ProducerTwin {
           .forEach(one.complete::add);
     }
     long offset = firstOffset;
-    for (Segment segment : stamp.segments()) {
-      one.stored.add(new Stored(segment, stamp.routed(), offset));
-      offset += segment.count();
+    for (SequenceRange range : stamp.ranges()) {
+      one.stored.add(new Stored(range, stamp.routed(), offset));
+      offset += range.count();
     }
   }
 
@@ -187,10 +187,10 @@ final class ProducerTwin {
   }
 
   /** Batches of a producer, the newest first. */
-  List<Segment> newestFirst(String id) {
-    List<Segment> all = new ArrayList<>();
+  List<SequenceRange> newestFirst(String id) {
+    List<SequenceRange> all = new ArrayList<>();
     for (Stored one : of(id).stored) {
-      all.add(0, one.segment());
+      all.add(0, one.range());
     }
     return all;
   }

@@ -34,14 +34,14 @@ class StreamNumberingTest {
     assertThat(stream.take(6, 4, null)).isEqualTo(Decision.ok());
     ProducerWrite.Part zero = stream.part(0, new int[] {0, 2}, 2);
     ProducerWrite.Part one = stream.part(1, new int[] {1, 3}, 2);
-    assertThat(zero).isEqualTo(new ProducerWrite.Part(new Segment(6, 8, 2), 0));
-    assertThat(one).isEqualTo(new ProducerWrite.Part(new Segment(7, 9, 2), 0));
+    assertThat(zero).isEqualTo(new ProducerWrite.Part(new SequenceRange(6, 8, 2), 0));
+    assertThat(one).isEqualTo(new ProducerWrite.Part(new SequenceRange(7, 9, 2), 0));
 
     assertRefused(stream.take(11, 1, null), ErrorReason.ERROR_REASON_SEQUENCE_GAP, 9, 11);
     assertRefused(stream.take(9, 2, null), ErrorReason.ERROR_REASON_SEQUENCE_REGRESSED, 9, 9);
     assertThat(stream.take(10, 2, null)).isEqualTo(Decision.ok());
     ProducerWrite.Part next = stream.part(0, new int[] {1}, 1);
-    assertThat(next).isEqualTo(new ProducerWrite.Part(new Segment(11, 11, 1), 8));
+    assertThat(next).isEqualTo(new ProducerWrite.Part(new SequenceRange(11, 11, 1), 8));
     assertThat(stream.take(12, 1, null)).isEqualTo(Decision.ok());
     assertThat(stream.part(1, new int[] {0}, 1).previousSequence()).isEqualTo(9);
 
@@ -54,7 +54,7 @@ class StreamNumberingTest {
     StreamNumbering stream = opened(0);
     assertThat(stream.take(4, 2, 0)).as("the leader judges the first").isEqualTo(Decision.ok());
     ProducerWrite.Part part = stream.part(0, ALL, 2);
-    assertThat(part).isEqualTo(new ProducerWrite.Part(new Segment(4, 5, 2), 3));
+    assertThat(part).isEqualTo(new ProducerWrite.Part(new SequenceRange(4, 5, 2), 3));
     assertThat(stream.take(1, 3, 1)).isEqualTo(Decision.ok());
     assertThat(stream.part(1, ALL, 3).previousSequence()).isZero();
 

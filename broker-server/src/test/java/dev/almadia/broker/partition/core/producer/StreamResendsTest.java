@@ -153,7 +153,7 @@ class StreamResendsTest {
             ? append.offsets()
             : ((Verdict.Duplicate) verdict).offsets();
     for (int i = 0; i < write.parts().size(); i++) {
-      List<Long> sequences = sequencesOf(p, write.parts().get(i).segment());
+      List<Long> sequences = sequencesOf(p, write.parts().get(i).range());
       if (i < known.size()) {
         duplicates++;
         int offset = known.get(i).intValue();
@@ -169,27 +169,27 @@ class StreamResendsTest {
       int place = partition.producers.appended(stamp, partition.log.size(), 1);
       assertThat(place).isZero();
       partition.producers.apply(1, stamp, partition.log.size(), 1);
-      stamp.segments().forEach(segment -> partition.log.addAll(sequencesOf(p, segment)));
+      stamp.ranges().forEach(range -> partition.log.addAll(sequencesOf(p, range)));
     }
     return true;
   }
 
   /** The sequences of a part of a batch. */
-  private List<Long> sequencesOf(int p, Segment segment) {
+  private List<Long> sequencesOf(int p, SequenceRange range) {
     List<Long> sequences = new ArrayList<>();
     for (Batch batch : batches) {
       long next = batch.first() + batch.targets().length;
-      if (next <= segment.firstSequence() || segment.lastSequence() < batch.first()) {
+      if (next <= range.firstSequence() || range.lastSequence() < batch.first()) {
         continue;
       }
       for (int index : indexesOf(batch, p)) {
         long sequence = batch.first() + index;
-        if (segment.firstSequence() <= sequence && sequence <= segment.lastSequence()) {
+        if (range.firstSequence() <= sequence && sequence <= range.lastSequence()) {
           sequences.add(sequence);
         }
       }
     }
-    assertThat(sequences).hasSize(segment.count());
+    assertThat(sequences).hasSize(range.count());
     return sequences;
   }
 

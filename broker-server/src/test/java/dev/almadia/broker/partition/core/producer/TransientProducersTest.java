@@ -21,8 +21,8 @@ class TransientProducersTest {
   private final PartitionProducers producers = new PartitionProducers(REMEMBERED);
 
   private static ProducerWrite write(String id, long epoch, long first, int count) {
-    Segment segment = new Segment(first, first + count - 1, count);
-    return ProducerWrite.of(id, epoch, false, segment, first - 1);
+    SequenceRange range = new SequenceRange(first, first + count - 1, count);
+    return ProducerWrite.of(id, epoch, false, range, first - 1);
   }
 
   private static ProducerStamp stamp(String id, long epoch, long first, int count) {

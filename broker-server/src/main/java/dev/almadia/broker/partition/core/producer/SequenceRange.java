@@ -9,8 +9,8 @@ package dev.almadia.broker.partition.core.producer;
  * @param lastSequence sequence of the last record
  * @param count number of records, at least 1
  */
-public record Segment(long firstSequence, long lastSequence, int count) {
-  public Segment {
+public record SequenceRange(long firstSequence, long lastSequence, int count) {
+  public SequenceRange {
     if (firstSequence < 1 || count < 1 || lastSequence - firstSequence < count - 1L) {
       throw new IllegalArgumentException(
           count + " records from sequence " + firstSequence + " to " + lastSequence);
