@@ -195,6 +195,9 @@ initial-brokers: 1=127.0.0.1:9401
 # do not count. An operation with --throttle can lower the rate while it runs.
 # catch-up-rate: 100MiB
 
+# Bytes per second that this broker spends on compaction and on making segments; 0 means no limit.
+# segment-rate: 100MiB
+
 # Writes are refused when the data disk has less free space than this. Reads and requests that free space still work. "auto"
 # is the space that the store needs for compaction, plus up to 512MiB.
 # disk-reserve-bytes: auto

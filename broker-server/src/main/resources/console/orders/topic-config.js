@@ -15,6 +15,7 @@ import { formatQuantity, parseQuantity, SIZE_UNITS, TIME_UNITS } from '../lib/un
  */
 
 const UNLIMITED = { unlimited: '-1' };
+const NO_TIME = { '0s': '0' };
 const CODECS = Object.fromEntries(['any', 'none', 'gzip', 'lz4', 'zstd'].map((name) => [name, `TOPIC_COMPRESSION_${name.toUpperCase()}`]));
 
 /** @type {TopicSetting} */
@@ -62,6 +63,37 @@ export const TOPIC_SETTINGS = [
     about: 'How much each partition keeps for that group. Required with retention.group.',
   },
   {
+    key: 'compaction',
+    field: 'compaction',
+    fallback: 'off',
+    closed: true,
+    words: { off: 'COMPACTION_OFF', on: 'COMPACTION_ON' },
+    about: 'Removes a record once a newer one has its key. Records then need a key.',
+  },
+  {
+    key: 'compaction.min.age',
+    field: 'compactionMinAgeMs',
+    fallback: '1h',
+    units: TIME_UNITS,
+    words: NO_TIME,
+    about: 'Compaction keeps all records that are younger than this.',
+  },
+  {
+    key: 'compaction.max.age',
+    field: 'compactionMaxAgeMs',
+    fallback: '7d',
+    units: TIME_UNITS,
+    about: 'A record is removed at the latest when it has been superseded for about this long.',
+  },
+  {
+    key: 'compaction.deletes',
+    field: 'compactionDeletesMs',
+    fallback: '1d',
+    units: TIME_UNITS,
+    words: NO_TIME,
+    about: 'How long a tombstone stays. A reader that is further behind can miss a delete.',
+  },
+  {
     key: 'durability',
     field: 'durability',
     fallback: 'synced',
@@ -86,6 +118,9 @@ export const TOPIC_SETTINGS = [
     about: 'How long a partition remembers record ids, such as 10m or off.',
   },
 ];
+
+/** @param {Api.TopicConfig} [config] */
+export const isCompacted = (config) => config?.compaction === 'COMPACTION_ON';
 
 /**
  * @param {TopicSetting} setting

@@ -7,7 +7,7 @@ import { hrefOf } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
 import { parsePairs, parseWhole } from '../lib/units.js';
 import { muted, notice } from '../ui/layout.js';
-import { RETENTION_TIME, settingField, settingText, settingValue, TOPIC_SETTINGS } from './topic-config.js';
+import { isCompacted, RETENTION_TIME, settingField, settingText, settingValue, TOPIC_SETTINGS } from './topic-config.js';
 
 /** @returns {Order} */
 export const createTopic = () => ({
@@ -16,7 +16,7 @@ export const createTopic = () => ({
   needs: ['TOPIC_MANAGE'],
   fields: [
     { name: 'name', label: 'Name', placeholder: 'payments', required: true },
-    { name: 'partitions', label: 'Partitions', initial: '6', required: true, size: 'half', help: 'The number cannot be changed later.' },
+    { name: 'partitions', label: 'Partitions', initial: '6', required: true, size: 'half', help: 'Adding more later moves keys.' },
     { name: 'replicas', label: 'Replication factor', placeholder: 'default', size: 'half' },
     settingField(RETENTION_TIME),
   ],
@@ -64,7 +64,10 @@ async function planUpdate(request, effect, options) {
   const { retentionImpact } = await call('TopicService/UpdateTopic', { ...request, validateOnly: true });
   return {
     effect,
-    detail: retentionImpact && impactNotice(retentionImpact),
+    detail: [
+      retentionImpact && impactNotice(retentionImpact),
+      isCompacted(request.topic?.config) && notice('warn', 'This permanently removes all but the newest record of each key.'),
+    ],
     command: almadiaLine('topics alter', [name], options),
     run: () => call('TopicService/UpdateTopic', request).then(() => `Changed ${name}.`),
   };
@@ -76,7 +79,7 @@ async function planUpdate(request, effect, options) {
  * @returns {Order}
  */
 export function changeSetting({ topic, config, etag }, setting) {
-  // retention.group and retention.group.max.bytes are only valid together.
+  // retention.group and retention.group.max.bytes are only valid together, and the settings of compaction belong together.
   const settings = TOPIC_SETTINGS.filter(({ key }) => key.startsWith(setting.key) || setting.key.startsWith(key));
   return {
     title: `Change a setting of ${topic}`,
@@ -138,6 +141,24 @@ export const deleteTopic = ({ topic = '', partitions, etag }) => ({
       },
     };
   },
+});
+
+/**
+ * @param {Api.Partition} source
+ * @returns {Order}
+ */
+export const compactPartition = (source) => ({
+  title: `Compact ${partitionName(source)}`,
+  verb: 'Compact now',
+  needs: ['TOPIC_MANAGE', source.topic],
+  plan: () => ({
+    effect: 'Removes the superseded records that are older than compaction.min.age, without waiting until that is due.',
+    command: almadiaLine('partitions compact', [source.topic ?? ''], { partition: String(num(source.partition)) }),
+    run: () =>
+      call('TopicService/CompactPartition', { topic: source.topic, partition: source.partition }).then(
+        (done) => `Removed ${plural(done.removedRecords, 'record')}.`,
+      ),
+  }),
 });
 
 /**

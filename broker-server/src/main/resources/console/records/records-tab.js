@@ -9,12 +9,14 @@ import { useTask } from '../lib/query.js';
 import { hrefWith, param } from '../lib/router.js';
 import { disconnected } from '../lib/session.js';
 import { parsePairs, parseWhole, parseWholes } from '../lib/units.js';
+import { isCompacted } from '../orders/topic-config.js';
 import { actionButton, ParamField } from '../ui/controls.js';
 import { badge, emptyState, inRow, notice } from '../ui/layout.js';
 import { errorNotice } from '../ui/problems.js';
 import { useState } from '../vendor/hooks.js';
 import { h } from '../vendor/preact.js';
 import { firstRecordAdvice } from './first-record.js';
+import { KeyLookup } from './key-lookup.js';
 import { RecordReader, ROWS_MAX } from './reader.js';
 import { RecordDetail } from './record-detail.js';
 import { RecordList } from './record-list.js';
@@ -144,6 +146,7 @@ export function RecordsTab({ topic }) {
   const name = topic.topic ?? '';
   const selection = selectionInAddress(name);
   return [
+    isCompacted(topic.config) && h(KeyLookup, { topic: name }),
     filterBar(),
     div(
       { class: 'records' },

@@ -10,7 +10,8 @@ import { hrefOf, param } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
 import { moveReplicas, transferLeader } from '../orders/cluster-orders.js';
 import { orderButton } from '../orders/order.js';
-import { trimPartition } from '../orders/topic-orders.js';
+import { isCompacted } from '../orders/topic-config.js';
+import { compactPartition, trimPartition } from '../orders/topic-orders.js';
 import { actionButton, commandBox } from '../ui/controls.js';
 import { badge, inRow, notice, panel, stack } from '../ui/layout.js';
 import { openDialog } from '../ui/overlays.js';
@@ -31,8 +32,8 @@ function replicaBadge({ brokerId, role, reachable, lagEntries, problem }) {
 }
 
 /** @param {Api.VerifyPartitionResponse} result */
-function verificationNotice({ equal, records, firstDifferenceIndex, firstDifferenceOffset }) {
-  if (equal) return notice('good', `All replicas are identical in ${plural(records, 'record')}.`);
+function verificationNotice({ equal, records, segmentRecords, firstDifferenceIndex, firstDifferenceOffset }) {
+  if (equal) return notice('good', `All replicas are identical in ${plural(num(records) + num(segmentRecords), 'record')}.`);
   return notice(
     'bad',
     firstDifferenceIndex ? `The replicas differ at offset ${num(firstDifferenceOffset)}.` : 'Not all replicas could be compared.',
@@ -60,18 +61,22 @@ function Verification({ topic = '', partition = 0 }) {
   );
 }
 
-/** @param {Api.Partition} row */
-const partitionActions = (row) =>
+/**
+ * @param {Api.Partition} row
+ * @param {Api.TopicConfig} [config]
+ */
+const partitionActions = (row, config) =>
   inRow(
     orderButton('Leader', () => transferLeader(row), 'small'),
     orderButton('Move', () => moveReplicas(row), 'small'),
     (may('TOPIC_MANAGE', row.topic) || may('CLUSTER_OPERATE')) &&
       actionButton('Verify', () => openDialog(`Verify ${partitionName(row)}`, h(Verification, row)), 'small'),
+    isCompacted(config) && orderButton('Compact', () => compactPartition(row), 'small'),
     orderButton('Trim', () => trimPartition(row), 'small'),
   );
 
 /** @param {{topic: Api.Topic}} props */
-export function PartitionsTab({ topic: { topic } }) {
+export function PartitionsTab({ topic: { topic, config } }) {
   const query = useCall('TopicService/ListPartitions', { topic, pageSize: PAGE_SIZE, pageToken: param('page') });
   return [
     findingsOf(`topics/${topic}`),
@@ -81,9 +86,9 @@ export function PartitionsTab({ topic: { topic } }) {
           ['Partition', (row) => a({ href: hrefOf(['topics', topic], { partition: num(row.partition) }) }, partitionName(row))],
           ['Replicas by broker', (row) => inRow(!row.leaderBrokerId && badge('no leader', 'bad'), row.replicas?.map(replicaBadge)), 'wide'],
           ['Term', (row) => num(row.term), 'number'],
-          ['Records', (row) => formatCount(num(row.highWatermark) - num(row.logStartOffset)), 'number'],
+          [isCompacted(config) ? 'Offsets' : 'Records', (row) => formatCount(num(row.highWatermark) - num(row.logStartOffset)), 'number'],
           ['Size', (row) => (row.leaderBrokerId ? formatBytes(row.logBytes) : '–'), 'number'],
-          ['Actions', partitionActions, 'actions'],
+          ['Actions', (row) => partitionActions(row, config), 'actions'],
         ]),
       ),
       pager(query.data?.nextPageToken),

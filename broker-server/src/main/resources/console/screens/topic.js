@@ -11,7 +11,7 @@ import { hrefOf } from '../lib/router.js';
 import { changeReplication } from '../orders/cluster-orders.js';
 import { orderButton } from '../orders/order.js';
 import { produceRecord } from '../orders/record-orders.js';
-import { RETENTION_TIME, settingText, TOPIC_SETTINGS } from '../orders/topic-config.js';
+import { isCompacted, RETENTION_TIME, settingText, TOPIC_SETTINGS } from '../orders/topic-config.js';
 import { changeLabels, changeSetting, deleteTopic, labelLines } from '../orders/topic-orders.js';
 import { RecordsTab } from '../records/records-tab.js';
 import { trafficChart } from '../ui/chart.js';
@@ -114,6 +114,7 @@ const topicSummary = (topic, stats) =>
     plural(topic.partitions, 'partition'),
     plural(topic.replicationFactor, 'replica'),
     `kept ${settingText(RETENTION_TIME, topic.config)}`,
+    ...(isCompacted(topic.config) ? ['compacted'] : []),
     ...(stats ? [plural(stats.records, 'record'), topicSize(stats), `${formatRate(stats.traffic?.recordsInPerSecond)} in`] : []),
   ].join(' · ');
 

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * DIR/synced.mark                 see SyncedMark
  * DIR/journal/                    see Journal
  * DIR/store/                      RocksDB
+ * DIR/segments/                   see SegmentDirectory
  * </pre>
  *
  * <p>Any thread may call it.
@@ -169,11 +170,11 @@ public final class DataDirectory implements AutoCloseable {
     if (found == null) {
       return create(path, brokerId == 0 ? 1 : brokerId, points);
     }
-    if (found.format() > DirectoryIdentity.FORMAT_PLACED_HEADERS) {
+    if (found.format() > DirectoryIdentity.FORMAT_SEGMENTS) {
       throw new StoreException(
           Reason.WRONG_DIRECTORY,
           ("data directory " + path + " has format " + found.format())
-              + (", this version knows up to " + DirectoryIdentity.FORMAT_PLACED_HEADERS)
+              + (", this version knows up to " + DirectoryIdentity.FORMAT_SEGMENTS)
               + ": start the newer version that wrote it");
     }
     if (found.format() < DirectoryIdentity.FORMAT) {
@@ -350,9 +351,18 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Raises the format for good, so that versions without payload files refuse the directory. */
-  synchronized void setPayloadFiles() {
-    if (identity.format() < DirectoryIdentity.FORMAT_PLACED_HEADERS) {
-      save(identity.withPayloadFiles());
+  void setPayloadFiles() {
+    raiseFormat(DirectoryIdentity.FORMAT_PLACED_HEADERS);
+  }
+
+  /** Raises the format for good, so that versions without segments refuse the directory. */
+  void setSegments() {
+    raiseFormat(DirectoryIdentity.FORMAT_SEGMENTS);
+  }
+
+  private synchronized void raiseFormat(int format) {
+    if (identity.format() < format) {
+      save(identity.withFormat(format));
     }
   }
 

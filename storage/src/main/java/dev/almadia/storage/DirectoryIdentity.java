@@ -45,6 +45,9 @@ record DirectoryIdentity(
   /** Format 7 with headers that point there. */
   static final int FORMAT_PLACED_HEADERS = 8;
 
+  /** Format 8 with segments. */
+  static final int FORMAT_SEGMENTS = 9;
+
   private static final String CHECKSUM = "checksum";
 
   DirectoryIdentity withClusterId(String id) {
@@ -73,19 +76,13 @@ record DirectoryIdentity(
         revision);
   }
 
-  DirectoryIdentity withPayloadFiles() {
+  DirectoryIdentity withFormat(int raised) {
     return new DirectoryIdentity(
-        FORMAT_PLACED_HEADERS,
-        brokerId,
-        incarnation,
-        clusterId,
-        formedWith,
-        ready,
-        securedRevision);
+        raised, brokerId, incarnation, clusterId, formedWith, ready, securedRevision);
   }
 
   static boolean isKnown(int format) {
-    return format >= FORMAT && format <= FORMAT_PLACED_HEADERS;
+    return format >= FORMAT && format <= FORMAT_SEGMENTS;
   }
 
   byte[] encode() {

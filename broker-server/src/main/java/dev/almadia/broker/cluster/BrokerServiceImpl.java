@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.log.ReplicaDigests;
 import dev.almadia.broker.partition.retention.RetentionImpacts;
+import dev.almadia.broker.partition.segment.SegmentCopies;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.security.tls.PeerIdentity;
@@ -18,6 +19,8 @@ import dev.almadia.internal.v1.AskClusterRequest;
 import dev.almadia.internal.v1.AskClusterResponse;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
+import dev.almadia.internal.v1.CheckSegmentsRequest;
+import dev.almadia.internal.v1.CheckSegmentsResponse;
 import dev.almadia.internal.v1.CreateCoordinatorsRequest;
 import dev.almadia.internal.v1.CreateCoordinatorsResponse;
 import dev.almadia.internal.v1.DigestReplicaRequest;
@@ -34,6 +37,8 @@ import dev.almadia.internal.v1.HandOverGroupsResponse;
 import dev.almadia.internal.v1.MeasureRetentionRequest;
 import dev.almadia.internal.v1.MeasureRetentionResponse;
 import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.PrepareSegmentRequest;
+import dev.almadia.internal.v1.PrepareSegmentResponse;
 import dev.almadia.internal.v1.ReadSegmentRequest;
 import dev.almadia.internal.v1.ReadSegmentResponse;
 import dev.almadia.internal.v1.RecordRecoveryRequest;
@@ -67,8 +72,10 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   private final CoordinatorTopic coordinators;
   private final RetentionImpacts impacts;
   private final DiskRedundancyCheck redundancy;
+  private final SegmentCopies segments;
 
-  BrokerServiceImpl(ControlParts parts) {
+  BrokerServiceImpl(ControlParts parts, SegmentCopies segments) {
+    this.segments = segments;
     this.context = parts.context();
     this.router = parts.router();
     this.disk = parts.disk();
@@ -194,7 +201,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     Answers.sendWhenDone(out, request.getOnlyAsk() ? coordinators.ask() : coordinators.create());
   }
 
-  /** Hands over the Raft forcedRaftGroups that this broker still leads, and ignores the others. */
+  /** Hands over the Raft groups that this broker still leads, and ignores the others. */
   @Override
   public void handOverGroups(
       HandOverGroupsRequest request, StreamObserver<HandOverGroupsResponse> out) {
@@ -206,14 +213,14 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
    * Never hands over from a broker with free space to a full one, which would hand back at once.
    */
   private void handOver(GroupHandOver one) {
-    RaftGroups forcedRaftGroups = context.raft();
+    RaftGroups raft = context.raft();
     int to = one.getToBrokerId();
-    forcedRaftGroups.peers(
+    raft.peers(
         one.getGroupId(),
         peers -> {
           if (disk.isLow()
               || peers.stream().noneMatch(peer -> peer.brokerId() == to && peer.full())) {
-            forcedRaftGroups.transferLeadership(one.getGroupId(), to);
+            raft.transferLeadership(one.getGroupId(), to);
           }
         });
   }
@@ -309,7 +316,23 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
 
   @Override
   public void readSegment(ReadSegmentRequest request, StreamObserver<ReadSegmentResponse> out) {
-    Answers.sendWhenDone(out, StateTransfers.serve(context.raft(), request));
+    Answers.sendWhenDone(
+        out,
+        request.getSegment().isEmpty()
+            ? StateTransfers.serve(context.raft(), request)
+            : segments.read(request));
+  }
+
+  @Override
+  public void prepareSegment(
+      PrepareSegmentRequest request, StreamObserver<PrepareSegmentResponse> out) {
+    Answers.sendWhenDone(out, segments.prepare(request));
+  }
+
+  @Override
+  public void checkSegments(
+      CheckSegmentsRequest request, StreamObserver<CheckSegmentsResponse> out) {
+    Answers.sendWhenDone(out, segments.check(request));
   }
 
   @Override

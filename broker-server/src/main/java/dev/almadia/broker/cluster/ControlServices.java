@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.partition.segment.CompactionCalls;
+import dev.almadia.broker.partition.segment.SegmentCopies;
 import dev.almadia.v1.ClusterServiceGrpc;
 import io.grpc.BindableService;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -20,7 +22,7 @@ public final class ControlServices {
    * shares their facts, and the recording of events and load.
    */
   public static List<BindableService> forClients(
-      ControlParts parts, TransactionLister transactions) {
+      ControlParts parts, TransactionLister transactions, CompactionCalls compaction) {
     ReplicaReports reports = new ReplicaReports(parts);
     ClusterFactsCollector collector = new ClusterFactsCollector(parts, reports);
     new ControllerLoop(parts, collector).start();
@@ -31,7 +33,7 @@ public final class ControlServices {
     BindableService cluster =
         new ClusterServiceImpl(parts, reports, collector, watches, transactions);
     return List.of(
-        new TopicServiceImpl(parts),
+        new TopicServiceImpl(parts, compaction),
         () ->
             ServerInterceptors.intercept(
                 cluster,
@@ -39,8 +41,8 @@ public final class ControlServices {
   }
 
   /** For brokers: internal port only. */
-  public static BindableService forBrokers(ControlParts parts) {
-    return new BrokerServiceImpl(parts);
+  public static BindableService forBrokers(ControlParts parts, SegmentCopies segments) {
+    return new BrokerServiceImpl(parts, segments);
   }
 
   /**

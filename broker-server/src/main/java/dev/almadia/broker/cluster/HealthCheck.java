@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.cluster.ReplicaReports.Reports;
 import dev.almadia.broker.cluster.core.Upgrades;
+import dev.almadia.broker.cluster.core.health.AdvisoryRules;
 import dev.almadia.broker.cluster.core.health.BrokerReading;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -10,6 +11,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.internal.v1.ReplicaReport;
+import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthResponse;
 import dev.almadia.v1.Severity;
@@ -19,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Finds problems in the cluster, from the metadata and the replicas' reports. {@code almadia
@@ -27,6 +30,8 @@ import java.util.Map;
 final class HealthCheck {
   /** Findings of one code that are listed individually; the rest are only counted. */
   private static final int NAMED_MAX = 20;
+
+  private static final long LATE_MS_MAX = TimeUnit.HOURS.toMillis(1);
 
   private static final String UNDER_REPLICATED_HINT =
       "start the brokers of its replicas; if all are running, let them catch up"
@@ -38,6 +43,8 @@ final class HealthCheck {
   private final MetadataImage image;
   private final Reports reports;
   private final List<Finding> findings = new ArrayList<>();
+  private int lostCount;
+  private int failingCount;
 
   HealthCheck(
       ControlContext context, Router router, DiskGuard disk, MetadataImage image, Reports reports) {
@@ -62,6 +69,7 @@ final class HealthCheck {
         .setHealthy(findings.isEmpty())
         .addAllFindings(findings)
         .addAllNotes(notes())
+        .addAllNotes(AdvisoryRules.ofUncompactedTopics(image))
         .build();
   }
 
@@ -162,6 +170,7 @@ final class HealthCheck {
     List<PartitionOfTopic> leaderless = new ArrayList<>();
     List<PartitionOfTopic> underReplicated = new ArrayList<>();
     List<PartitionOfTopic> waiting = new ArrayList<>();
+    List<PartitionOfTopic> late = new ArrayList<>();
     for (PartitionOfTopic partition : image.partitionsByRaftGroup().values()) {
       ReplicaReport leader = Partitions.leaderOf(partition, reports);
       if (leader == null) {
@@ -170,6 +179,9 @@ final class HealthCheck {
         waiting.add(partition);
       }
 
+      if (leader != null) {
+        checkSegments(partition, leader.getSegments(), late);
+      }
       for (int broker : partition.partition().replicas()) {
         ReplicaReport report = reports.of(broker, partition.partition().raftGroupId());
 
@@ -195,11 +207,49 @@ final class HealthCheck {
         "has a replica that cannot catch up, because the leader's state exceeds 16 MiB",
         "finish the upgrade, which lets the state travel in pieces: almadia cluster upgrade status");
     addAll(
+        late,
+        "COMPACTION_LATE",
+        Severity.SEVERITY_WARNING,
+        "has waited for compaction for over an hour",
+        "raise segment-rate, or compact less often");
+    addAll(
         underReplicated,
         "UNDER_REPLICATED",
         Severity.SEVERITY_WARNING,
         "has too few in-sync replicas",
         UNDER_REPLICATED_HINT);
+  }
+
+  private void checkSegments(
+      PartitionOfTopic partition, SegmentReport report, List<PartitionOfTopic> late) {
+    String name =
+        "partition "
+            + partition.partition().partition()
+            + " of topic '"
+            + partition.topic().name()
+            + "'";
+    if (report.getLost() > 0 && lostCount++ < NAMED_MAX) {
+      add(
+          "SEGMENT_LOST",
+          Severity.SEVERITY_CRITICAL,
+          nameOf(partition),
+          "no replica of "
+              + name
+              + " has an intact copy of some records from offset "
+              + report.getMissingFromOffset()
+              + " to "
+              + (report.getMissingToOffset() - 1),
+          "put the file back from a backup, or give those records up: almadia explain SEGMENT_LOST");
+    } else if (!report.getProblem().isEmpty() && failingCount++ < NAMED_MAX) {
+      add(
+          "SEGMENTS_FAILING",
+          Severity.SEVERITY_WARNING,
+          nameOf(partition),
+          name + " cannot roll or compact: " + report.getProblem(),
+          "check the disks of its replicas; it is tried again every few seconds");
+    } else if (report.getLateMs() > LATE_MS_MAX) {
+      late.add(partition);
+    }
   }
 
   private void addRefusal(int broker, String why) {

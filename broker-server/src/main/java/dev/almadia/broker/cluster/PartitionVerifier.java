@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.partition.log.ReplicaDigests;
+import dev.almadia.broker.partition.segment.SegmentCopies;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -43,8 +44,10 @@ final class PartitionVerifier {
   private final Forwarder forwarder;
   private final ReplicaReports reports;
   private final ReplicaDigests own;
+  private final SegmentVerifier segments;
 
-  PartitionVerifier(ControlParts parts, ReplicaReports reports) {
+  PartitionVerifier(ControlParts parts, ReplicaReports reports, SegmentCopies copies) {
+    this.segments = new SegmentVerifier(parts, copies);
     this.context = parts.context();
     this.forwarder = parts.forwarder();
     this.reports = reports;
@@ -60,7 +63,10 @@ final class PartitionVerifier {
     Run run = new Run(partition, asked == null ? own : asked);
     return reports
         .ask(partition.partition().replicas(), List.of(partition.partition().raftGroupId()))
-        .thenCompose(run::compare);
+        .thenCompose(
+            found ->
+                run.compare(found)
+                    .thenCompose(logs -> segments.verify(partition, found, logs, run.deadline)));
   }
 
   private final class Run {

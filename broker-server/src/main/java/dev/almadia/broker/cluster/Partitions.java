@@ -57,7 +57,9 @@ final class Partitions {
     List<Integer> wanted = partition.partition().replicas();
     for (int broker : wanted) {
       ReplicaReport report = reports.of(broker, partition.partition().raftGroupId());
-      if (report == null || !report.getProblem().isEmpty()) {
+      if (report == null
+          || !report.getProblem().isEmpty()
+          || report.getSegments().getMissing() > 0) {
         return true;
       }
     }
@@ -94,6 +96,10 @@ final class Partitions {
           .setTerm(leader.getTerm())
           .setLogStartOffset(leader.getLogStartOffset())
           .setLogBytes(leader.getLogBytes())
+          .setSegments(leader.getSegments().getSegments())
+          .setSegmentBytes(leader.getSegments().getBytes())
+          .setCompactedBefore(leader.getSegments().getCompactedBefore())
+          .setCompactionLateMs(leader.getSegments().getLateMs())
           .setHighWatermark(leader.getHighWatermark())
           .setCommitIndex(leader.getCommitIndex());
     }
@@ -116,6 +122,7 @@ final class Partitions {
         .setDurableIndex(report.getDurableIndex())
         .setCommitIndex(report.getCommitIndex())
         .setHighWatermark(report.getHighWatermark())
+        .setMissingSegments(report.getSegments().getMissing())
         .setProblem(report.getProblem());
     if (leader != null) {
       state.setLagEntries(Math.max(0, leader.getLastIndex() - report.getLastIndex()));

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.log.LastEntries;
+import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LogSizes;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -14,6 +15,7 @@ import dev.almadia.internal.v1.FollowerReport;
 import dev.almadia.internal.v1.GetReplicasRequest;
 import dev.almadia.internal.v1.GetReplicasResponse;
 import dev.almadia.internal.v1.ReplicaReport;
+import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.GroupConfigCodec;
@@ -47,12 +49,14 @@ final class ReplicaReports {
 
   private final ControlContext context;
   private final Forwarder forwarder;
+  private final LocalPartitions partitions;
   private final LogSizes sizes;
   private final LastEntries lastEntries;
 
   ReplicaReports(ControlParts parts) {
     this.context = parts.context();
     this.forwarder = parts.forwarder();
+    this.partitions = parts.partitions();
     this.sizes = new LogSizes(parts.partitions());
     this.lastEntries = new LastEntries(parts.partitions());
   }
@@ -249,6 +253,10 @@ final class ReplicaReports {
           .setLogStartOffset(view.logStartOffset())
           .setHighWatermark(view.highWatermark())
           .setUnsentStateBytes(context.raft().unsentStateBytes(raftGroup));
+      SegmentReport segments = partitions.get(raftGroup).segments().report();
+      if (!segments.equals(SegmentReport.getDefaultInstance())) {
+        report.setSegments(segments);
+      }
     }
     answer.addReplicas(report);
   }

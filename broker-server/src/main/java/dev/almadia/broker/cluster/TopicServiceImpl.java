@@ -17,6 +17,7 @@ import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.broker.partition.retention.PartitionTrims;
 import dev.almadia.broker.partition.retention.RetentionImpacts;
+import dev.almadia.broker.partition.segment.CompactionCalls;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.security.Visibility;
@@ -26,6 +27,8 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.v1.CompactPartitionRequest;
+import dev.almadia.v1.CompactPartitionResponse;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.DeleteTopicRequest;
@@ -67,13 +70,15 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   private final RetentionImpacts impacts;
   private final TopicSums sums;
   private final TopicLookup topics;
+  private final CompactionCalls compaction;
 
-  TopicServiceImpl(ControlParts parts) {
+  TopicServiceImpl(ControlParts parts, CompactionCalls compaction) {
+    this.compaction = compaction;
     this.context = parts.context();
     this.server = parts.facts();
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
-    this.verifier = new PartitionVerifier(parts, reports);
+    this.verifier = new PartitionVerifier(parts, reports, compaction.copies());
     this.trims =
         new PartitionTrims(parts.context(), parts.router(), parts.forwarder(), parts.partitions());
     this.impacts =
@@ -266,6 +271,12 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   public void trimPartition(
       TrimPartitionRequest request, StreamObserver<TrimPartitionResponse> out) {
     Answers.sendWhenDone(out, trims.start(request));
+  }
+
+  @Override
+  public void compactPartition(
+      CompactPartitionRequest request, StreamObserver<CompactPartitionResponse> out) {
+    Answers.sendWhenDone(out, compaction.compact(request, CallContext.current()));
   }
 
   @Override

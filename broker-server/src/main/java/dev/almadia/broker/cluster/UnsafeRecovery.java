@@ -171,7 +171,8 @@ final class UnsafeRecovery {
                       GroupConfigCodec.decode(report.getConfig().toByteArray()),
                       report.getLastTerm(),
                       report.getLastIndex(),
-                      report.getEndOffset()));
+                      report.getEndOffset(),
+                      report.getSegments()));
         }
       }
     }

@@ -140,6 +140,7 @@ public record BrokerConfig(
    * @param maxConnections connections on the public port; 0: as many as the process can hold
    * @param maxConnectionsPerAddress connections from one address on the public or Kafka port; 0: no
    *     limit
+   * @param segmentBytesPerSecond for compaction and for making segments; 0: no limit
    */
   public record Limits(
       int maxPartitions,
@@ -152,7 +153,36 @@ public record BrokerConfig(
       int maxRecordIdsPerPartition,
       int transactionTimeoutMaxMs,
       int maxConnections,
-      int maxConnectionsPerAddress) {
+      int maxConnectionsPerAddress,
+      long segmentBytesPerSecond) {
+    /** The constructor of version 0.2.0. */
+    public Limits(
+        int maxPartitions,
+        int maxBatchBytes,
+        int maxCallsPerConnection,
+        int defaultReplicationFactor,
+        long diskReserveBytes,
+        long catchUpBytesPerSecond,
+        int maxProducersPerPartition,
+        int maxRecordIdsPerPartition,
+        int transactionTimeoutMaxMs,
+        int maxConnections,
+        int maxConnectionsPerAddress) {
+      this(
+          maxPartitions,
+          maxBatchBytes,
+          maxCallsPerConnection,
+          defaultReplicationFactor,
+          diskReserveBytes,
+          catchUpBytesPerSecond,
+          maxProducersPerPartition,
+          maxRecordIdsPerPartition,
+          transactionTimeoutMaxMs,
+          maxConnections,
+          maxConnectionsPerAddress,
+          100 << 20);
+    }
+
     /** The reserve follows from what is stored. */
     public static final long DISK_RESERVE_AUTO = -1;
   }

@@ -300,21 +300,21 @@ final class ConfigValues {
         required(Setting.DISK_RESERVE_BYTES).equals("auto")
             ? BrokerConfig.Limits.DISK_RESERVE_AUTO
             : bytes(Setting.DISK_RESERVE_BYTES, 0, 1024 * GIB),
-        catchUpRate(),
+        rate(Setting.CATCH_UP_RATE),
         (int) number(Setting.MAX_PRODUCERS_PER_PARTITION, 1, 20_000),
         (int) number(Setting.MAX_RECORD_IDS_PER_PARTITION, 1, 300_000),
         (int) number(Setting.TRANSACTION_TIMEOUT_MAX_MS, 1_000, 86_400_000),
         (int) number(Setting.MAX_CLIENT_CONNECTIONS, 0, 10_000_000),
-        (int) number(Setting.MAX_CONNECTIONS_PER_ADDRESS, 0, 10_000_000));
+        (int) number(Setting.MAX_CONNECTIONS_PER_ADDRESS, 0, 10_000_000),
+        rate(Setting.SEGMENT_RATE));
   }
 
   /** A rate so small that a single entry takes minutes would look like a replica that hangs. */
-  private long catchUpRate() throws ConfigException {
-    long rate = bytes(Setting.CATCH_UP_RATE, 0, 1024 * GIB);
+  private long rate(Setting setting) throws ConfigException {
+    long rate = bytes(setting, 0, 1024 * GIB);
     if (rate > 0 && rate < CatchUpThrottles.BYTES_PER_SECOND_MIN) {
       throw wrong(
-          Setting.CATCH_UP_RATE,
-          "is below " + CatchUpThrottles.BYTES_PER_SECOND_MIN + " bytes (0 is no limit)");
+          setting, "is below " + CatchUpThrottles.BYTES_PER_SECOND_MIN + " bytes (0 is no limit)");
     }
     return rate;
   }

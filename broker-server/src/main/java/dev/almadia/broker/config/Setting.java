@@ -140,6 +140,10 @@ public enum Setting {
       "catch-up-rate",
       "100MiB",
       "bytes per second that the broker reads for lagging replicas; 0: no limit"),
+  SEGMENT_RATE(
+      "segment-rate",
+      "100MiB",
+      "bytes per second that the broker spends on compaction and on making segments; 0: no limit"),
   DISK_RESERVE_BYTES(
       "disk-reserve-bytes",
       "auto",
@@ -190,7 +194,7 @@ public enum Setting {
       case JWT_SCOPE, JWT_GROUPS_CLAIM, JWT_CA -> true;
       case MAX_CLIENT_CONNECTIONS, MAX_CONNECTIONS_PER_ADDRESS -> true;
       case KAFKA_LISTEN, KAFKA_ADVERTISE, KAFKA_ROUTE, KAFKA_AUTO_CREATE_PARTITIONS -> true;
-      case KAFKA_FIRST_NODE_ID, KAFKA_SESSION_TIMEOUT_MIN_MS -> true;
+      case KAFKA_FIRST_NODE_ID, KAFKA_SESSION_TIMEOUT_MIN_MS, SEGMENT_RATE -> true;
       default -> false;
     };
   }

@@ -476,7 +476,43 @@ public enum Metric {
   RETENTION_RECORDS(
       Kind.COUNTER, "almadia.retention.records", "records", "Records removed by retention"),
   RETENTION_BYTES(
-      Kind.COUNTER, "almadia.retention.bytes", "bytes", "Bytes of records removed by retention");
+      Kind.COUNTER, "almadia.retention.bytes", "bytes", "Bytes of records removed by retention"),
+  SEGMENTS(Kind.GAUGE, "almadia.segments", "segments", "Segment files on this broker"),
+  SEGMENT_BYTES(
+      Kind.GAUGE, "almadia.segment.bytes", "bytes", "Size of the segment files on this broker"),
+  SEGMENTS_MISSING(
+      Kind.GAUGE,
+      "almadia.segments.missing",
+      "segments",
+      "Listed segments that this broker has yet to copy"),
+  SEGMENTS_DAMAGED(
+      Kind.COUNTER,
+      "almadia.segments.damaged",
+      "segments",
+      "Segment files that were found damaged or gone"),
+  SEGMENT_WRITTEN_BYTES(
+      Kind.COUNTER,
+      "almadia.segment.written.bytes",
+      "bytes",
+      "Bytes written to segment files; job is roll, rewrite or copy",
+      "job"),
+  SEGMENT_FAILURES(
+      Kind.COUNTER,
+      "almadia.segment.failures",
+      "jobs",
+      "Rolls and passes that failed in partitions led here"),
+  COMPACTION_PASSES(
+      Kind.COUNTER,
+      "almadia.compaction.passes",
+      "passes",
+      "Passes of compaction that ended in partitions led here"),
+  COMPACTION_RECORDS(
+      Kind.COUNTER, "almadia.compaction.records", "records", "Records removed by compaction"),
+  COMPACTION_LATE_TIME(
+      Kind.GAUGE,
+      "almadia.compaction.late.seconds",
+      "seconds",
+      "Longest time for which compaction has been due in a partition led here");
 
   public enum Kind {
     /** Only rises; begins at 0 with the process. */

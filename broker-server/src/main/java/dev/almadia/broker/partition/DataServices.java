@@ -27,6 +27,7 @@ import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
 import dev.almadia.broker.partition.read.SubscribeHandler;
+import dev.almadia.broker.partition.segment.CompactionCalls;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.TopicLookup;
@@ -124,8 +125,9 @@ public final class DataServices implements AutoCloseable {
    *
    * @param consumes takes the streams of consumer groups
    */
-  public List<ServerServiceDefinition> definitions(ConsumeHandler consumes) {
-    return List.of(producer(), consumer(consumes));
+  public List<ServerServiceDefinition> definitions(
+      ConsumeHandler consumes, CompactionCalls compaction) {
+    return List.of(producer(), consumer(consumes, compaction));
   }
 
   public LocalPartitions partitions() {
@@ -211,7 +213,7 @@ public final class DataServices implements AutoCloseable {
     return session;
   }
 
-  private ServerServiceDefinition consumer(ConsumeHandler consumes) {
+  private ServerServiceDefinition consumer(ConsumeHandler consumes, CompactionCalls compaction) {
     return ServerServiceDefinition.builder(DataMethods.consumerService())
         .addMethod(DataMethods.FETCH, Answers.unary(fetches::fetch))
         .addMethod(
@@ -230,6 +232,7 @@ public final class DataServices implements AutoCloseable {
                         CallContext.current(),
                         (ServerCallStreamObserver<OpaqueConsumeResponse>) out)))
         .addMethod(DataMethods.RESOLVE, Answers.unary(reads.offsets()::resolve))
+        .addMethod(DataMethods.GET_LATEST, Answers.unary(compaction::latest))
         .build();
   }
 

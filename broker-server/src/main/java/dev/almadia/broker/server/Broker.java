@@ -26,6 +26,8 @@ import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.DataDirectory;
 import dev.almadia.storage.RepairingLogStore;
+import dev.almadia.storage.SegmentDirectory;
+import dev.almadia.storage.SegmentFiles;
 import dev.almadia.storage.StoreOptions;
 import io.grpc.Server;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -112,6 +114,7 @@ public final class Broker {
       FatalHandler fatalHandler,
       DataDirectory directory,
       RepairingLogStore store,
+      SegmentFiles segments,
       BrokerTls tls) {
     this.config = config;
     this.fatalHandler = fatalHandler;
@@ -129,7 +132,7 @@ public final class Broker {
     running =
         new RunningBroker(
             config,
-            new RunningBroker.Base(identity(directory), store, meters, platform),
+            new RunningBroker.Base(identity(directory), store, segments, meters, platform),
             this::onFatal,
             this::restartEmpty);
     store.counters().setSyncListener(running.measurements().latencies().logSync()::record);
@@ -202,9 +205,11 @@ public final class Broker {
       throws StartupException {
     BrokerTls tls = BrokerTls.open(config);
     DataDirectory directory = null;
-    RepairingLogStore store = null;
+    RepairingLogStore store;
+    SegmentFiles segments;
     try {
       directory = DataDirectory.open(config.data(), config.brokerId());
+      segments = SegmentDirectory.open(directory);
       store = RepairingLogStore.open(directory, storeOptions(config));
     } catch (StoreException e) {
       boolean isSecured = directory != null && directory.securedRevision() > 0;
@@ -217,7 +222,7 @@ public final class Broker {
               : "";
       throw new StartupException(e.getMessage() + advice, e);
     }
-    Broker broker = new Broker(config, fatalHandler, directory, store, tls);
+    Broker broker = new Broker(config, fatalHandler, directory, store, segments, tls);
     try {
       broker.open();
       return broker;

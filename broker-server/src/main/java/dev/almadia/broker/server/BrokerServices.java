@@ -15,10 +15,15 @@ import dev.almadia.broker.coordinator.GroupServices;
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
+import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
 import dev.almadia.broker.partition.DataServices;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.partition.produce.DataLimits;
+import dev.almadia.broker.partition.retention.GroupHolds;
 import dev.almadia.broker.partition.retention.RetentionLoop;
+import dev.almadia.broker.partition.segment.CompactionCalls;
+import dev.almadia.broker.partition.segment.SegmentJobs;
+import dev.almadia.broker.partition.segment.SegmentWork;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.server.gate.AccessGate;
@@ -70,10 +75,12 @@ public final class BrokerServices implements AutoCloseable {
             coordinators,
             config.limits().transactionTimeoutMaxMs());
     consuming = new ConsumeSessions(running, data.reads(), groups.calls(), transactions.calls());
-    new RetentionLoop(running, running.partitions(), name -> groups.calls().read(name, null))
-        .start();
-    List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming));
-    for (BindableService service : ControlServices.forClients(parts, transactions.lister())) {
+    GroupHolds holds = new GroupHolds(name -> groups.calls().read(name, null), running::nanoTime);
+    new RetentionLoop(running, running.partitions(), holds).start();
+    CompactionCalls compaction = startSegments(config, running, leaders, holds);
+    List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming, compaction));
+    for (BindableService service :
+        ControlServices.forClients(parts, transactions.lister(), compaction)) {
       open.add(service.bindService());
     }
     open.add(
@@ -87,7 +94,7 @@ public final class BrokerServices implements AutoCloseable {
     internal.add(access.forBrokers().bindService());
     internal.addAll(data.forBrokers());
     internal.add(groups.forBrokers().bindService());
-    internal.add(PeerIdentity.around(ControlServices.forBrokers(parts)));
+    internal.add(PeerIdentity.around(ControlServices.forBrokers(parts, compaction.copies())));
     for (BindableService service : running.links().services()) {
       internal.add(PeerIdentity.around(service));
     }
@@ -101,6 +108,24 @@ public final class BrokerServices implements AutoCloseable {
             .map(gate::forClients)
             .toList();
     forBrokers = internal.stream().map(gate::forBrokers).toList();
+  }
+
+  private static CompactionCalls startSegments(
+      BrokerConfig config, RunningBroker running, Leaders leaders, GroupHolds holds) {
+    var allowance =
+        new SegmentWork.Allowance(
+            config.limits().segmentBytesPerSecond(),
+            () ->
+                CatchUpThrottles.bytesPerSecond(
+                    running.image(), config.limits().catchUpBytesPerSecond()),
+            running.disk()::freeBytes,
+            running.disk()::reserveBytes);
+    SegmentJobs jobs =
+        new SegmentJobs(
+            new SegmentWork(leaders, running.partitions(), running.segmentThread(), allowance),
+            holds);
+    jobs.start();
+    return new CompactionCalls(leaders, jobs);
   }
 
   private static ControlParts controlParts(BrokerConfig config, RunningBroker running) {

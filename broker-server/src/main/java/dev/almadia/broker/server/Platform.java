@@ -3,6 +3,7 @@ package dev.almadia.broker.server;
 
 import dev.almadia.broker.cluster.StateTransfers;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
@@ -40,6 +41,14 @@ public interface Platform extends AutoCloseable {
 
   /** A separate timer thread for links, so that no other task can delay a reconnect. */
   ScheduledExecutorService linkTimers();
+
+  /** A single thread that makes and deletes segments. Its tasks may block. */
+  ScheduledExecutorService segmentThread();
+
+  /** The sizes and times of segments; the simulator makes them small. */
+  default SegmentLimits segmentLimits() {
+    return SegmentLimits.DEFAULT;
+  }
 
   /** Wakes the agent of this name, which may not have been started yet. */
   Waker waker(String agent);

@@ -35,6 +35,7 @@ final class Pools implements AutoCloseable {
   private final ThreadPoolExecutor reads;
   private final ScheduledThreadPoolExecutor timers;
   private final ScheduledThreadPoolExecutor links;
+  private final ScheduledThreadPoolExecutor segments;
   private final BiConsumer<String, Throwable> onError;
 
   Pools(
@@ -60,6 +61,7 @@ final class Pools implements AutoCloseable {
     reads.prestartAllCoreThreads();
     timers = timer(prefix + "timer-");
     links = timer(prefix + "links-");
+    segments = timer(prefix + "segments-");
     Metric.READ_QUEUE.read(meters, reads, pool -> pool.getQueue().size());
     Metric.READ_ACTIVE.read(meters, reads, ThreadPoolExecutor::getActiveCount);
     Metric.TIMER_QUEUE.read(meters, timers, pool -> pool.getQueue().size());
@@ -140,17 +142,23 @@ final class Pools implements AutoCloseable {
     return links;
   }
 
+  ScheduledExecutorService segments() {
+    return segments;
+  }
+
   /**
-   * Runs the links' due tasks, which close their channels. Also waits for running reads, because
-   * the store is closed next.
+   * Runs the links' due tasks, which close their channels. Also waits for running reads and the
+   * work on segments, because the store is closed next.
    */
   @Override
   public void close() {
     timers.shutdownNow();
+    segments.shutdownNow();
     links.shutdown();
     awaitEnd(links);
     reads.shutdownNow();
     awaitEnd(reads);
+    awaitEnd(segments);
   }
 
   private static void awaitEnd(ThreadPoolExecutor pool) {

@@ -23,6 +23,7 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Measurements;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.LocalSegments;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.ImageWaits;
 import dev.almadia.broker.routing.LeaderCache;
@@ -51,6 +52,7 @@ import dev.almadia.raft.shard.RaftNodeServices;
 import dev.almadia.raft.shard.RaftShard;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.RestoredGroup;
+import dev.almadia.storage.SegmentFiles;
 import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.SecurityMode;
 import io.grpc.Deadline;
@@ -112,7 +114,11 @@ public final class RunningBroker implements ControlContext {
 
   /** The resources that a broker runs on. */
   public record Base(
-      BrokerIdentity identity, LogStore store, MeterRegistry meters, Platform platform) {}
+      BrokerIdentity identity,
+      LogStore store,
+      SegmentFiles segments,
+      MeterRegistry meters,
+      Platform platform) {}
 
   /**
    * Creates the components without starting them.
@@ -152,7 +158,12 @@ public final class RunningBroker implements ControlContext {
         new LocalPartitions(
             this,
             new LocalPartitions.Parts(
-                store, router, disk::checkWrite, this::onView, this::mayCorrectLogTime),
+                store,
+                new LocalSegments(base.segments(), platform.segmentLimits(), meters),
+                router,
+                disk::checkWrite,
+                this::onView,
+                this::mayCorrectLogTime),
             new LocalPartitions.Limits(
                 config.limits().maxProducersPerPartition(),
                 config.limits().maxRecordIdsPerPartition()));
@@ -349,6 +360,10 @@ public final class RunningBroker implements ControlContext {
 
   public LocalPartitions partitions() {
     return partitions;
+  }
+
+  ScheduledExecutorService segmentThread() {
+    return platform.segmentThread();
   }
 
   public PeerNetwork links() {

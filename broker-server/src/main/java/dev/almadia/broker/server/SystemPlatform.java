@@ -88,6 +88,11 @@ public final class SystemPlatform implements Platform {
   }
 
   @Override
+  public ScheduledExecutorService segmentThread() {
+    return pools.segments();
+  }
+
+  @Override
   public Waker waker(String agent) {
     return threads.waker(agent);
   }

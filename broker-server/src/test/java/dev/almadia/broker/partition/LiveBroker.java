@@ -9,8 +9,14 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metrics.Measurements;
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.LocalSegments;
 import dev.almadia.broker.partition.produce.DataLimits;
+import dev.almadia.broker.partition.retention.GroupHolds;
+import dev.almadia.broker.partition.segment.CompactionCalls;
+import dev.almadia.broker.partition.segment.SegmentJobs;
+import dev.almadia.broker.partition.segment.SegmentWork;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.ReadPool;
@@ -39,6 +45,7 @@ import dev.almadia.raft.shard.ShardEnvironment;
 import dev.almadia.raft.shard.StatePieces;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.storage.RocksLogStore;
+import dev.almadia.storage.SegmentFiles;
 import dev.almadia.storage.StoreOptions;
 import dev.almadia.v1.ConsumeRequest;
 import io.grpc.Deadline;
@@ -54,6 +61,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -134,17 +142,30 @@ final class LiveBroker implements BrokerContext {
     partitions =
         new LocalPartitions(
             this,
-            new LocalPartitions.Parts(store, router, Decision::ok, this::publish, () -> false),
+            new LocalPartitions.Parts(
+                store,
+                new LocalSegments(new NoSegments(), SegmentLimits.DEFAULT, meters),
+                router,
+                Decision::ok,
+                this::publish,
+                () -> false),
             new LocalPartitions.Limits(10_000, 200_000));
-    services =
-        new DataServices(
-            new Leaders(this, router, forwarder, limits.retryMs()), partitions, limits);
+    Leaders reach = new Leaders(this, router, forwarder, limits.retryMs());
+    services = new DataServices(reach, partitions, limits);
+    var work =
+        new SegmentWork(
+            reach, partitions, timers, new SegmentWork.Allowance(0, () -> 1, () -> 0, () -> 0));
+    var compaction =
+        new CompactionCalls(
+            reach,
+            new SegmentJobs(
+                work, new GroupHolds(name -> new CompletableFuture<>(), this::nanoTime)));
     consuming = groups == null ? null : new ConsumeSessions(this, services.reads(), groups, null);
     server =
         new GrpcServers(meters, method -> Decision.ok(), 10_000)
             .startInternal(
                 new Endpoint("127.0.0.1", 0),
-                services.definitions(this::consume),
+                services.definitions(this::consume, compaction),
                 InsecureServerCredentials.create(),
                 LOOPS);
   }
@@ -385,6 +406,27 @@ final class LiveBroker implements BrokerContext {
         .flowControlWindow(1 << 20)
         .maxInboundMessageSize(16 << 20)
         .build();
+  }
+
+  /** These brokers never roll. */
+  private static final class NoSegments implements SegmentFiles {
+    @Override
+    public Map<Long, Map<String, Long>> restore() {
+      return Map.of();
+    }
+
+    @Override
+    public Output create(long groupId, String name) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public byte[] read(long groupId, String name, long position, int length) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void delete(long groupId, String name) {}
   }
 
   private static final class Clock implements ShardEnvironment {

@@ -87,7 +87,12 @@ public final class KafkaBatch {
 
   /** Offset after the last record. */
   public long nextOffset() {
-    return baseOffset() + count();
+    return baseOffset() + lastOffsetDelta() + 1;
+  }
+
+  /** It is above the count less one if compaction has removed records. */
+  int lastOffsetDelta() {
+    return bytes.getInt(LAST_OFFSET_DELTA_AT);
   }
 
   /** Epoch of the leader that appended the batch. */

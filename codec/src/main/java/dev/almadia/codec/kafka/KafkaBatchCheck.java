@@ -126,7 +126,7 @@ public record KafkaBatchCheck(
     }
     if (batch.baseOffset() != 0
         || batch.count() < 1
-        || batch.bytes().getInt(KafkaBatch.LAST_OFFSET_DELTA_AT) != batch.count() - 1) {
+        || batch.lastOffsetDelta() != batch.count() - 1) {
       return invalid("The batch must have at least one record, and consecutive offsets from 0");
     }
     return batch.producerId() >= 0 && (batch.baseSequence() < 0 || batch.producerEpoch() < 0)

@@ -13,6 +13,7 @@ import dev.almadia.v1.Record;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Converts records of the gRPC API to one Kafka batch. One thread. */
@@ -27,6 +28,7 @@ public final class KafkaBatchWriter {
   private byte[] out = new byte[KafkaBatch.HEADER_BYTES];
   private int at = KafkaBatch.HEADER_BYTES;
   private int count;
+  private IntUnaryOperator offsetDeltas = IntUnaryOperator.identity();
   private long baseTimestampMs;
   private long maxTimestampMs = KafkaRecords.NO_TIMESTAMP;
 
@@ -39,6 +41,11 @@ public final class KafkaBatchWriter {
   public KafkaBatchWriter(long defaultTimeMs, long bytesMax) {
     this.defaultTimeMs = defaultTimeMs;
     this.bytesMax = bytesMax;
+  }
+
+  /** Sets each record's offset delta by its number, for a batch with gaps. */
+  public void setOffsetDeltas(IntUnaryOperator deltas) {
+    offsetDeltas = deltas;
   }
 
   /** Adds the records of a serialized RecordSet until one does not fit. */
@@ -68,7 +75,7 @@ public final class KafkaBatchWriter {
     int bytes =
         1
             + sizeOf(timeMs - baseTimestampMs)
-            + sizeOf(count)
+            + sizeOf(offsetDeltas.applyAsInt(count))
             + sizeOf(key)
             + sizeOf(value)
             + sizeOf(headers.size());
@@ -83,7 +90,7 @@ public final class KafkaBatchWriter {
     put(bytes);
     out[at++] = 0;
     put(timeMs - baseTimestampMs);
-    put(count++);
+    put(offsetDeltas.applyAsInt(count++));
     put(key);
     put(value);
     put(headers.size());
@@ -118,7 +125,7 @@ public final class KafkaBatchWriter {
         .putInt(KafkaBatch.LEADER_EPOCH_AT, NONE)
         .put(KafkaBatch.MAGIC_AT, KafkaBatch.MAGIC)
         .putShort(KafkaBatch.ATTRIBUTES_AT, (short) compression.id())
-        .putInt(KafkaBatch.LAST_OFFSET_DELTA_AT, count - 1)
+        .putInt(KafkaBatch.LAST_OFFSET_DELTA_AT, offsetDeltas.applyAsInt(count - 1))
         .putLong(KafkaBatch.BASE_TIMESTAMP_AT, baseTimestampMs)
         .putLong(KafkaBatch.MAX_TIMESTAMP_AT, maxTimestampMs)
         .putLong(KafkaBatch.PRODUCER_ID_AT, producerId)

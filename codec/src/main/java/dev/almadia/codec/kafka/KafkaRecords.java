@@ -33,21 +33,27 @@ public final class KafkaRecords {
 
   private final KafkaBatch batch;
   private final long baseTimestampMs;
+  private final boolean hasGaps;
   private final byte[] data;
   private final int end;
   private int at;
 
   // The current record.
   private int number = -1;
+  private int offsetDelta = -1;
+  private int recordStart;
   private int recordBytes;
   private int recordEnd;
   private int keyAt;
-  private boolean hasKey;
+  private int keyBytes;
+  private int keyEnd;
+  private boolean hasValue;
   private long createTimeMs;
 
   KafkaRecords(KafkaBatch batch, ByteBuffer inflated) {
     this.batch = batch;
     this.baseTimestampMs = batch.bytes().getLong(KafkaBatch.BASE_TIMESTAMP_AT);
+    this.hasGaps = batch.lastOffsetDelta() >= batch.count();
     this.data = inflated.array();
     this.at = inflated.arrayOffset() + inflated.position();
     this.end = at + inflated.remaining();
@@ -116,17 +122,21 @@ public final class KafkaRecords {
       return false;
     }
     number++;
+    recordStart = at;
     recordEnd = end;
     recordBytes = length(1);
     recordEnd = at + recordBytes;
     at++; // the record's attributes, which are unused
     createTimeMs = baseTimestampMs + zigzag(Long.SIZE);
-    if (zigzag(Integer.SIZE) != number) {
-      throw bad("its offset delta is not " + number);
+    long delta = zigzag(Integer.SIZE);
+    if (hasGaps ? delta <= offsetDelta || delta > batch.lastOffsetDelta() : delta != number) {
+      throw bad(hasGaps ? "its offset is out of order" : "its offset delta is not " + number);
     }
+    offsetDelta = (int) delta;
     keyAt = at;
-    hasKey = skipField(NULL) != NULL;
-    skipField(NULL);
+    keyBytes = skipField(NULL);
+    keyEnd = at;
+    hasValue = skipField(NULL) != NULL;
     for (int headers = length(0); headers > 0; headers--) {
       skipField(0);
       skipField(NULL);
@@ -138,7 +148,7 @@ public final class KafkaRecords {
   }
 
   public long offset() {
-    return batch.baseOffset() + number;
+    return batch.baseOffset() + offsetDelta;
   }
 
   /** The record's timestamp as a Kafka consumer sees it. */
@@ -153,8 +163,7 @@ public final class KafkaRecords {
   public Record toRecord() throws CodecException {
     Record.Builder record = Record.newBuilder();
     at = keyAt;
-    int keyBytes = skipField(NULL);
-    if (keyBytes != NULL) {
+    if (skipField(NULL) != NULL) {
       record.setKey(skipped(keyBytes));
     }
     int valueBytes = skipField(NULL);
@@ -167,8 +176,27 @@ public final class KafkaRecords {
       record.addHeaders(
           bytes == NULL ? header.setValueIsNull(true) : header.setValue(skipped(bytes)));
     }
-    boolean hasTime = !batch.isLogAppendTime() && createTimeMs != NO_TIMESTAMP;
-    return record.setTimestampMs(hasTime ? createTimeMs : 0).build();
+    return record.setTimestampMs(givenTimeMs()).build();
+  }
+
+  /** The record's timestamp in the gRPC API; 0 if it has none. */
+  public long givenTimeMs() {
+    return batch.isLogAppendTime() || createTimeMs == NO_TIMESTAMP ? 0 : createTimeMs;
+  }
+
+  /** The record's key, which shares the batch's bytes; null if it has none. */
+  public @Nullable ByteBuffer key() {
+    return hasKey() ? ByteBuffer.wrap(data, keyEnd - keyBytes, keyBytes) : null;
+  }
+
+  /** False for a tombstone. */
+  public boolean hasValue() {
+    return hasValue;
+  }
+
+  /** The whole record, as it is encoded. */
+  ByteBuffer encoded() {
+    return ByteBuffer.wrap(data, recordStart, recordEnd - recordStart);
   }
 
   long createTimeMs() {
@@ -180,7 +208,7 @@ public final class KafkaRecords {
   }
 
   boolean hasKey() {
-    return hasKey;
+    return keyBytes != NULL;
   }
 
   private ByteString skipped(int bytes) {

@@ -8,6 +8,8 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_MANAGE;
 
 import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
@@ -63,8 +65,8 @@ public final class AdminApis {
         new TopicConfigMapping(
             () ->
                 Math.min(
-                    settings.limits().maxBatchBytes(),
-                    TopicConfigs.batchBytesMax(cluster.image())));
+                    settings.limits().maxBatchBytes(), TopicConfigs.batchBytesMax(cluster.image())),
+            () -> Features.isUsed(Feature.SEGMENTS, cluster.image()));
     var topics = new TopicHandlers(cluster, settings, gate, configs);
     var metadata = new MetadataHandler(cluster, topics);
     var brokers = new ClusterHandlers(cluster, settings, gate);

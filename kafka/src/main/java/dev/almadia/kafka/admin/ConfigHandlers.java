@@ -3,7 +3,6 @@ package dev.almadia.kafka.admin;
 
 import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
 
-import com.google.protobuf.FieldMask;
 import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.core.BrokerError;
@@ -61,13 +60,6 @@ final class ConfigHandlers {
   private static final int ATTEMPTS_MAX = 10;
 
   private static final long RETRY_MS = 50;
-  private static final FieldMask CHANGED =
-      FieldMask.newBuilder()
-          .addPaths("config.retention_time_ms")
-          .addPaths("config.retention_bytes")
-          .addPaths("config.max_batch_bytes")
-          .addPaths("labels")
-          .build();
 
   private final ClusterView cluster;
   private final BrokerConfig settings;
@@ -326,13 +318,15 @@ final class ConfigHandlers {
     Topic topic = topic(change.resource.name);
     Map<String, String> overrides = change.replaces ? new TreeMap<>() : configs.overridesOf(topic);
     change.edits.forEach(edit -> apply(edit, overrides));
-    Topic.Builder changed = configs.withOverrides(topic, overrides).toBuilder();
+    boolean setsPolicy =
+        change.edits.stream().anyMatch(edit -> edit.name().equals(TopicConfigKeys.CLEANUP_POLICY));
+    Topic.Builder changed = configs.withOverrides(topic, overrides, setsPolicy).toBuilder();
     // The group stays, and naming it would need a permission for it.
     changed.getConfigBuilder().clearRetentionGroup();
     UpdateTopicRequest request =
         UpdateTopicRequest.newBuilder()
             .setTopic(changed)
-            .setUpdateMask(CHANGED)
+            .setUpdateMask(configs.changedFields())
             .setEtag(topic.getEtag())
             .setValidateOnly(validateOnly)
             .build();

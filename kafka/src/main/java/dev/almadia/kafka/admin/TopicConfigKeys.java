@@ -28,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 /** Kafka's topic configs with their types, defaults and ranges. Any thread. */
 final class TopicConfigKeys {
   static final String CLEANUP_POLICY = "cleanup.policy";
+  static final String DELETE_RETENTION_MS = "delete.retention.ms";
+  static final String MAX_LAG_MS = "max.compaction.lag.ms";
+  static final String MIN_LAG_MS = "min.compaction.lag.ms";
+  static final String SEGMENT_MS = "segment.ms";
   static final String MAX_MESSAGE_BYTES = "max.message.bytes";
   static final String RETENTION_BYTES = "retention.bytes";
   static final String RETENTION_MS = "retention.ms";
@@ -41,7 +45,17 @@ final class TopicConfigKeys {
         LIST,
         "delete",
         ConfigDef.ValidList.in("compact", "delete"),
-        "Without delete, all records are kept. Nothing is compacted.");
+        "With compact, it sets compaction=on. Without delete, retention has no limit.");
+    define(DELETE_RETENTION_MS, LONG, 86_400_000, atLeast(0), "Sets compaction.deletes.");
+    define(
+        MAX_LAG_MS, LONG, Long.MAX_VALUE, atLeast(1), "Sets compaction.max.age, to at least 1 s.");
+    define(MIN_LAG_MS, LONG, 0, atLeast(0), "Sets compaction.min.age.");
+    define(
+        SEGMENT_MS,
+        LONG,
+        604_800_000,
+        atLeast(1),
+        "A compacted topic is compacted this often. It also lowers the default of compaction.min.age.");
     define(
         MAX_MESSAGE_BYTES,
         INT,
@@ -89,7 +103,6 @@ final class TopicConfigKeys {
         "producer",
         ValidString.in("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"));
     stored("compression.zstd.level", INT, 3, between(-131_072, 22));
-    stored("delete.retention.ms", LONG, 86_400_000, atLeast(0));
     stored("errors.deadletterqueue.group.enable", BOOLEAN, false, null);
     stored("file.delete.delay.ms", LONG, 60_000, atLeast(0));
     stored("flush.messages", LONG, Long.MAX_VALUE, atLeast(1));
@@ -99,10 +112,8 @@ final class TopicConfigKeys {
     stored("leader.replication.throttled.replicas", LIST, "", null);
     stored("local.retention.bytes", LONG, -2, atLeast(-2));
     stored("local.retention.ms", LONG, -2, atLeast(-2));
-    stored("max.compaction.lag.ms", LONG, Long.MAX_VALUE, atLeast(1));
     stored("max.decompressed.message.bytes", INT, Integer.MAX_VALUE - 8, atLeast(1));
     stored("min.cleanable.dirty.ratio", DOUBLE, 0.5, between(0, 1));
-    stored("min.compaction.lag.ms", LONG, 0, atLeast(0));
     stored("min.insync.replicas", INT, 1, atLeast(1));
     stored("preallocate", BOOLEAN, false, null);
     stored("remote.copy.lag.bytes", LONG, -1, atLeast(-1));
@@ -113,7 +124,6 @@ final class TopicConfigKeys {
     stored("segment.bytes", INT, 1 << 30, atLeast(14));
     stored("segment.index.bytes", INT, 10 << 20, atLeast(4));
     stored("segment.jitter.ms", LONG, 0, atLeast(0));
-    stored("segment.ms", LONG, 604_800_000, atLeast(1));
     stored("unclean.leader.election.enable", BOOLEAN, false, null);
     unlisted("internal.segment.bytes", INT, 1 << 30, null);
     // Kafka 4 has dropped these. MirrorMaker copies them from older clusters.

@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.admin;
 
+import com.google.protobuf.FieldMask;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicLabels;
+import dev.almadia.v1.Compaction;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
+import dev.almadia.v1.TopicConfigOrBuilder;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
@@ -20,14 +26,37 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 /**
  * Maps Kafka's topic configs to a topic's settings and labels, and back. Immutable.
  *
- * <p>Each config that a client overrides is a label {@code kafka.NAME}. Three of them also set the
+ * <p>Each config that a client overrides is a label {@code kafka.NAME}. Some of them also set the
  * nearest valid value of a setting. If that setting is changed through gRPC, Kafka's clients see
  * the setting instead of the label.
  */
 final class TopicConfigMapping {
   private static final String LABEL_PREFIX = "kafka.";
 
+  private static final List<Mapped> OF_COMPACTION =
+      List.of(
+          new Mapped(
+              TopicConfigKeys.MIN_LAG_MS,
+              TopicConfigMapping::minAge,
+              TopicConfig::getCompactionMinAgeMs,
+              TopicConfig.Builder::setCompactionMinAgeMs),
+          new Mapped(
+              TopicConfigKeys.MAX_LAG_MS,
+              TopicConfigMapping::maxAge,
+              TopicConfig::getCompactionMaxAgeMs,
+              TopicConfig.Builder::setCompactionMaxAgeMs),
+          new Mapped(
+              TopicConfigKeys.DELETE_RETENTION_MS,
+              overrides ->
+                  age(
+                      overrides,
+                      TopicConfigKeys.DELETE_RETENTION_MS,
+                      TopicCompaction.DELETES_MS_DEFAULT),
+              TopicConfig::getCompactionDeletesMs,
+              TopicConfig.Builder::setCompactionDeletesMs));
+
   private final List<Mapped> mapped;
+  private final BooleanSupplier canCompact;
 
   /** A config that has a setting. */
   private record Mapped(
@@ -36,7 +65,8 @@ final class TopicConfigMapping {
       ToLongFunction<TopicConfig> read,
       ObjLongConsumer<TopicConfig.Builder> write) {}
 
-  TopicConfigMapping(LongSupplier batchBytesMax) {
+  TopicConfigMapping(LongSupplier batchBytesMax, BooleanSupplier canCompact) {
+    this.canCompact = canCompact;
     mapped =
         List.of(
             new Mapped(
@@ -66,7 +96,51 @@ final class TopicConfigMapping {
                 TopicConfig.Builder::setMaxBatchBytes));
   }
 
-  /** A topic that is only compacted must keep the last record of each key, so it keeps all. */
+  /**
+   * The configs that have a setting in a topic. Those of compaction have one only while it is on.
+   */
+  private List<Mapped> mappedIn(TopicConfigOrBuilder settings) {
+    return settings.getCompaction() == Compaction.COMPACTION_ON
+        ? Stream.concat(mapped.stream(), OF_COMPACTION.stream()).toList()
+        : mapped;
+  }
+
+  /** The fields of a topic that its configs may change. */
+  FieldMask changedFields() {
+    FieldMask.Builder mask =
+        FieldMask.newBuilder()
+            .addAllPaths(
+                List.of(
+                    "config.retention_time_ms",
+                    "config.retention_bytes",
+                    "config.max_batch_bytes",
+                    "labels"));
+    return mask.addAllPaths(canCompact.getAsBoolean() ? TopicCompaction.PATHS : List.of()).build();
+  }
+
+  private static long age(Map<String, String> overrides, String name, long usualMs) {
+    String text = overrides.get(name);
+    return Math.min(
+        TopicConfigs.RETENTION_TIME_MS_MAX, text == null ? usualMs : Long.parseLong(text));
+  }
+
+  /** Kafka never compacts the segment that is being written, so its time stands in for a lag. */
+  private static long minAge(Map<String, String> overrides) {
+    long segmentMs = age(overrides, TopicConfigKeys.SEGMENT_MS, Long.MAX_VALUE);
+    return age(
+        overrides,
+        TopicConfigKeys.MIN_LAG_MS,
+        Math.min(segmentMs, TopicCompaction.MIN_AGE_MS_DEFAULT));
+  }
+
+  /** The default must not lower a lag that was asked for. */
+  private static long maxAge(Map<String, String> overrides) {
+    long usualMs = Math.max(TopicCompaction.MAX_AGE_MS_DEFAULT, 2 * minAge(overrides));
+    return Math.max(
+        TopicCompaction.MAX_AGE_MS_MIN, age(overrides, TopicConfigKeys.MAX_LAG_MS, usualMs));
+  }
+
+  /** A topic that is only compacted must keep the last record of each key, so it has no limit. */
   private static long retention(Map<String, String> overrides, String name, long min, long max) {
     long limit = Long.parseLong(TopicConfigKeys.valueOf(overrides, name));
     boolean deletes =
@@ -87,7 +161,12 @@ final class TopicConfigMapping {
       labelOf(topic, key.name).ifPresent(value -> overrides.put(key.name, value));
     }
     TopicConfig settings = TopicConfigs.withDefaults(topic.getConfig());
-    for (Mapped config : mapped) {
+    if (TopicCompaction.isOn(settings)) {
+      overrides.put(
+          TopicConfigKeys.CLEANUP_POLICY,
+          TopicCompaction.cleanupPolicy(settings, topic.getLabelsMap()));
+    }
+    for (Mapped config : mappedIn(settings)) {
       long actual = config.read.applyAsLong(settings);
       if (actual != config.settingFor.applyAsLong(overrides)) {
         overrides.put(config.name, Long.toString(actual));
@@ -108,8 +187,11 @@ final class TopicConfigMapping {
 
   /**
    * The topic with exactly these overrides. Other settings and labels stay. Throws INVALID_CONFIG.
+   *
+   * @param setsPolicy whether the request names cleanup.policy. No other change switches compaction
+   *     on for a topic that was promised all its records
    */
-  Topic withOverrides(Topic topic, Map<String, String> wanted) {
+  Topic withOverrides(Topic topic, Map<String, String> wanted, boolean setsPolicy) {
     Map<String, String> before = overridesOf(topic);
     Map<String, String> after = new TreeMap<>();
     wanted.forEach((name, text) -> after.put(name, TopicConfigKeys.normalize(name, text)));
@@ -122,11 +204,25 @@ final class TopicConfigMapping {
           .removeIf(one -> one.getValue().equals(TopicConfigKeys.valueOf(Map.of(), one.getKey())));
     }
     after.forEach((name, value) -> changed.putLabels(LABEL_PREFIX + name, value));
-    for (Mapped config : mapped) {
+    boolean wasOn = TopicCompaction.isOn(topic.getConfig());
+    boolean isOn =
+        canCompact.getAsBoolean()
+            && (wasOn || setsPolicy)
+            && TopicConfigKeys.valueOf(after, TopicConfigKeys.CLEANUP_POLICY).contains("compact");
+    TopicConfig.Builder settings = changed.getConfigBuilder();
+    settings.setCompaction(isOn ? Compaction.COMPACTION_ON : Compaction.COMPACTION_UNSPECIFIED);
+    if (isOn && !wasOn) {
+      OF_COMPACTION.forEach(
+          config -> config.write.accept(settings, config.settingFor.applyAsLong(after)));
+      // Unlike Kafka's, the default of a compacted topic has no limit.
+      settings.setRetentionTimeMs(
+          TopicConfigs.withDefaults(topic.getConfig()).getRetentionTimeMs());
+    }
+    for (Mapped config : mappedIn(settings)) {
       long setting = config.settingFor.applyAsLong(after);
       if (setting != config.settingFor.applyAsLong(before)
           || !Objects.equals(before.get(config.name), after.get(config.name))) {
-        config.write.accept(changed.getConfigBuilder(), setting);
+        config.write.accept(settings, setting);
       }
     }
     return changed.build();
@@ -138,12 +234,12 @@ final class TopicConfigMapping {
     long limit =
         name.equals(TopicConfigKeys.MAX_MESSAGE_BYTES)
             ? Math.min(settings.getMaxBatchBytes(), TopicConfigs.recordBytesMax(settings))
-            : mapped.stream()
+            : mappedIn(settings).stream()
                 .filter(config -> config.name.equals(name))
                 .mapToLong(config -> config.read.applyAsLong(settings))
                 .findAny()
                 .orElse(TopicConfigs.UNLIMITED);
-    return limit == TopicConfigs.UNLIMITED
+    return limit == TopicConfigs.UNLIMITED || limit == TopicConfigs.RETENTION_TIME_MS_MAX
         ? TopicConfigKeys.valueOf(overrides, name)
         : Long.toString(limit);
   }

@@ -160,7 +160,7 @@ final class TopicHandlers {
             .setValidateOnly(validateOnly)
             .setTopic(
                 configs.withOverrides(
-                    Topic.newBuilder().setTopic(wanted.name()).build(), overrides));
+                    Topic.newBuilder().setTopic(wanted.name()).build(), overrides, true));
     if (wanted.assignments().isEmpty()) {
       setCounts(request.getTopicBuilder(), wanted);
     } else {

@@ -2,7 +2,7 @@
 package dev.almadia.kafka.data;
 
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.partition.core.record.KafkaChecks;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.partition.kafka.KafkaOffsets;
 import dev.almadia.internal.v1.KafkaOffsetQuery;
 import dev.almadia.internal.v1.KafkaOffsetResult;
@@ -170,7 +170,9 @@ final class OffsetHandlers {
       List<DeleteRecordsPartitionResult> partitions = new ArrayList<>();
       for (DeleteRecordsPartition one : sent.partitions()) {
         Errors error = topic.check(one.partitionIndex());
-        if (error == Errors.NONE && !KafkaChecks.hasCleanupPolicy(topic.image(), "delete")) {
+        if (error == Errors.NONE
+            && !TopicCompaction.cleanupPolicy(topic.image().config(), topic.image().labels())
+                .contains("delete")) {
           error = Errors.POLICY_VIOLATION;
         }
         var answer =

@@ -77,10 +77,14 @@ final class MemberStep {
   }
 
   /**
-   * A learner may vote once it lags so little that writes continue when the quorum needs it. Lag is
-   * measured in memory only; a learner that lacks older entries is not caught up.
+   * A learner may vote once it lags so little that writes continue when the quorum needs it. Under
+   * heavy load it never lags by few bytes, so it may also reach a recent commit index (Raft thesis,
+   * 4.2.1).
    */
   private boolean isCaughtUp(int replicaId) {
+    if (!state.isComplete.test(replicaId)) {
+      return false;
+    }
     if (replicaId == state.selfId()) {
       return true;
     }
@@ -89,7 +93,9 @@ final class MemberStep {
       return false;
     }
     long lagBytes = state.log.costAfter(peer.matchIndex());
-    return lagBytes >= 0 && lagBytes < state.config.promoteLagBytes();
+    return (lagBytes >= 0 && lagBytes < state.config.promoteLagBytes())
+        || peer.keepsUp(
+            state.log.commitIndex(), state.nowTick, state.config.electionTimeoutTicks());
   }
 
   private boolean isHeard(ReplicaProgress peer) {

@@ -30,6 +30,11 @@ final class PendingTrims {
     return pending.isEmpty() ? 0 : pending.getLast().start().index();
   }
 
+  /** The offset after that index; 0 if none. */
+  long newestOffset() {
+    return pending.isEmpty() ? 0 : pending.getLast().start().nextOffset();
+  }
+
   /** Whether there is one with its own entry at or below this index. */
   boolean isDue(long index) {
     return !pending.isEmpty() && pending.getFirst().entryIndex() <= index;

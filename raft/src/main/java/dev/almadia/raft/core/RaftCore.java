@@ -8,6 +8,7 @@ import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.core.log.RestoredLog;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -87,6 +88,19 @@ public final class RaftCore {
     } catch (InvariantViolation violation) {
       throw violation.in(state.describe());
     }
+  }
+
+  /**
+   * Sets who has all that the owner's state keeps outside of the log. No change of voters relies on
+   * another replica.
+   */
+  public void setCompleteness(IntPredicate isComplete) {
+    state.isComplete = isComplete;
+  }
+
+  /** The offset at which the log starts once the trims in it are carried out. */
+  public long comingStartOffset() {
+    return Math.max(state.log.startOffset(), state.starts.newestOffset());
   }
 
   /** The fast path for idle groups. */

@@ -9,6 +9,7 @@ import dev.almadia.raft.core.config.QuorumMath;
 import dev.almadia.raft.core.log.RaftLog;
 import dev.almadia.raft.core.log.RestoredLog;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +89,9 @@ final class RaftState {
 
   /** Last index that the owner's state machine has applied; the log is not trimmed beyond it. */
   long appliedIndex;
+
+  /** Whether a replica has what the owner's state keeps outside of the log. */
+  IntPredicate isComplete = replica -> true;
 
   /** The owner's disk has no room for records. */
   boolean isFull;

@@ -62,6 +62,11 @@ final class ReplicaProgress {
   /** Whether the follower last reported that its disk is too full for records. */
   private boolean isFull;
 
+  /** The commit index at goalTick, which a follower that keeps up soon reaches. */
+  private long goalIndex;
+
+  private long goalTick = NEVER;
+
   ReplicaProgress(int replicaId, InflightWindow window, long nextIndex) {
     this.replicaId = replicaId;
     this.window = window;
@@ -102,6 +107,15 @@ final class ReplicaProgress {
 
   boolean isActive(long nowTick, int withinTicks) {
     return nowTick - heardTick <= withinTicks;
+  }
+
+  /** Whether the follower has reached a commit index that is at most so many ticks old. */
+  boolean keepsUp(long commitIndex, long nowTick, int withinTicks) {
+    if (nowTick - goalTick > withinTicks) {
+      goalIndex = commitIndex;
+      goalTick = nowTick;
+    }
+    return matchIndex >= goalIndex;
   }
 
   /** Records whether the follower's disk is too full for records. */

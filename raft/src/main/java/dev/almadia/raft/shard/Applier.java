@@ -184,6 +184,11 @@ final class Applier {
     return isChanged() && bytesSinceSaved >= Math.max(bytes, pauseBytes);
   }
 
+  /** The lowest index of a checkpoint that will do for a log that starts after this index. */
+  long checkpointIndexMin(long startIndex) {
+    return Math.max(startIndex, machine.checkpointIndexMin());
+  }
+
   /** Index of the newest checkpoint that was given out, 0 for none. */
   long savedIndex() {
     return savedIndex;

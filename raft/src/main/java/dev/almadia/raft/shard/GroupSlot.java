@@ -104,6 +104,8 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     AckQueue acks = new AckQueue();
     this.leadership = new SlotLeadership(context, groupId, core, applier, acks);
     this.requests = new SlotRequests(context, core, spec.machine(), leadership, acks);
+    core.setCompleteness(
+        replica -> leadership.isApplied() && spec.machine().isComplete(replica, core.term()));
     applier.advance(core.commitIndex());
     core.applied(applier.appliedIndex());
     this.view =
@@ -478,12 +480,13 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
     for (Entry entry : effects.appended()) {
       tail.append(entry);
+      loads.appended(entry);
     }
     if (effects.configChanged()) {
       view.configChanged();
     }
     boolean releaseAtOnce = context.rounds.add(this, effects, synced);
-    if (logStart != null && applier.savedIndex() < logStart.index()) {
+    if (logStart != null && applier.savedIndex() < applier.checkpointIndexMin(logStart.index())) {
       context.rounds.save(this, applier.takeCheckpoint());
     }
     requests.onReadResults(effects);
@@ -514,7 +517,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   private void sendReset(Message.ResetLog reset) {
     if (applier.appliedIndex() >= reset.start().index()) {
       Message.ResetLog complete =
-          context.offers.complete(groupId, reset, applier::checkpoint, context.turnNanos);
+          context.offers.complete(groupId, reset, applier, context.turnNanos);
       if (complete != null) {
         context.outboxes.add(groupId, complete);
       }

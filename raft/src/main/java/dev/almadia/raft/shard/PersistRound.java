@@ -3,6 +3,7 @@ package dev.almadia.raft.shard;
 
 import dev.almadia.raft.core.Effects;
 import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.HardState;
 import dev.almadia.raft.core.Invariant;
 import dev.almadia.raft.core.LogMark;
@@ -193,6 +194,8 @@ final class PersistRound {
     for (Entry entry : appended) {
       entries.add(entry);
       count(part, entry.costBytes());
+      // A control entry may allow the deletion of files, which no power cut takes back.
+      part.synced |= entry.kind() == EntryKind.CONTROL;
     }
   }
 

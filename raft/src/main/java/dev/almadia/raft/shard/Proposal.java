@@ -2,6 +2,7 @@
 package dev.almadia.raft.shard;
 
 import dev.almadia.raft.core.EntryDraft;
+import dev.almadia.raft.core.config.GroupConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +17,21 @@ public interface Proposal {
    * @param nextOffset record offset that its first record gets
    * @param lastMaxTimestampMs highest timestamp in the log so far
    * @param nowMs the leader's wall clock
+   * @param config the members that must commit the entry
+   * @param startOffset where the log starts once the trims before the entry are carried out
    */
-  record Place(long term, long nextOffset, long lastMaxTimestampMs, long nowMs) {}
+  record Place(
+      long term,
+      long nextOffset,
+      long lastMaxTimestampMs,
+      long nowMs,
+      GroupConfig config,
+      long startOffset) {
+    /** The same place by another clock. */
+    public Place at(long timeMs) {
+      return new Place(term, nextOffset, lastMaxTimestampMs, timeMs, config, startOffset);
+    }
+  }
 
   /** Approximate size in memory and on the wire, in bytes. */
   int costBytes();

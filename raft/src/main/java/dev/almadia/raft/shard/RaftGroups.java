@@ -79,7 +79,7 @@ public interface RaftGroups {
 
   /**
    * Limits store reads for lagging followers across all groups. Entries still in memory do not
-   * count. The default is unlimited.
+   * count, nor do as many bytes as a group appends meanwhile. The default is unlimited.
    *
    * @param bytesPerSecond at least 1; {@link Long#MAX_VALUE} for no limit
    */

@@ -74,6 +74,11 @@ final class SlotLeadership {
         && !core.isLogStartPending(confirmIndex);
   }
 
+  /** Whether this leader has applied all that earlier leaders committed. */
+  boolean isApplied() {
+    return confirmIndex != 0 && applier.appliedIndex() >= confirmIndex;
+  }
+
   /** Why requests are refused now; null if they are served. */
   @Nullable ProposalFailure refusal() {
     if (!leads()) {

@@ -6,7 +6,10 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.RaftInput;
 import dev.almadia.raft.store.StoreException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,14 +18,53 @@ import org.jspecify.annotations.Nullable;
  * the store at the catch-up rate. Shard thread only.
  */
 final class SlotLoads {
+  /** The most appended bytes that a follower may save up. */
+  private static final long CREDIT_BYTES_MAX = 64 << 20;
+
+  /** A follower that was away for so long has saved up nothing. */
+  private static final long CREDIT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
   private final GroupSlot slot;
   private final ShardContext context;
   private final TailCache.GroupTail tail;
+
+  /** Bytes of all entries that were appended since the replica started. */
+  private long appendedBytes;
+
+  /** The last load from the store for a follower, and the appended bytes that it has used up. */
+  private record Credit(long usedBytes, long fromIndex, long nanos) {}
+
+  private final Map<Integer, Credit> credits = new HashMap<>(0);
 
   SlotLoads(GroupSlot slot, ShardContext context, TailCache.GroupTail tail) {
     this.slot = slot;
     this.context = context;
     this.tail = tail;
+  }
+
+  void appended(Entry entry) {
+    appendedBytes += entry.costBytes();
+  }
+
+  /**
+   * The rate limits only what a follower gains. It may read as much as the group appends, or it
+   * would never catch up with writers that are faster than the rate.
+   */
+  private boolean maybeUseCredit(Effects.LoadRequest wanted, long bytes) {
+    Credit last = credits.get(wanted.peer());
+    boolean isAdvancing =
+        last != null
+            && last.fromIndex < wanted.fromIndex()
+            && context.turnNanos - last.nanos < CREDIT_NANOS;
+    long used =
+        last != null && isAdvancing
+            ? Math.max(last.usedBytes, appendedBytes - CREDIT_BYTES_MAX)
+            : appendedBytes;
+    boolean isCovered = used + bytes <= appendedBytes;
+    credits.put(
+        wanted.peer(),
+        new Credit(isCovered ? used + bytes : used, wanted.fromIndex(), context.turnNanos));
+    return isCovered;
   }
 
   /** The core wants entries; it gets an answer in a later turn in every case. */
@@ -33,13 +75,16 @@ final class SlotLoads {
     EntryLoader.Anchor anchor = anchorBefore(from);
     List<Entry> cached = tail.read(from, slot.lastIndex(), maxBytes);
     if (anchor != null && !cached.isEmpty()) {
+      credits.remove(wanted.peer());
       answer(wanted, anchor, cached);
       return;
     }
     long toIndex = slot.durableIndex();
     boolean isStored = from > slot.logStart().id().index() && from <= toIndex;
     EntryLoader.Page page = new EntryLoader.Page(slot.groupId(), from, toIndex, maxBytes, anchor);
-    if (isStored) {
+    if (isStored && maybeUseCredit(wanted, maxBytes)) {
+      begin(wanted, page, 0);
+    } else if (isStored) {
       context.catchUp.add(this, wanted, page, context.turnNanos);
     } else {
       slot.input(new RaftInput.LoadFailed(wanted.term(), wanted.peer()));

@@ -48,7 +48,13 @@ final class SlotProposals {
         continue;
       }
       Proposal.Place place =
-          new Proposal.Place(term, nextOffset, maxTimestampMs, context.turnWallMillis);
+          new Proposal.Place(
+              term,
+              nextOffset,
+              maxTimestampMs,
+              context.turnWallMillis,
+              core.groupConfig(),
+              core.comingStartOffset());
       EntryDraft draft = proposal.draft(place, machine);
       long costBytes = 0;
       if (draft != null) {

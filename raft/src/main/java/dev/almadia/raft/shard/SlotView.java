@@ -74,7 +74,7 @@ final class SlotView {
         core.configIndex(),
         core.logStart().index() + 1,
         // After a reset the machine may be ahead of the log.
-        Math.max(core.logStartOffset(), Math.min(machine.readFrom(), core.commitNextOffset())),
+        Math.min(machine.firstOffset(core.logStartOffset()), core.commitNextOffset()),
         core.last().index(),
         core.last().term(),
         core.durableIndex(),

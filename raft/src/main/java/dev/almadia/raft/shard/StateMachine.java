@@ -50,9 +50,25 @@ public interface StateMachine {
   void viewChanged(GroupView view);
 
   /**
-   * The first offset that may be read by what is applied, if that is above the start of the log.
+   * The first offset that may be read. A machine may hide records of the log, or keep trimmed ones
+   * elsewhere.
+   *
+   * @param logStartOffset the offset at which the log starts
    */
-  default long readFrom() {
+  default long firstOffset(long logStartOffset) {
+    return logStartOffset;
+  }
+
+  /** The lowest index of a checkpoint that may stand in for trimmed entries. */
+  default long checkpointIndexMin() {
     return 0;
+  }
+
+  /**
+   * Whether a replica has all that the state keeps outside of the log. The leader of this term asks
+   * before a change of voters relies on that replica.
+   */
+  default boolean isComplete(int replicaId, long term) {
+    return true;
   }
 }

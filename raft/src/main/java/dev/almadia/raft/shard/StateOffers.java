@@ -8,7 +8,6 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,12 +51,12 @@ final class StateOffers {
 
   /** The reset with the state or its name; null if the state cannot travel. */
   Message.@Nullable ResetLog complete(
-      long groupId, Message.ResetLog reset, Supplier<Checkpoint> state, long nowNanos) {
+      long groupId, Message.ResetLog reset, Applier state, long nowNanos) {
     Offer offer = offers.get(groupId);
     if (offer == null
         || offer.term != reset.term()
-        || offer.checkpoint.index() < reset.start().index()) {
-      Checkpoint checkpoint = state.get();
+        || offer.checkpoint.index() < state.checkpointIndexMin(reset.start().index())) {
+      Checkpoint checkpoint = state.checkpoint();
       if (checkpoint.state().length <= pieces.pieceBytes()) {
         offers.remove(groupId);
         return reset.with(checkpoint);

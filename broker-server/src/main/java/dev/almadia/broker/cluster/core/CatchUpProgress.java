@@ -33,7 +33,7 @@ public final class CatchUpProgress {
   public enum State {
     /** It has caught up, or the majority does not depend on it. This state is final. */
     CAUGHT_UP,
-    /** It lacks committed entries. */
+    /** It lacks committed entries or listed segments. */
     BEHIND,
     /** The replica is damaged, needs a newer version, or has not replaced a lost voter yet. */
     NOT_VOTING,
@@ -111,7 +111,9 @@ public final class CatchUpProgress {
         || !localVoters.equals(List.of(ReplicaId.of(self, own.getLife())))) {
       return State.NOT_VOTING;
     }
-    return own.getCommitIndex() >= goalIndex ? State.CAUGHT_UP : State.BEHIND;
+    // Waiting would not bring a segment that no replica has.
+    boolean hasSegments = own.getSegments().getMissing() == own.getSegments().getLost();
+    return own.getCommitIndex() >= goalIndex && hasSegments ? State.CAUGHT_UP : State.BEHIND;
   }
 
   /** The leader with the highest term; null if no leader has responded. */

@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster.core;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.ReplicaId;
 import java.nio.charset.StandardCharsets;
@@ -42,9 +43,15 @@ public record RecoveryPlan(List<RaftGroup> raftGroups, String confirm) {
    * @param lastTerm term of its last entry
    * @param lastIndex index of that
    * @param endOffset record offset after that
+   * @param segments what it lacks of its segments
    */
   public record Replica(
-      int replicaId, GroupConfig config, long lastTerm, long lastIndex, long endOffset) {
+      int replicaId,
+      GroupConfig config,
+      long lastTerm,
+      long lastIndex,
+      long endOffset,
+      SegmentReport segments) {
     int brokerId() {
       return ReplicaId.broker(replicaId);
     }
@@ -117,7 +124,24 @@ public record RecoveryPlan(List<RaftGroup> raftGroups, String confirm) {
     }
     List<Integer> voters = new ArrayList<>(there);
     voters.removeIf(id -> !best.config().has(id));
-    return new RaftGroup(raftGroupId, best, voters, lossOf(best, voters));
+    return new RaftGroup(raftGroupId, best, voters, lossOf(best, voters) + lostSegments(seen));
+  }
+
+  /** Survivors copy from each other, so only what they all lack is lost. */
+  private static String lostSegments(List<Replica> survivors) {
+    long from =
+        survivors.stream()
+            .mapToLong(one -> one.segments().getMissingFromOffset())
+            .max()
+            .orElseThrow();
+    long to =
+        survivors.stream()
+            .mapToLong(one -> one.segments().getMissingToOffset())
+            .min()
+            .orElseThrow();
+    return from < to
+        ? "; and segments from offset " + from + " to " + (to - 1) + ", which no survivor has"
+        : "";
   }
 
   private static boolean hasQuorum(List<Integer> members, NavigableSet<Integer> there) {

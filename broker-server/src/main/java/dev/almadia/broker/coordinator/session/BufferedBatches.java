@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator.session;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import dev.almadia.internal.v1.OpaqueConsumeRecords;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueStoredBatch;
 import java.io.IOException;
@@ -23,17 +24,30 @@ final class BufferedBatches {
    *
    * @param recordsEnd offset after the last record
    * @param nextOffset start of the next piece, and the offset to commit once this one is processed
+   * @param compaction has only the fields that tell of compaction
    */
   record Piece(
-      List<ByteString> batches, long recordsEnd, long nextOffset, long records, long bytes) {}
+      List<ByteString> batches,
+      long recordsEnd,
+      long nextOffset,
+      long records,
+      long bytes,
+      OpaqueConsumeRecords compaction) {}
 
   private final Deque<Batch> batches = new ArrayDeque<>();
   private final long nextOffset;
+  private final OpaqueConsumeRecords compaction;
   private long bytes;
 
   /** Buffers a response that has at least one batch. */
   BufferedBatches(OpaqueFetchResponse answer) {
     nextOffset = answer.getNextOffset();
+    compaction =
+        OpaqueConsumeRecords.newBuilder()
+            .setCompactedBefore(answer.getCompactedBefore())
+            .setDeletesRemovedBefore(answer.getDeletesRemovedBefore())
+            .setLogStartOffset(answer.getCompactedBefore() == 0 ? 0 : answer.getLogStartOffset())
+            .build();
     for (ByteString batch : answer.getBatchesList()) {
       OpaqueStoredBatch head = headOf(batch);
       batches.add(new Batch(batch, head.getFirstOffset(), endOffset(head), head.getRecordCount()));
@@ -56,7 +70,7 @@ final class BufferedBatches {
     } while (!batches.isEmpty() && takenRecords < recordsMax && takenBytes < bytesMax);
     bytes -= takenBytes;
     long next = batches.isEmpty() ? nextOffset : batches.element().firstOffset();
-    return new Piece(taken, end, next, takenRecords, takenBytes);
+    return new Piece(taken, end, next, takenRecords, takenBytes, compaction);
   }
 
   boolean isEmpty() {

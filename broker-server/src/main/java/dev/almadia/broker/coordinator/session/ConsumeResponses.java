@@ -44,7 +44,8 @@ final class ConsumeResponses {
                 .setNextOffset(piece.nextOffset())
                 .setHighWatermark(partition.highWatermark())
                 .setChargedRecords(piece.records())
-                .setChargedBytes(piece.bytes()))
+                .setChargedBytes(piece.bytes())
+                .mergeFrom(piece.compaction()))
         .build();
   }
 

@@ -6,6 +6,7 @@ import dev.almadia.broker.metadata.core.access.ResourceKind;
 import dev.almadia.broker.metadata.core.access.StoredKey;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.PrincipalQuota;
+import dev.almadia.v1.TopicConfig;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -121,6 +122,7 @@ public final class ImageHash {
     if (topic.config().getMaxRecordBytes() > 0) {
       add(topic.config().getMaxRecordBytes());
     }
+    addCompaction(topic.config());
     add(topic.config().getRetentionGroup()).add(topic.config().getRetentionGroupMaxBytes());
     add(topic.revision()).add(topic.changeRevision()).add(topic.createTimeMs());
     add(topic.labels().size());
@@ -132,6 +134,21 @@ public final class ImageHash {
       add(partition.isSettled() ? 1 : 0);
       addAll(partition.target()).addAll(partition.leaving()).addLives(partition.lives());
       addAll(partition.createdWith());
+    }
+  }
+
+  /** Adds nothing for a topic without these settings. */
+  private void addCompaction(TopicConfig config) {
+    for (long setting :
+        new long[] {
+          config.getCompactionValue(),
+          config.getCompactionMinAgeMs(),
+          config.getCompactionMaxAgeMs(),
+          config.getCompactionDeletesMs()
+        }) {
+      if (setting != 0) {
+        add(setting);
+      }
     }
   }
 

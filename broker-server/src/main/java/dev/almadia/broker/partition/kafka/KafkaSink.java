@@ -18,6 +18,6 @@ record KafkaSink(Conversions conversions, long topicId) implements Scan.Sink {
     }
     KafkaBatches.Piece piece =
         conversions.toKafka(batch.stored(), scan.nextOffset(), scan.bytesLeft(), topicId);
-    scan.addIfItFits(ByteSlices.share(piece.bytes()), piece.nextOffset());
+    scan.addIfItFits(batch.stored(), ByteSlices.share(piece.bytes()), piece.nextOffset());
   }
 }

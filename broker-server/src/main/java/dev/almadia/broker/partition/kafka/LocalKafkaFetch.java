@@ -206,7 +206,10 @@ final class LocalKafkaFetch {
     cursors.remember(view.groupId(), scan.nextOffset(), scan.nextIndex());
     traffic.add(
         () -> broker.measurements().traffic().read(known.topic(), scan.records(), scan.bytes()));
-    return reached(scan.nextOffset(), view).addAllPieces(scan.batches()).build();
+    return reached(scan.nextOffset(), view)
+        .setHighWatermark(scan.list().highWatermark(view.highWatermark()))
+        .addAllPieces(scan.batches())
+        .build();
   }
 
   /**

@@ -100,12 +100,7 @@ final class BatchProposal implements PartitionProposal {
     LogGrowth growth = machine.growth();
     PendingStaging staging = machine.pendingStaging();
     // The log's clock never goes back, whoever leads.
-    Place place =
-        new Place(
-            term,
-            offered.nextOffset(),
-            offered.lastMaxTimestampMs(),
-            growth.timeOf(term, offered.nowMs()));
+    Place place = offered.at(growth.timeOf(term, offered.nowMs()));
     if (!validator.mayAppend(place, machine)) {
       return null;
     }

@@ -28,12 +28,14 @@ public final class LocalPartitions {
   /**
    * The partitions use these parts of the broker.
    *
+   * @param segments the files of segments
    * @param writable refuses writes while the disk is nearly full
    * @param views receives each new view of a partition, on its shard's thread
    * @param steadyTime whether the clock has run without a jump for a long time
    */
   public record Parts(
       LogStore store,
+      LocalSegments segments,
       Router router,
       Supplier<Decision<Ok>> writable,
       Consumer<GroupView> views,
@@ -75,7 +77,19 @@ public final class LocalPartitions {
   }
 
   public void closed(long raftGroupId) {
-    open.remove(raftGroupId);
+    Partition closed = open.remove(raftGroupId);
+    if (closed != null) {
+      closed.closed();
+    }
+  }
+
+  /** Whether this broker has a replica, even a damaged one. */
+  public boolean isOpen(long raftGroupId) {
+    return open.containsKey(raftGroupId);
+  }
+
+  public LocalSegments segments() {
+    return parts.segments();
   }
 
   /**

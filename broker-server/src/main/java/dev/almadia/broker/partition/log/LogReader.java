@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
@@ -14,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the committed entries of one replica, from the tail cache first and then from the store.
- * {@link Partition} says which methods block.
+ * Reads the committed records of one replica: those of its segments from their files, and later
+ * ones from the tail cache or else the store. {@link Partition} says which methods block.
  */
 final class LogReader {
 
@@ -29,8 +30,14 @@ final class LogReader {
   private final UnfinishedEntries unfinished;
   private final long raftGroupId;
   private final PartitionMachine machine;
+  private final PartitionSegments segments;
 
-  LogReader(LocalPartitions shared, long raftGroupId, PartitionMachine machine) {
+  LogReader(
+      LocalPartitions shared,
+      long raftGroupId,
+      PartitionMachine machine,
+      PartitionSegments segments) {
+    this.segments = segments;
     this.broker = shared.broker;
     this.store = shared.parts.store();
     this.unfinished = shared.unfinished;
@@ -39,10 +46,12 @@ final class LogReader {
   }
 
   @Nullable Scan scanCached(GroupView view, Scan.Range range, Scan.Sink sink) {
-    if (range.index() == 0) {
+    SegmentList list = segments.list();
+    if (range.index() == 0 || range.offset() < list.endOffset()) {
       return null;
     }
-    Scan scan = new Scan(range, sink, range.index(), false);
+    Scan scan = new Scan(range, sink, list, false);
+    scan.skipTo(range.index());
     var source =
         new EntryBatches((from, to, bytesMax) -> broker.raft().cached(raftGroupId, from, bytesMax));
     while (!scan.isFull() && scan.nextIndex() <= view.commitIndex()) {
@@ -55,9 +64,21 @@ final class LogReader {
     return scan.batches().isEmpty() ? null : scan;
   }
 
-  Scan scan(GroupView view, Scan.Range range, Scan.Sink sink) {
-    long index = range.index() >= view.firstIndex() ? range.index() : indexOf(view, range.offset());
-    Scan scan = new Scan(range, sink, index, true);
+  Scan scan(GroupView view, SegmentList list, Scan.Range range, Scan.Sink sink) {
+    Scan scan = new Scan(range, sink, list, true);
+    // The list may be ahead of the view.
+    long listedEnd = Math.min(list.endOffset(), view.highWatermark());
+    segments.scan(scan, listedEnd);
+    if (!scan.isFull() && scan.batches().isEmpty() && scan.nextOffset() < view.highWatermark()) {
+      boolean isKnown = range.index() >= view.firstIndex() && range.offset() >= listedEnd;
+      scan.skipTo(isKnown ? range.index() : indexOf(view, scan.nextOffset()));
+      scanLog(view, scan, sink);
+    }
+    checkStart(scan);
+    return scan;
+  }
+
+  private void scanLog(GroupView view, Scan scan, Scan.Sink sink) {
     EntryBatches source = storedBatches();
     // The entries between two releases are staged for later ones, or aborted. Where they are large,
     // a search for the next release costs less than reading them.
@@ -77,8 +98,6 @@ final class LogReader {
         break;
       }
     }
-    checkStart(range.offset());
-    return scan;
   }
 
   /** Gives the scan its next entries. */
@@ -99,13 +118,14 @@ final class LogReader {
     }
   }
 
-  long offsetOfTime(GroupView view, long timestampMs) {
+  long offsetOfTime(GroupView view, SegmentList list, long timestampMs) {
+    long listed = segments.offsetOfTime(list, timestampMs, view.logStartOffset());
+    long unrolled = LogTrims.unrolledOffset(view, list);
+    if (listed >= 0 || unrolled >= view.highWatermark()) {
+      return listed >= 0 ? Math.min(listed, view.highWatermark()) : view.highWatermark();
+    }
     return new TimeLookup(
-            new StoredLog(view),
-            view.commitIndex(),
-            view.logStartOffset(),
-            view.highWatermark(),
-            timestampMs)
+            new StoredLog(view), view.commitIndex(), unrolled, view.highWatermark(), timestampMs)
         .offset();
   }
 
@@ -147,13 +167,13 @@ final class LogReader {
   }
 
   /**
-   * Detects a trim since the view was taken. The store would map the offset to the first remaining
-   * entry, and the reader would silently miss records. The view with the new log start is published
-   * before the store is trimmed.
+   * Detects a trim or a cut since the view was taken. The store maps the offset to the first
+   * remaining entry, so the scan then gets nowhere.
    */
-  private void checkStart(long offset) {
+  private void checkStart(Scan scan) {
+    long offset = scan.range().offset();
     GroupView now = broker.raft().view(raftGroupId);
-    if (now == null || now.logStartOffset() > offset) {
+    if (now == null || now.logStartOffset() > offset || scan.nextOffset() == offset) {
       throw new StoreException(
           StoreException.Reason.NOT_FOUND,
           "Raft group " + raftGroupId + " starts behind " + offset);
@@ -181,8 +201,12 @@ final class LogReader {
     return found == 0 ? next : Math.min(found, next);
   }
 
-  long endOfTerm(GroupView view, long term) {
-    long endOffset = view.logStartOffset();
+  /**
+   * A term that ended in a segment is taken to end with the segments, which truncates no reader.
+   */
+  long endOfTerm(GroupView view, SegmentList list, long term) {
+    long endOffset =
+        Math.max(view.logStartOffset(), Math.min(list.endOffset(), view.highWatermark()));
     long low = view.firstIndex();
     long high = view.commitIndex();
     while (low <= high) {

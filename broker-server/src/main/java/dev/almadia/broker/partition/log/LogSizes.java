@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.raft.shard.GroupView;
@@ -88,8 +89,9 @@ public final class LogSizes {
     for (long raftGroup : raftGroups) {
       try {
         measured.put(raftGroup, new Size(measure(raftGroup), context.nanoTime()));
-      } catch (StoreException | IllegalStateException e) {
-        // The log was just trimmed, or the store is closing. The previous size stays.
+      } catch (StoreException | BrokerException | IllegalStateException e) {
+        // The log was just trimmed, a segment is missing, or the store is closing. The previous
+        // size stays.
         LOG.debug("cannot measure the log of Raft group {}", raftGroup, e);
       }
     }

@@ -10,6 +10,7 @@ import dev.almadia.broker.partition.core.retention.PartitionLog;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
+import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
@@ -38,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>To keep records from 43 on, reading starts at 43 and the log at 103.
+ *
+ * <p>A partition with segments is trimmed in the same two steps. Its log is <i>cut</i> behind the
+ * listed records, which stay readable.
  */
 public final class LogTrims {
   /** The clock skew between leaders stays below this. */
@@ -47,23 +51,37 @@ public final class LogTrims {
    * The first batch of a log.
    *
    * @param startOffset the log start when the batch was read
+   * @param version of the list at that time
    * @param batch the batch with its effective append time
    * @param timeBounds bounds on the append times of later batches
-   * @param neededIndex the lowest index that this batch or a later one names
+   * @param unrolled the first batch that is in no segment; null if there was none
+   * @param neededIndex the lowest index that this or a later batch of the log names; 0 if there is
+   *     none
    */
   private record First(
-      long startOffset, LoggedBatch batch, AppendTimeBounds timeBounds, long neededIndex) {}
+      long startOffset,
+      long version,
+      LoggedBatch batch,
+      AppendTimeBounds timeBounds,
+      @Nullable LoggedBatch unrolled,
+      long neededIndex) {}
 
   private final LocalPartitions shared;
   private final BrokerContext broker;
   private final LogStore store;
   private final long raftGroupId;
   private final PartitionMachine machine;
+  private final PartitionSegments segments;
 
   // Written on the read pool, read by any thread. It is stale once the log's start has moved.
   private volatile @Nullable First cached;
 
-  LogTrims(LocalPartitions shared, long raftGroupId, PartitionMachine machine) {
+  LogTrims(
+      LocalPartitions shared,
+      long raftGroupId,
+      PartitionMachine machine,
+      PartitionSegments segments) {
+    this.segments = segments;
     this.shared = shared;
     this.broker = shared.broker;
     this.store = shared.parts.store();
@@ -73,7 +91,7 @@ public final class LogTrims {
 
   /** Starts to remove the records before a point that was found in applied entries. */
   public void trim(TrimPoint point) {
-    if (!hasSeenTransactions()) {
+    if (!trimsInTwoSteps()) {
       broker.raft().advanceLogStart(raftGroupId, point.index());
     } else if (point.records() > 0) {
       var unused = hideBefore(point.startOffset());
@@ -89,14 +107,15 @@ public final class LogTrims {
   public void removeUnreadable(GroupView view) {
     long neededIndex = neededIndex(view);
     StagedTable.Summary staged = shared.transactions().summary(raftGroupId);
-    if (staged.lastUsedIndex() == 0) {
+    long lastUsedIndex = lastUsedIndex();
+    if (lastUsedIndex == 0) {
       return;
     }
     if (neededIndex > view.firstIndex()) {
       broker.raft().advanceLogStart(raftGroupId, neededIndex - 1);
     } else if (isEmpty(view)
         && staged.lowestIndex() != view.firstIndex()
-        && (staged.lastUsedIndex() >= view.firstIndex()
+        && (lastUsedIndex >= view.firstIndex()
             || TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex()))) {
       // On the shard's thread: no release may come between the view and the table.
       var unused = LeaderReads.read(broker, raftGroupId, this::maybeRemoveAllButStaged);
@@ -115,12 +134,23 @@ public final class LogTrims {
     return true;
   }
 
-  public boolean hasSeenTransactions() {
-    return shared.transactions().summary(raftGroupId).lastUsedIndex() != 0;
+  public boolean trimsInTwoSteps() {
+    return lastUsedIndex() != 0;
   }
 
-  private static boolean isEmpty(GroupView view) {
-    return view.logStartOffset() == view.highWatermark();
+  /** The last entry that staged, hid or listed records; 0 if none ever did. */
+  private long lastUsedIndex() {
+    return Math.max(machine.staged().summary().lastUsedIndex(), segments.list().state().getIndex());
+  }
+
+  /** Whether no reader needs a record of the log. */
+  private boolean isEmpty(GroupView view) {
+    return unrolledOffset(view, segments.list()) >= view.highWatermark();
+  }
+
+  /** The first offset that is kept and in no segment. */
+  public static long unrolledOffset(GroupView view, SegmentList list) {
+    return Math.max(view.logStartOffset(), list.endOffset());
   }
 
   /**
@@ -129,10 +159,10 @@ public final class LogTrims {
    * view.
    */
   public PartitionLog log(GroupView view) {
-    return of(view, AppendTimeBounds.ITSELF);
+    return of(view, segments.list(), AppendTimeBounds.ITSELF);
   }
 
-  private PartitionLog of(GroupView view, AppendTimeBounds timeBounds) {
+  private PartitionLog of(GroupView view, SegmentList list, AppendTimeBounds timeBounds) {
     long last = Math.min(view.appliedIndex(), view.durableIndex());
     long end;
     if (last < view.firstIndex()) {
@@ -146,13 +176,37 @@ public final class LogTrims {
         view.firstIndex(),
         last,
         view.logStartOffset(),
-        end,
-        offset -> timeBounds.of(batchAt(offset)));
+        Math.max(end, list.endOffset()),
+        offset -> timeBounds.of(batchAt(list, offset)));
   }
 
-  private LoggedBatch batchAt(long offset) {
-    Entry entry = entryAt(offset);
-    return LoggedBatch.of(entry.index(), entry.payload());
+  private LoggedBatch batchAt(SegmentList list, long offset) {
+    return offset < list.endOffset()
+        ? segments.batchAt(list, offset)
+        : unrolledPart(list, entryAt(offset));
+  }
+
+  /** A segment may end inside a release. */
+  private static LoggedBatch unrolledPart(SegmentList list, Entry entry) {
+    LoggedBatch whole = LoggedBatch.of(entry.index(), entry.payload());
+    return whole.firstOffset() >= list.endOffset()
+        ? whole
+        : new LoggedBatch(
+            whole.index(),
+            list.endOffset(),
+            whole.nextOffset(),
+            whole.appendTimeMs(),
+            list.state().getEndBytes(),
+            whole.endBytes());
+  }
+
+  /** The bytes of all batches before an offset of the log; estimated inside a release. Blocks. */
+  public long bytesBefore(long offset) {
+    Entry entry = entryAt(offset - 1);
+    LoggedBatch batch = LoggedBatch.of(entry.index(), entry.payload());
+    double after =
+        (double) (batch.nextOffset() - offset) / (batch.nextOffset() - batch.firstOffset());
+    return batch.endBytes() - (long) (after * (batch.endBytes() - batch.startBytes()));
   }
 
   private Entry entryAt(long offset) {
@@ -171,8 +225,25 @@ public final class LogTrims {
 
   /** The first batch that is kept, if it has been asked for before. Any thread. */
   public @Nullable LoggedBatch knownFirst(GroupView view) {
+    First first = known(view);
+    return first == null ? null : first.batch();
+  }
+
+  private @Nullable First known(GroupView view) {
     First first = cached;
-    return first != null && first.startOffset() == view.logStartOffset() ? first.batch() : null;
+    return first != null
+            && first.startOffset() == view.logStartOffset()
+            && first.version() == segments.list().version()
+            && (first.unrolled() != null || isEmpty(view))
+        ? first
+        : null;
+  }
+
+  /** The first batch that is kept and in no segment; null if there is none on the disk. Blocks. */
+  public @Nullable LoggedBatch firstUnrolled(GroupView view) {
+    LoggedBatch unused = isEmpty(view) ? null : first(view);
+    First first = known(view);
+    return first == null ? null : first.unrolled();
   }
 
   /** The first batch that is kept; null if there is none. Read pool only. */
@@ -181,24 +252,37 @@ public final class LogTrims {
     if (known != null || view.logStartOffset() == view.highWatermark()) {
       return known;
     }
-    return readFirst(view);
+    return segments.withList(list -> readFirst(view, list));
   }
 
-  private LoggedBatch readFirst(GroupView view) {
-    Entry entry = entryAt(view.logStartOffset());
-    LoggedBatch found = LoggedBatch.of(entry.index(), entry.payload());
-    PartitionLog log = log(view);
+  private LoggedBatch readFirst(GroupView view, SegmentList list) {
+    PartitionLog log = of(view, list, AppendTimeBounds.ITSELF);
+    long offset = unrolledOffset(view, list);
+    boolean isListed = offset > view.logStartOffset();
+    Entry entry = isListed && offset >= log.endOffset() ? null : entryAt(offset);
+    LoggedBatch unrolled = entry == null ? null : unrolledPart(list, entry);
+    LoggedBatch found =
+        isListed || unrolled == null ? segments.batchAt(list, view.logStartOffset()) : unrolled;
     if (log.isEmpty()) {
       return found; // it is not on this disk yet
     }
     AppendTimeBounds timeBounds =
         AppendTimeBounds.of(log, found, broker.wallMillis() + FUTURE_MS_MIN);
     LoggedBatch first = timeBounds.of(found);
-    long keptFrom = StoredBatches.read(entry.payload()).transaction().keptFrom();
     cached =
         new First(
-            view.logStartOffset(), first, timeBounds, keptFrom == 0 ? entry.index() : keptFrom);
+            view.logStartOffset(),
+            list.version(),
+            first,
+            timeBounds,
+            unrolled == null ? null : timeBounds.of(unrolled),
+            entry == null ? 0 : neededBy(entry));
     return first;
+  }
+
+  private static long neededBy(Entry entry) {
+    long keptFrom = StoredBatches.read(entry.payload()).transaction().keptFrom();
+    return keptFrom == 0 ? entry.index() : keptFrom;
   }
 
   /**
@@ -217,7 +301,8 @@ public final class LogTrims {
     LoggedBatch unused = first(view);
     First known = cached;
     AppendTimeBounds timeBounds = known == null ? AppendTimeBounds.ITSELF : known.timeBounds();
-    return TrimPoint.beyond(of(view, timeBounds), limits, end(view, limits), hold);
+    return segments.withList(
+        list -> TrimPoint.beyond(of(view, list, timeBounds), limits, end(view, limits), hold));
   }
 
   /** The end of the log, from which the limits count. Any thread. */
@@ -234,9 +319,7 @@ public final class LogTrims {
   /** The lowest index that readers may need; 0 unless the first batch is known. Any thread. */
   private long neededIndex(GroupView view) {
     First first = cached;
-    return first != null
-            && first.startOffset() <= view.logStartOffset()
-            && view.logStartOffset() < view.highWatermark()
+    return first != null && first.startOffset() <= view.logStartOffset() && !isEmpty(view)
         ? first.neededIndex()
         : 0;
   }

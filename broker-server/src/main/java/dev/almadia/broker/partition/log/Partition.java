@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.broker.partition.core.segment.KeyDigest;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.LongPoll;
@@ -20,6 +24,7 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -45,14 +50,18 @@ public final class Partition {
   private final long raftGroupId;
   private final LogReader reader;
   private final LogTrims trims;
+  private final PartitionSegments segments;
+  private final KeyLookup keys;
 
   Partition(LocalPartitions shared, long raftGroupId, PartitionMachine machine) {
     this.shared = shared;
     this.broker = shared.broker;
     this.raftGroupId = raftGroupId;
     this.machine = machine;
-    this.reader = new LogReader(shared, raftGroupId, machine);
-    this.trims = new LogTrims(shared, raftGroupId, machine);
+    this.segments = new PartitionSegments(shared, raftGroupId, machine.segments());
+    this.reader = new LogReader(shared, raftGroupId, machine, segments);
+    this.trims = new LogTrims(shared, raftGroupId, machine, segments);
+    this.keys = new KeyLookup(this, reader, shared.segments());
   }
 
   public long raftGroupId() {
@@ -106,12 +115,13 @@ public final class Partition {
   }
 
   /**
-   * Passes the committed batches of a range to a sink. Blocks. A filtered scan may find no records.
+   * Passes the committed batches of a range to a sink. Blocks. It finds no records if a filter or
+   * compaction has removed them all.
    *
    * @param range starts at the log start or later, and below the high watermark
    */
   public Scan scan(GroupView view, Scan.Range range, Scan.Sink sink) {
-    return reader.scan(view, range, sink);
+    return segments.withList(list -> reader.scan(view, list, range, sink));
   }
 
   /** Scans only the tail cache, and converts nothing. Returns null if that gives no batch. */
@@ -123,7 +133,16 @@ public final class Partition {
    * The offset of the first record at or after a time; the high watermark if there is none. Blocks.
    */
   public long offsetOfTime(GroupView view, long timestampMs) {
-    return reader.offsetOfTime(view, timestampMs);
+    return segments.withList(list -> reader.offsetOfTime(view, list, timestampMs));
+  }
+
+  /**
+   * The newest record of a key as a plain batch; null if there is none or it is a tombstone.
+   * Blocks.
+   */
+  public StoredBatches.@Nullable Stored latest(ByteString key) {
+    KeyDigest digest = KeyDigest.of(key.asReadOnlyByteBuffer());
+    return segments.withList(list -> Optional.ofNullable(keys.latest(list, digest))).orElse(null);
   }
 
   /** The highest timestamp that was ever committed, even if its record was trimmed. Blocks. */
@@ -133,12 +152,19 @@ public final class Partition {
 
   /** The first offset of a term above this one; the high watermark if there is none. Blocks. */
   public long endOfTerm(GroupView view, long term) {
-    return reader.endOfTerm(view, term);
+    return segments.withList(list -> reader.endOfTerm(view, list, term));
   }
 
   /** Measures the records from an offset on, which must be readable. Blocks. */
   public Backlog backlog(GroupView view, long offset) {
-    return Backlog.behind(view, offset, reader);
+    return segments.withList(
+        list -> {
+          if (offset >= list.endOffset()) {
+            return Backlog.behind(view, offset, reader);
+          }
+          LoggedBatch first = segments.batchAt(list, offset);
+          return new Backlog(Math.max(0, loggedBytes() - first.startBytes()), first.appendTimeMs());
+        });
   }
 
   /** The bytes of the batches that are kept, as retention counts them. Blocks. */
@@ -149,6 +175,15 @@ public final class Partition {
   /** The bytes of all batches that were applied since the partition's beginning. */
   public long loggedBytes() {
     return machine.loggedBytes();
+  }
+
+  public PartitionSegments segments() {
+    return segments;
+  }
+
+  /** Whether look-ups of keys want the log rolled, because its keys do not fit into memory. */
+  public boolean needsRoll() {
+    return keys.needsRoll();
   }
 
   /** Finds trim points, and trims the log. */
@@ -164,6 +199,11 @@ public final class Partition {
     BatchProposal proposal = new BatchProposal(shared, raftGroupId, append);
     broker.raft().propose(raftGroupId, proposal);
     return proposal.outcome;
+  }
+
+  /** Frees the memory of a replica that is closed. */
+  void closed() {
+    keys.forget();
   }
 
   /** Opens an epoch of a producer. An answer without content asks for another try. */

@@ -18,10 +18,12 @@ import java.util.concurrent.CompletableFuture;
 public final class ReplicaDigests {
   private final BrokerContext context;
   private final LogStore store;
+  private final LocalPartitions partitions;
 
   public ReplicaDigests(LocalPartitions partitions) {
     this.context = partitions.broker;
     this.store = partitions.parts.store();
+    this.partitions = partitions;
   }
 
   /** Hashes a range of the committed log. */
@@ -43,7 +45,7 @@ public final class ReplicaDigests {
       byte[] hash = store.digest(raftGroupId, from, to);
       long firstOffset =
           from == view.firstIndex()
-              ? view.logStartOffset()
+              ? LogTrims.unrolledOffset(view, partitions.get(raftGroupId).segments().list())
               : store.header(raftGroupId, from - 1).nextOffset();
       return DigestReplicaResponse.newBuilder()
           .setDigest(HexFormat.of().formatHex(hash))

@@ -3,6 +3,10 @@ package dev.almadia.broker.partition.log;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import java.util.ArrayList;
@@ -31,6 +35,10 @@ public final class Scan {
     }
   }
 
+  /** Passes whole batches as they are stored, in any form. */
+  public static final Sink UNCHANGED =
+      (batch, scan) -> scan.addIfItFits(batch.stored(), batch.bytes(), batch.stored().nextOffset());
+
   /** Encodes stored batches for one protocol. */
   public interface Sink {
     /**
@@ -48,6 +56,7 @@ public final class Scan {
   private final Range range;
   private final Sink sink;
   private final boolean mayBlock;
+  private final SegmentList list;
   private final List<ByteString> batches = new ArrayList<>();
   private long nextOffset;
   private long nextIndex;
@@ -56,16 +65,21 @@ public final class Scan {
   private long filteredBytes;
   private boolean isFull;
 
-  Scan(Range range, Sink sink, long index, boolean mayBlock) {
+  Scan(Range range, Sink sink, SegmentList list, boolean mayBlock) {
+    this.list = list;
     this.range = range;
     this.sink = sink;
     this.mayBlock = mayBlock;
     this.nextOffset = range.offset();
-    this.nextIndex = index;
   }
 
   public Range range() {
     return range;
+  }
+
+  /** The segments at the time of the scan, and what compaction had removed. */
+  public SegmentList list() {
+    return list;
   }
 
   /** Whether the sink may inflate or convert a batch. */
@@ -94,7 +108,9 @@ public final class Scan {
     return nextOffset;
   }
 
-  /** The entry to go on with. It is the last one again if that was taken in part. */
+  /**
+   * The entry to go on with; 0 in a segment. It is the last one again if that was taken in part.
+   */
   public long nextIndex() {
     return nextIndex;
   }
@@ -103,8 +119,11 @@ public final class Scan {
     return Math.max(1, range.bytesMax() - bytes);
   }
 
-  public long recordsLeft() {
-    return Math.min(range.recordsMax() - records, range.endOffset() - nextOffset);
+  /** How many records of a batch may be added, from the next offset on. */
+  public long recordsLeft(StoredBatches.Stored batch) {
+    return Math.min(
+        range.recordsMax() - records,
+        batch.recordsBefore(range.endOffset()) - batch.recordsBefore(nextOffset));
   }
 
   /** Whether a batch of this size may be added. The first one always may. */
@@ -123,13 +142,17 @@ public final class Scan {
   public void advance(long offset, long filtered) {
     nextOffset = offset;
     filteredBytes += filtered;
-    isFull = recordsLeft() <= 0 || bytes >= range.bytesMax() || filteredBytes >= FILTERED_BYTES_MAX;
+    isFull =
+        records >= range.recordsMax()
+            || offset >= range.endOffset()
+            || bytes >= range.bytesMax()
+            || filteredBytes >= FILTERED_BYTES_MAX;
   }
 
-  /** Adds the records up to an offset, or stops if they do not fit. */
-  public void addIfItFits(ByteString batch, long endOffset) {
-    if (fits(batch.size())) {
-      add(batch, endOffset - nextOffset);
+  /** Adds the encoded records of a batch up to an offset, or stops if they do not fit. */
+  public void addIfItFits(StoredBatches.Stored batch, ByteString encoded, long endOffset) {
+    if (fits(encoded.size())) {
+      add(encoded, batch.recordsBefore(endOffset) - batch.recordsBefore(nextOffset));
       advance(endOffset, 0);
     } else {
       stop();
@@ -155,6 +178,21 @@ public final class Scan {
   /** Skips entries that hold no record from the next offset on. */
   void skipTo(long index) {
     nextIndex = index;
+  }
+
+  /** Moves past offsets whose records were removed. */
+  void skipGap(long offset) {
+    advance(Math.min(offset, range.endOffset()), 0);
+  }
+
+  /** Passes a batch of a segment to the sink, and stops unless that takes all of it. */
+  void take(ByteSlice bytes) {
+    StoredBatches.Stored batch = StoredBatches.read(bytes);
+    skipGap(batch.offsetOf(batch.recordsBefore(nextOffset)));
+    if (!isFull) {
+      sink.encode(new ReadableBatch(batch, ByteSlices.share(bytes)), this);
+      isFull |= nextOffset < batch.nextOffset();
+    }
   }
 
   /** Passes the batches of committed entries to the sink, until it has enough. */
@@ -186,6 +224,9 @@ public final class Scan {
 
         @Override
         public boolean take(ReadableBatch batch) {
+          if (batch.stored().firstOffset() > nextOffset) {
+            return false; // The log has no gaps, so it was cut during the scan.
+          }
           sink.encode(batch, Scan.this);
           return !isFull && nextOffset == batch.stored().nextOffset();
         }

@@ -29,7 +29,7 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
   public void encode(ReadableBatch batch, Scan scan) {
     if (filter != null) {
       addMatching(batch, filter, scan);
-    } else if (scan.recordsLeft() <= 0 || !scan.fits(batch.bytes().size())) {
+    } else if (!scan.fits(batch.bytes().size())) {
       scan.stop();
     } else if (batch.stored().form() == RecordForm.KAFKA) {
       addConverted(batch.stored(), scan);
@@ -40,7 +40,7 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
 
   private void add(ReadableBatch batch, Scan scan) {
     StoredBatches.Stored stored = batch.stored();
-    boolean accepted = codecs.accepts(stored) && mayStayCompressed(stored, scan);
+    boolean accepted = codecs.accepts(stored) && mayStayCompressed(batch, scan);
     long sentBytes = accepted ? batch.bytes().size() : StoredBatches.plainBytesMax(stored);
     if (!accepted) {
       if (!scan.mayBlock() || !scan.fits(sentBytes)) {
@@ -53,7 +53,7 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
     long recordBytesMax =
         sentBytes <= bytesMax ? Long.MAX_VALUE : bytesMax - StoredBatches.OVERHEAD_BYTES_MAX;
     StoredBatches.Stored part =
-        StoredBatches.slice(stored, scan.nextOffset(), scan.recordsLeft(), recordBytesMax);
+        StoredBatches.slice(stored, scan.nextOffset(), scan.recordsLeft(stored), recordBytesMax);
     scan.add(
         accepted && part.count() == stored.count() ? batch.bytes() : encoded(part), part.count());
     scan.advance(part.nextOffset(), 0);
@@ -69,9 +69,9 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
         StoredBatches.slice(
             conversions.toPlain(stored),
             scan.nextOffset(),
-            scan.recordsLeft(),
+            scan.recordsLeft(stored),
             scan.bytesLeft() - StoredBatches.OVERHEAD_BYTES_MAX);
-    scan.addIfItFits(encoded(part), part.nextOffset());
+    scan.addIfItFits(stored, encoded(part), part.nextOffset());
   }
 
   /** Inflates and filters one batch. If all its records match, it is sent as stored. */
@@ -82,8 +82,8 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
         filter.pick(
             plain.records(),
             new RecordFilter.Range(
-                (int) Math.max(0, scan.nextOffset() - stored.firstOffset()),
-                (int) Math.min(stored.count(), scan.range().endOffset() - stored.firstOffset()),
+                stored.recordsBefore(scan.nextOffset()),
+                stored.recordsBefore(scan.range().endOffset()),
                 scan.range().recordsMax() - scan.records(),
                 scan.bytesLeft() - StoredBatches.OVERHEAD_BYTES_MAX,
                 scan.batches().isEmpty()));
@@ -95,13 +95,20 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
     } else if (count > 0) {
       scan.add(StoredBatches.writePassed(plain, passed), count);
     }
-    scan.advance(stored.firstOffset() + passed.next(), plain.records().length());
+    long next =
+        passed.next() == stored.count() ? stored.nextOffset() : stored.offsetOf(passed.next());
+    scan.advance(Math.min(next, scan.range().endOffset()), plain.records().length());
   }
 
-  /** A batch stays compressed only if the reader asked for all its records. */
-  private static boolean mayStayCompressed(StoredBatches.Stored stored, Scan scan) {
+  /**
+   * A batch stays compressed only if the reader asked for all its records. Offset deltas may have
+   * made it larger than any batch that the reader expects.
+   */
+  private static boolean mayStayCompressed(ReadableBatch batch, Scan scan) {
+    StoredBatches.Stored stored = batch.stored();
     return !stored.compressed()
-        || (stored.firstOffset() == scan.nextOffset() && stored.count() <= scan.recordsLeft());
+        || (stored.count() == scan.recordsLeft(stored)
+            && (!stored.deltas().hasGaps() || batch.bytes().size() <= scan.range().bytesMax()));
   }
 
   private static ByteString encoded(StoredBatches.Stored batch) {

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.routing.Async;
@@ -137,19 +138,19 @@ final class LocalFetch {
   private void read(GroupView view) {
     Scan.Range range = read.range(view.groupId(), offset);
     if (read.sink().filters()) {
-      run(filterLane, () -> readFiltered(view, range));
+      run(filterLane, () -> scan(view, range));
       return;
     }
     Scan cached = partition.scanCached(view, range, read.sink());
     if (cached != null) {
       complete(view, cached);
     } else {
-      onReadPool(() -> complete(view, partition.scan(view, range, read.sink())));
+      onReadPool(() -> scan(view, range));
     }
   }
 
-  /** Without a match the wait goes on, until the scan limit makes the caller queue again. */
-  private void readFiltered(GroupView view, Scan.Range range) {
+  /** Without a record the wait goes on, until the filter's limit makes the caller queue again. */
+  private void scan(GroupView view, Scan.Range range) {
     Scan scan = partition.scan(view, range, read.sink());
     if (!scan.batches().isEmpty()) {
       complete(view, scan);
@@ -203,19 +204,29 @@ final class LocalFetch {
   }
 
   private OpaqueFetchResponse empty(GroupView view, EmptyReason reason) {
-    return response(view).setNextOffset(offset).setEmptyReason(reason).build();
+    OpaqueFetchResponse.Builder response = response(view, partition.segments().list());
+    boolean hasMore =
+        reason == EmptyReason.EMPTY_REASON_CAUGHT_UP
+            && response.getHighWatermark() > view.highWatermark();
+    return response
+        .setNextOffset(offset)
+        .setEmptyReason(hasMore ? EmptyReason.EMPTY_REASON_FILTERED : reason)
+        .build();
   }
 
   private void complete(GroupView view, Scan scan) {
     advance(view, scan);
     broker.measurements().traffic().read(read.topic(), scan.records(), scan.bytes());
-    done.complete(response(view).addAllBatches(scan.batches()).setNextOffset(offset).build());
+    done.complete(
+        response(view, scan.list()).addAllBatches(scan.batches()).setNextOffset(offset).build());
   }
 
-  private OpaqueFetchResponse.Builder response(GroupView view) {
+  private OpaqueFetchResponse.Builder response(GroupView view, SegmentList list) {
     return OpaqueFetchResponse.newBuilder()
-        .setHighWatermark(view.highWatermark())
+        .setHighWatermark(list.highWatermark(view.highWatermark()))
         .setLogStartOffset(view.logStartOffset())
+        .setCompactedBefore(list.compactedBefore())
+        .setDeletesRemovedBefore(list.compaction().getDeletesRemovedBefore())
         .setServedBy(broker.brokerId());
   }
 }

@@ -325,7 +325,11 @@ final class SubscribeSession {
                         .setNextOffset(nextOffset)
                         .setHighWatermark(highWatermark)
                         .setServedBy(servedBy)
-                        .setStalenessMs(response.getStalenessMs())));
+                        .setStalenessMs(response.getStalenessMs())
+                        .setCompactedBefore(response.getCompactedBefore())
+                        .setLogStartOffset(
+                            response.getCompactedBefore() == 0 ? 0 : response.getLogStartOffset())
+                        .setDeletesRemovedBefore(response.getDeletesRemovedBefore())));
         wasCaughtUp = false;
       }
       if (owesProgress || isDone() || (isCaughtUp() && !wasCaughtUp)) {

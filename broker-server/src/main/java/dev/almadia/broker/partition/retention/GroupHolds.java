@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
  * committed offsets. Offsets only rise, except for resets, so a stale answer keeps too much rather
  * than too little. Before the first answer everything is kept, up to the topic's limit. Any thread.
  */
-final class GroupHolds {
+public final class GroupHolds {
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final Function<String, CompletableFuture<ReadGroupsResponse>> groups;
@@ -43,7 +43,7 @@ final class GroupHolds {
    *
    * @param groups reads a group by its name
    */
-  GroupHolds(
+  public GroupHolds(
       Function<String, CompletableFuture<ReadGroupsResponse>> groups, LongSupplier nanoTime) {
     this.groups = groups;
     this.nanoTime = nanoTime;
@@ -53,7 +53,7 @@ final class GroupHolds {
    * Returns the records of a partition that are kept for the consumer group that its topic waits
    * for.
    */
-  RetentionHold of(PartitionOfTopic partition) {
+  public RetentionHold of(PartitionOfTopic partition) {
     TopicConfig config = partition.topic().config();
     String group = config.getRetentionGroup();
     if (group.isEmpty()) {

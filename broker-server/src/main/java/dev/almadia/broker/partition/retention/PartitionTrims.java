@@ -156,7 +156,7 @@ public final class PartitionTrims {
 
     private CompletableFuture<TrimPartitionResponse> trim(Partition partition, TrimPoint cut) {
       TrimPoint first = asked == null ? cut : asked;
-      if (cut.index() == 0 || request.getValidateOnly()) {
+      if (cut.isNothing() || request.getValidateOnly()) {
         return CompletableFuture.completedFuture(answer(first));
       }
       asked = first;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
@@ -134,6 +135,8 @@ public final class RetentionImpacts {
                 .setRecords(cut.records())
                 .setBytes(cut.bytes())
                 .build());
+      } catch (BrokerException e) {
+        LOG.debug("Raft group {} lacks a segment, and cannot be measured", raftGroupId, e);
       } catch (StoreException e) {
         context.raft().report(raftGroupId, e);
         LOG.debug("Raft group {} cannot be measured", raftGroupId, e);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metrics.Metric;
@@ -10,7 +11,6 @@ import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
@@ -19,11 +19,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,18 +73,11 @@ public final class RetentionLoop {
   /** Turns since something was due. Timer thread. */
   private int quietTurns = BUSY_TURNS;
 
-  /**
-   * Does nothing before it is started.
-   *
-   * @param groups reads a consumer group by its name
-   */
-  public RetentionLoop(
-      BrokerContext broker,
-      LocalPartitions partitions,
-      Function<String, CompletableFuture<ReadGroupsResponse>> groups) {
+  /** Does nothing before it is started. */
+  public RetentionLoop(BrokerContext broker, LocalPartitions partitions, GroupHolds holds) {
     this.broker = broker;
     this.partitions = partitions;
-    this.holds = new GroupHolds(groups, broker::nanoTime);
+    this.holds = holds;
     this.trims = Metric.RETENTION_CUTS.counter(broker.meters());
     this.records = Metric.RETENTION_RECORDS.counter(broker.meters());
     this.bytes = Metric.RETENTION_BYTES.counter(broker.meters());
@@ -157,7 +148,7 @@ public final class RetentionLoop {
     }
     LogTrims log = logOf(view);
     if (view.logStartOffset() == view.highWatermark()) {
-      return !log.hasSeenTransactions()
+      return !log.trimsInTwoSteps()
           && TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex());
     }
     LoggedBatch first = log.knownFirst(view);
@@ -191,6 +182,8 @@ public final class RetentionLoop {
       if (partition != null && !broker.isStopping()) {
         trim(view, partition);
       }
+    } catch (BrokerException e) {
+      LOG.debug("Raft group {} lacks a segment, and is trimmed later", view.groupId(), e);
     } catch (StoreException e) {
       if (e.reason() != StoreException.Reason.NOT_FOUND) {
         broker.raft().report(view.groupId(), e);
@@ -208,7 +201,7 @@ public final class RetentionLoop {
     }
     RetentionLimits limits = RetentionLimits.of(partition.topic().config());
     TrimPoint trim = log.beyond(view, limits, holds.of(partition));
-    if (trim.index() == 0) {
+    if (trim.isNothing()) {
       return;
     }
     log.trim(trim);

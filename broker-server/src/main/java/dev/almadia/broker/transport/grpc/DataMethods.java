@@ -18,6 +18,8 @@ import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.FenceProducerRequest;
 import dev.almadia.v1.FenceProducerResponse;
 import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.GetLatestRequest;
+import dev.almadia.v1.GetLatestResponse;
 import dev.almadia.v1.GetProducerRequest;
 import dev.almadia.v1.GetProducerResponse;
 import dev.almadia.v1.ListProducersRequest;
@@ -96,6 +98,9 @@ public final class DataMethods {
           FetchKafkaRequest.getDefaultInstance(),
           FetchKafkaResponse.getDefaultInstance());
 
+  public static final MethodDescriptor<GetLatestRequest, GetLatestResponse> GET_LATEST =
+      ConsumerServiceGrpc.getGetLatestMethod();
+
   private DataMethods() {}
 
   /** TransactionService with its generated schema. */
@@ -132,6 +137,7 @@ public final class DataMethods {
         .addMethod(SUBSCRIBE)
         .addMethod(CONSUME)
         .addMethod(RESOLVE)
+        .addMethod(GET_LATEST)
         .build();
   }
 

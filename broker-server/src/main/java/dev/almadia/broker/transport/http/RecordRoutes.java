@@ -33,7 +33,7 @@ import java.util.regex.Pattern;
 
 /** Serves /v1/topics/TOPIC/records: records without base64 and batches. Steps of the exchange. */
 final class RecordRoutes {
-  private static final Pattern PATH = Pattern.compile("/v1/topics/([^/]+)/records/?");
+  private static final Pattern PATH = Pattern.compile("/v1/topics/([^/]+)/(records|latest)/?");
   private static final Pattern AGO = Pattern.compile("@-([0-9]{1,9})([smhd])");
   private static final List<String> WRITE_PARAMETERS =
       List.of("key", "partition", "header", "format", KeptHeaders.PARAMETER);
@@ -58,17 +58,29 @@ final class RecordRoutes {
     Request request = exchange.request();
     Matcher path = PATH.matcher(request.path());
     if (!path.matches()) {
-      throw HttpFailure.unknownPath(request.path(), "records are at /v1/topics/TOPIC/records");
+      throw HttpFailure.unknownPath(
+          request.path(),
+          "records are at /v1/topics/TOPIC/records, and the value of a key at /v1/topics/TOPIC/latest");
     }
-    exchange.requireMethod("GET", "POST");
-    List<String> known = request.is("GET") ? READ_PARAMETERS : WRITE_PARAMETERS;
+    boolean isLatest = path.group(2).equals("latest");
+    if (isLatest) {
+      exchange.requireMethod("GET");
+    } else {
+      exchange.requireMethod("GET", "POST");
+    }
+    List<String> known =
+        isLatest
+            ? List.of("key", "partition")
+            : request.is("GET") ? READ_PARAMETERS : WRITE_PARAMETERS;
     for (String name : request.parameterNames()) {
       // Libraries add "_" to get past caches.
       if (!known.contains(name) && !name.equals("_")) {
         throw HttpFailure.invalid("parameter", name, "must be one of " + String.join(", ", known));
       }
     }
-    if (request.is("POST")) {
+    if (isLatest) {
+      LatestRoute.serve(exchange, rpcs, path.group(1));
+    } else if (request.is("POST")) {
       write(exchange, rpcs.get(DataMethods.PRODUCE.getFullMethodName()), path.group(1));
     } else if (ResponseStream.reserve(exchange)) {
       read(exchange, rpcs, path.group(1));
@@ -224,7 +236,7 @@ final class RecordRoutes {
             cursor -> new RecordEncoder(topic, StreamFormat.of(request), cursor, count));
   }
 
-  private static int partition(String text) {
+  static int partition(String text) {
     return (int) Request.number("partition", text, 0, Integer.MAX_VALUE);
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.cluster.core.RecoveryPlan.Replica;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.ReplicaId;
 import java.util.List;
@@ -114,6 +115,6 @@ class RecoveryPlanTest {
   }
 
   private static Replica at(int replicaId, GroupConfig config, long term, long index) {
-    return new Replica(replicaId, config, term, index, index);
+    return new Replica(replicaId, config, term, index, index, SegmentReport.getDefaultInstance());
   }
 }

@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.internal.v1.OpaqueConsumeRecords;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -10,7 +11,9 @@ class FilteredGapsTest {
   private final FilteredGaps gaps = new FilteredGaps();
 
   private void sent(long recordsEnd, long nextOffset) {
-    gaps.add(new BufferedBatches.Piece(List.of(), recordsEnd, nextOffset, 1, 1));
+    gaps.add(
+        new BufferedBatches.Piece(
+            List.of(), recordsEnd, nextOffset, 1, 1, OpaqueConsumeRecords.getDefaultInstance()));
   }
 
   @Test

@@ -126,6 +126,27 @@ class HttpApiTest {
   }
 
   @Test
+  void theLatestValueOfAKeyHasARoute() throws Exception {
+    call(
+        "POST /almadia.v1.TopicService/CreateTopic",
+        json("{topic:{topic:table,partitions:3,config:{compaction:COMPACTION_ON}}}").toString(),
+        JSON);
+    String latest = "GET /v1/topics/table/latest";
+    call("POST /v1/topics/table/records?key=a%2F%FF", "old");
+    call("POST /v1/topics/table/records?key=a%2F%FF", "new");
+    call("POST /v1/topics/table/records?key=", "of the empty key");
+
+    assertThat(call(latest + "?key=a%2F%FF", "").text()).contains("\"value\":\"new\"");
+    assertThat(call(latest + "?key=", "").text()).contains("of the empty key");
+    assertThat(call(latest + "?key=b", "").status()).isEqualTo(404);
+    assertThat(call(latest + "?key=b", "").text()).contains("VALUE_NOT_FOUND");
+    assertThat(call(latest, "").text()).contains("INVALID_ARGUMENT", "?key=");
+    assertThat(call(latest + "?key=b&partition=3", "").text()).contains("PARTITION_NOT_FOUND");
+    assertThat(call("POST /v1/topics/table/latest?key=b", "").status()).isEqualTo(405);
+    assertThat(call("POST /v1/topics/table/records", "no key").text()).contains("KEY_REQUIRED");
+  }
+
+  @Test
   void everyUnaryMethodAnswersAsOverGrpc() throws Exception {
     call("POST" + topic("same", 1), "hello");
     List<String> served = new ArrayList<>();

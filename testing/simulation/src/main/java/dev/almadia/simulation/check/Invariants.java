@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.check;
 
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
@@ -61,14 +62,19 @@ public final class Invariants {
   private final Map<Long, String> images = new TreeMap<>();
   private final MemberChecks members;
   private final DurabilityChecks promises;
+  private final SegmentChecks segments;
+  private final boolean rolls;
 
   /**
    * Creates the checks of one run.
    *
    * @param mayLag whether caches are so small that a committed entry may be temporarily
    *     unobservable
+   * @param rolls whether partitions get segments, so that their records must be remembered
    */
-  public Invariants(Violations violations, boolean mayLag) {
+  public Invariants(Violations violations, boolean mayLag, boolean rolls) {
+    this.rolls = rolls;
+    this.segments = new SegmentChecks(violations);
     this.violations = violations;
     this.mayLag = mayLag;
     this.members = new MemberChecks(violations);
@@ -83,6 +89,10 @@ public final class Invariants {
    */
   public void group(long groupId, boolean isPartition, boolean synced) {
     ledgers.put(groupId, new Ledgers.GroupFacts(isPartition, synced));
+  }
+
+  public SegmentChecks segments() {
+    return segments;
   }
 
   private GroupLedger ledger(long groupId) {
@@ -266,18 +276,26 @@ public final class Invariants {
           entry + " goes from offset " + before + " to " + entry.nextOffset());
     }
     Known known = ledger.known(entry.term(), entry.index());
+    // A control entry may allow the deletion of files, so it is synced on every topic.
+    long holders =
+        known == null ? 0 : entry.kind() == EntryKind.CONTROL ? known.synced : mask(ledger, known);
     boolean held =
-        known != null
-            && group != null
-            && (configs.stream().anyMatch(config -> isHeld(ledger, config, known))
-                || isHeld(ledger, ledger.newestConfig, known));
+        configs.stream().anyMatch(config -> isHeld(ledger, config, holders))
+            || isHeld(ledger, ledger.newestConfig, holders);
     if (group != null && !held) {
       broken(
           "G1",
           "committed only what a majority holds",
           broker.id(),
           view,
-          entry + " is on the disks of " + (known == null ? "nobody" : holders(ledger, known)));
+          entry + " is on the disks of " + ledger.replicasIn(holders));
+    }
+    if (rolls && view.groupId() >= MetadataImage.FIRST_PARTITION_RAFT_GROUP) {
+      segments
+          .of(view.groupId())
+          .commit(
+              entry,
+              ledger.committedConfigIndex == 0 ? ledger.committedConfig : GroupConfig.UNKNOWN);
     }
     ledger.commit(entry, view.term());
   }
@@ -295,8 +313,7 @@ public final class Invariants {
     return batch.count();
   }
 
-  private boolean isHeld(GroupLedger ledger, GroupConfig config, Known known) {
-    long mask = mask(ledger, known);
+  private boolean isHeld(GroupLedger ledger, GroupConfig config, long mask) {
     return hasMajority(ledger, config.voters(), mask)
         && (!config.isJoint() || hasMajority(ledger, config.outgoing(), mask));
   }
@@ -312,10 +329,6 @@ public final class Invariants {
   private long mask(GroupLedger ledger, Known known) {
     Ledgers.GroupFacts group = ledgers.facts(ledger.groupId);
     return group != null && group.synced() ? known.synced : known.written;
-  }
-
-  private String holders(GroupLedger ledger, Known known) {
-    return ledger.replicasIn(mask(ledger, known)).toString();
   }
 
   // ---- disks and messages, see DurabilityChecks

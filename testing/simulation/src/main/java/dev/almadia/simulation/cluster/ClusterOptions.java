@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.cluster;
 
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
@@ -18,6 +19,8 @@ import java.util.List;
  * @param clockDriftPpmMax clocks run fast or slow by up to this
  * @param spares machines on which a broker may join later
  * @param secure whether the brokers have certificates, so that the cluster begins enforced
+ * @param segments sizes and times of segments; with those of production, no run is long enough to
+ *     roll
  */
 public record ClusterOptions(
     int brokers,
@@ -29,7 +32,8 @@ public record ClusterOptions(
     int linkMillisMean,
     int clockDriftPpmMax,
     int spares,
-    boolean secure) {
+    boolean secure,
+    SegmentLimits segments) {
   private static final int[] SIZES = {3, 3, 3, 3, 3, 5, 5, 5, 1, 2, 4, 7};
 
   public ClusterOptions(
@@ -51,7 +55,8 @@ public record ClusterOptions(
         linkMillisMean,
         clockDriftPpmMax,
         0,
-        false);
+        false,
+        SegmentLimits.DEFAULT);
   }
 
   /** Adds machines on which a broker may join later. */
@@ -66,7 +71,8 @@ public record ClusterOptions(
         linkMillisMean,
         clockDriftPpmMax,
         count,
-        secure);
+        secure,
+        segments);
   }
 
   public ClusterOptions secured() {
@@ -80,7 +86,41 @@ public record ClusterOptions(
         linkMillisMean,
         clockDriftPpmMax,
         spares,
-        true);
+        true,
+        segments);
+  }
+
+  /** Makes segments so small that all topics roll within seconds. Slow links get larger ones. */
+  public ClusterOptions rolling(SimRandom random) {
+    int bytes = (random.between(2, 16) << 10) * (1 + linkMillisMean / 10);
+    SegmentLimits small =
+        new SegmentLimits(
+            bytes,
+            random.pick(List.of(60, 200, 10_000)),
+            random.pick(List.of(1, 300, 2_000)),
+            bytes / random.pick(List.of(1, 2, 4)),
+            random.pick(List.of(1L, 500L, 2_000L)),
+            random.pick(List.of(1, 2, 3, 256)),
+            random.pick(List.of(0L, 2_000L)),
+            1_000,
+            random.pick(List.of(100L, 3_000L)),
+            1_000);
+    return new ClusterOptions(
+        brokers,
+        shards,
+        limits,
+        syncMicrosMax,
+        turnMicrosMax,
+        datagrams,
+        linkMillisMean,
+        clockDriftPpmMax,
+        spares,
+        secure,
+        small);
+  }
+
+  public boolean rolls() {
+    return !segments.equals(SegmentLimits.DEFAULT);
   }
 
   /**
@@ -142,6 +182,7 @@ public record ClusterOptions(
         + clockDriftPpmMax
         + "ppm"
         + (spares == 0 ? "" : " spares=" + spares)
-        + (secure ? " secure" : "");
+        + (secure ? " secure" : "")
+        + (rolls() ? " segments=" + segments.bytes() + "B/" + segments.records() : "");
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.cluster;
 
+import com.google.common.collect.Sets;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -11,10 +12,14 @@ import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
+import dev.almadia.simulation.disk.SimSegments;
 import dev.almadia.simulation.disk.StoredGroup;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -78,7 +83,39 @@ public final class Convergence {
         }
       }
     }
-    return clientsRun ? null : leftBehind(image, there);
+    if (clientsRun) {
+      return null;
+    }
+    String left = leftBehind(image, there);
+    return left != null ? left : untidy(there);
+  }
+
+  /** A broker that lacks a listed segment, or has one that is not listed. */
+  private @Nullable String untidy(List<Integer> there) {
+    for (int id : there) {
+      SimBroker broker = cluster.broker(id);
+      Set<SimSegments.Name> listed = new HashSet<>();
+      for (GroupView view : broker.views()) {
+        Objects.requireNonNull(broker.running())
+            .partitions()
+            .get(view.groupId())
+            .segments()
+            .list()
+            .segments()
+            .forEach(
+                segment -> listed.add(new SimSegments.Name(view.groupId(), segment.getName())));
+      }
+      Set<SimSegments.Name> files = broker.disk().segments().names();
+      if (!listed.equals(files)) {
+        return "broker "
+            + id
+            + " lacks "
+            + Sets.difference(listed, files).size()
+            + " segments, and keeps "
+            + Sets.difference(files, listed);
+      }
+    }
+    return null;
   }
 
   /** A Raft group and its expected members. */

@@ -11,6 +11,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.server.BrokerServices;
 import dev.almadia.broker.server.RunningBroker;
@@ -24,6 +25,7 @@ import dev.almadia.raft.store.StoreException;
 import dev.almadia.simulation.check.BrokerWatch;
 import dev.almadia.simulation.disk.SimDisk;
 import dev.almadia.simulation.disk.SimLogStore;
+import dev.almadia.simulation.disk.SimSegments;
 import dev.almadia.simulation.disk.StoredGroup;
 import dev.almadia.simulation.kernel.SimClock;
 import dev.almadia.simulation.kernel.SimProcess;
@@ -51,6 +53,7 @@ public final class SimBroker implements BrokerWatch {
 
   private static final int CALLS_MAX = 10_000;
   private static final long DISK_RESERVE_BYTES = 1 << 20;
+  private static final long SEGMENT_BYTES_PER_SECOND = 2 << 20;
   private static final long HAND_OVER_MILLIS = 5_000;
   private static final long CALLS_MILLIS = 2_000;
   private static final long STOP_TURN_MILLIS = 20;
@@ -88,6 +91,7 @@ public final class SimBroker implements BrokerWatch {
     int drift = world.options().clockDriftPpmMax();
     this.clock = new SimClock(random.between(-drift, drift), random.below(1L << 40));
     disk.watch(new DiskChecks(disk, world.invariants()));
+    disk.segments().watch(new SegmentWatcher());
   }
 
   @Override
@@ -196,7 +200,8 @@ public final class SimBroker implements BrokerWatch {
     RunningBroker running =
         new RunningBroker(
             config(),
-            new RunningBroker.Base(new DiskIdentity(disk), store, meters, platform),
+            new RunningBroker.Base(
+                new DiskIdentity(disk), store, disk.segments(), meters, platform),
             this::agentFailed,
             this::beginAnew);
     running.metadata().addListener(new ImageWatcher());
@@ -274,7 +279,8 @@ public final class SimBroker implements BrokerWatch {
             1_000,
             TRANSACTION_MILLIS_MAX,
             0,
-            0),
+            0,
+            SEGMENT_BYTES_PER_SECOND),
         world.options().secure() ? SimCertificates.CONFIG : SecurityConfig.NONE,
         List.of());
   }
@@ -507,6 +513,24 @@ public final class SimBroker implements BrokerWatch {
     }
   }
 
+  private final class SegmentWatcher implements SimSegments.Watcher {
+    @Override
+    public void finished(long groupId, String name, byte[] bytes) {
+      world.invariants().segments().of(groupId).finished(id, name, bytes);
+    }
+
+    @Override
+    public void deleted(long groupId, String name) {
+      if (life != null && life.running().partitions().isOpen(groupId)) {
+        world
+            .invariants()
+            .segments()
+            .of(groupId)
+            .deleted(id, name, life.running().partitions().get(groupId).segments().list());
+      }
+    }
+  }
+
   private final class ImageWatcher implements MetadataListener {
     @Override
     public void imageChanged(MetadataImage before, MetadataImage after) {
@@ -516,6 +540,9 @@ public final class SimBroker implements BrokerWatch {
           world
               .invariants()
               .group(partition.raftGroupId(), true, TopicConfigs.isSynced(topic.config()));
+          if (TopicCompaction.isOn(topic.config())) {
+            world.invariants().segments().of(partition.raftGroupId()).mayBeCompacted();
+          }
           noteSettled(before.partitionOf(partition.raftGroupId()), partition);
         }
       }

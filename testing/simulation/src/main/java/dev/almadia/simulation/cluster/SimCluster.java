@@ -63,7 +63,7 @@ public final class SimCluster {
             options,
             network,
             violations,
-            new Invariants(violations, options.limits().areTiny()),
+            new Invariants(violations, options.limits().areTiny(), options.rolls()),
             new TreeMap<>());
     SortedMap<Integer, Endpoint> addresses = new TreeMap<>();
     for (int id = 1; id <= options.brokers(); id++) {

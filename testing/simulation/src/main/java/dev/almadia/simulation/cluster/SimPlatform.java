@@ -4,6 +4,7 @@ package dev.almadia.simulation.cluster;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.server.Platform;
 import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
@@ -54,6 +55,7 @@ final class SimPlatform implements Platform {
   private final BiConsumer<String, Throwable> onFailure;
   private final SimTimers timers;
   private final SimTimers linkTimers;
+  private final SimTimers segmentThread;
   private final Map<String, AgentRunner> runners = new TreeMap<>();
   private final Environment environment = new Environment();
   private final Deadline.Ticker ticker;
@@ -66,6 +68,8 @@ final class SimPlatform implements Platform {
     this.onFailure = onFailure;
     timers = new SimTimers(ground.process(), TIMER_LATENCY_NANOS);
     linkTimers = new SimTimers(ground.process(), TIMER_LATENCY_NANOS);
+    // Its steps are paced by the rate of the segments.
+    segmentThread = new SimTimers(ground.process(), 0);
     ticker = ground.world().network().hostOf(ground.process()).ticker();
   }
 
@@ -116,6 +120,16 @@ final class SimPlatform implements Platform {
   @Override
   public ScheduledExecutorService linkTimers() {
     return linkTimers;
+  }
+
+  @Override
+  public ScheduledExecutorService segmentThread() {
+    return segmentThread;
+  }
+
+  @Override
+  public SegmentLimits segmentLimits() {
+    return ground.world().options().segments();
   }
 
   @Override
@@ -213,6 +227,7 @@ final class SimPlatform implements Platform {
   public void close() {
     timers.shutdown();
     linkTimers.shutdown();
+    segmentThread.shutdown();
     runners.values().forEach(AgentRunner::end);
   }
 

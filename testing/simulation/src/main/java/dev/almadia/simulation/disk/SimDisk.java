@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -39,6 +40,7 @@ public final class SimDisk {
 
   private final SimRandom random;
   private final DiskSpeed speed;
+  private final SimSegments segments;
   private final long capacityBytes;
   private final TreeMap<Long, StoredGroup> groups = new TreeMap<>();
   private final Deque<List<GroupChange>> unsynced = new ArrayDeque<>();
@@ -80,6 +82,7 @@ public final class SimDisk {
       String clusterId,
       SortedMap<Integer, String> formedWith,
       SortedMap<String, byte[]> notes,
+      Map<SimSegments.Name, byte[]> segments,
       long rounds,
       long usedBytes) {}
 
@@ -92,6 +95,7 @@ public final class SimDisk {
   public SimDisk(SimRandom random, long capacityBytes) {
     this.random = random.split("disk");
     this.speed = new DiskSpeed(random.split("disk speed"));
+    this.segments = new SimSegments(random.split("segments"), this::freeBytes);
     this.capacityBytes = capacityBytes;
     this.incarnation = newIncarnation();
   }
@@ -148,6 +152,7 @@ public final class SimDisk {
           case 1 -> unsynced.size();
           default -> random.between(0, unsynced.size());
         };
+    segments.powerLoss();
     logDamaged |= hole;
     loseBehind(kept);
     writeAnew();
@@ -167,6 +172,7 @@ public final class SimDisk {
     formedWith = new TreeMap<>();
     notes = new TreeMap<>();
     rounds = 0;
+    segments.putBack(Map.of());
     incarnation = newIncarnation();
     usedBytes = 0;
     logDamaged = false;
@@ -184,6 +190,7 @@ public final class SimDisk {
         clusterId,
         formedWith(),
         new TreeMap<>(notes),
+        segments.backup(),
         rounds,
         usedBytes);
   }
@@ -210,6 +217,7 @@ public final class SimDisk {
     clusterId = backup.clusterId();
     formedWith = new TreeMap<>(backup.formedWith());
     notes = new TreeMap<>(backup.notes());
+    segments.putBack(backup.segments());
     rounds = backup.rounds();
     usedBytes = backup.usedBytes();
     isPutBack = true;
@@ -477,7 +485,7 @@ public final class SimDisk {
 
   /** Fills the disk, leaving this many bytes free. */
   public void fill(long remainingBytes) {
-    ballastBytes = Math.max(0, capacityBytes - usedBytes - remainingBytes);
+    ballastBytes = Math.max(0, capacityBytes - usedBytes - segments.bytes() - remainingBytes);
   }
 
   public void free() {
@@ -560,7 +568,11 @@ public final class SimDisk {
   }
 
   public long freeBytes() {
-    return Math.max(0, capacityBytes - usedBytes - ballastBytes);
+    return Math.max(0, capacityBytes - usedBytes - segments.bytes() - ballastBytes);
+  }
+
+  public SimSegments segments() {
+    return segments;
   }
 
   /** Registers an observer of all later changes. */

@@ -15,7 +15,7 @@ public final class Guarantees {
     Map<String, Named> all = new LinkedHashMap<>();
     all.put("G1", new Named("durability", "acknowledged records are on the disks of a majority"));
     all.put("G2", new Named("order", "a partition has one order, the same on all replicas"));
-    all.put("G3", new Named("offsets", "offsets are dense and equal on all replicas"));
+    all.put("G3", new Named("offsets", "offsets never change; only compaction leaves gaps"));
     all.put(
         "G4", new Named("visibility", "readers see only committed records, which never change"));
     all.put(
@@ -30,6 +30,9 @@ public final class Guarantees {
     all.put("G12", new Named("bounds", "every queue has a limit, every input a clear answer"));
     all.put("G13", new Named("integrity", "corrupt data is detected and never served"));
     all.put("G14", new Named("access", "a call needs a right; a revoked right allows nothing"));
+    all.put(
+        "G15",
+        new Named("compaction", "a reader gets the newest value of each key, and no deleted key"));
     return Collections.unmodifiableMap(all);
   }
 

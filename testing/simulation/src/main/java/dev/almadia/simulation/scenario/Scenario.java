@@ -37,6 +37,7 @@ public final class Scenario {
   private long faultMillis = FAULT_MILLIS;
   private boolean isSecure;
   private boolean trims;
+  private double rollingShare;
   private Resenders resendersMax = Resenders.NONE;
   private Consumers consumersMax = Consumers.NONE;
   private long retentionMillis;
@@ -58,6 +59,7 @@ public final class Scenario {
     Scenario variant = new Scenario(name, text, others);
     variant.faultMillis = SHORT_FAULT_MILLIS;
     variant.isSecure = isSecure;
+    variant.rollingShare = rollingShare;
     variant.workloads.addAll(workloads);
     return variant;
   }
@@ -99,6 +101,12 @@ public final class Scenario {
 
   Scenario withTrims() {
     trims = true;
+    return this;
+  }
+
+  /** This share of the seeds has tiny segments. */
+  Scenario withRolls(double share) {
+    rollingShare = share;
     return this;
   }
 
@@ -161,7 +169,9 @@ public final class Scenario {
 
   /** Draws the cluster for a seed. */
   public ClusterOptions cluster(SimRandom random) {
-    return isSecure ? hints.draw(random).secured() : hints.draw(random);
+    ClusterOptions drawn = isSecure ? hints.draw(random).secured() : hints.draw(random);
+    SimRandom segments = random.split("segments");
+    return segments.chance(rollingShare) ? drawn.rolling(segments) : drawn;
   }
 
   /** Draws the plain load for a seed. Its clients go on for so long after the faults. */

@@ -158,7 +158,8 @@ public final class Scenarios {
               .with(ClusterHints.members(3, 3, 5))
               .with(Ending.HEAL_ALL),
           Scenario.of("cut-logs", "the mix with trimmed logs; lagging replicas are reset", MIX)
-              .withTrims(),
+              .withTrims()
+              .withRolls(0.5),
           Scenario.of(
                   "producers",
                   "the mix with trimmed logs and idempotent producers that resend",
@@ -185,6 +186,7 @@ public final class Scenarios {
                   TransactionScenario.NAME,
                   "transactions, a bank and an exactly-once pipeline under all kinds of fault",
                   FaultKinds.forTransactions())
+              .withRolls(0.5)
               .withVariants(TransactionScenario::draw),
           Scenario.of(
                   "secure",
@@ -199,6 +201,12 @@ public final class Scenarios {
                   kinds("metadata-cut"))
               .withWorkload(GrowthWorkload::start)
               .withVariants(GrowthScenario::draw),
+          Scenario.of(
+                  "compaction",
+                  "a compacted topic has writers, slow readers and look-ups, and all topics roll",
+                  MIX)
+              .withRolls(1)
+              .withVariants(CompactionScenario::draw),
           Scenario.of("tiny", "the mix with tiny limits everywhere", MIX)
               .with(new ClusterHints(List.of(), true, 0, false, false)));
 

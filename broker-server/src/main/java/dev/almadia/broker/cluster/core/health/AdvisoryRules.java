@@ -3,6 +3,10 @@ package dev.almadia.broker.cluster.core.health;
 
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.codec.text.ShellWords;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
@@ -96,6 +100,28 @@ public final class AdvisoryRules {
           resource,
           "the leader changed more than 3 times in 10 minutes",
           "almadia cluster watch --recent 200");
+    }
+    return found.toList();
+  }
+
+  /**
+   * Names the topics that report {@code cleanup.policy=compact} and keep all their records, once
+   * the cluster can compact them.
+   */
+  public static List<Finding> ofUncompactedTopics(MetadataImage image) {
+    FindingList found = new FindingList();
+    for (TopicImage topic : image.topics().values()) {
+      if (TopicCompaction.isOnlyLabelled(topic.config(), topic.labels())
+          && Features.isUsed(Feature.SEGMENTS, image)) {
+        found.add(
+            Severity.SEVERITY_UNSPECIFIED,
+            "COMPACTION_OFF",
+            "topics/" + topic.name(),
+            "topic '"
+                + topic.name()
+                + "' has cleanup.policy=compact from an earlier version, and keeps all its records",
+            "to compact it: almadia topics alter " + topic.name() + " --config compaction=on");
+      }
     }
     return found.toList();
   }

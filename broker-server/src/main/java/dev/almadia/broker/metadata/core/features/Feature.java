@@ -30,7 +30,10 @@ public enum Feature {
   LARGE_STATES("large-states", 2),
 
   /** Topics may allow records and batches of up to 10 MiB. */
-  LARGE_BATCHES("large-batches", 2);
+  LARGE_BATCHES("large-batches", 2),
+
+  /** Older records move into segments, and topics can be compacted. */
+  SEGMENTS("segments", 2);
 
   private final String apiName;
   private final int level;

@@ -33,6 +33,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 
 /**
  * Validates requests that change topics, and creates their commands. Call it on the metadata leader
@@ -54,18 +55,22 @@ public final class TopicCommands {
       (int) (MetadataImage.FIRST_PARTITION_RAFT_GROUP - MetadataImage.FIRST_COORDINATOR_RAFT_GROUP);
 
   private static final List<String> PATHS =
-      List.of(
-          "config",
-          "config.durability",
-          "config.max_batch_bytes",
-          "config.compression",
-          "config.dedup_window_ms",
-          "config.retention_time_ms",
-          "config.retention_bytes",
-          "config.retention_records",
-          "config.retention_group",
-          "config.retention_group_max_bytes",
-          "labels");
+      Stream.of(
+              List.of(
+                  "config",
+                  "config.durability",
+                  "config.max_batch_bytes",
+                  "config.compression",
+                  "config.dedup_window_ms",
+                  "config.retention_time_ms",
+                  "config.retention_bytes",
+                  "config.retention_records",
+                  "config.retention_group",
+                  "config.retention_group_max_bytes"),
+              TopicCompaction.PATHS,
+              List.of("labels"))
+          .flatMap(List::stream)
+          .toList();
 
   private TopicCommands() {}
 
@@ -287,7 +292,11 @@ public final class TopicCommands {
         paths.contains("config.max_batch_bytes")
             || merged.getMaxBatchBytes() != topic.config().getMaxBatchBytes();
     TopicConfig config = setsBatchLimit ? TopicConfigs.withRecordLimit(merged, image) : merged;
-    Map<String, String> labels = paths.contains("labels") ? wanted.getLabelsMap() : topic.labels();
+    Map<String, String> labels =
+        TopicCompaction.labelsAfter(
+            topic.config(),
+            config,
+            paths.contains("labels") ? wanted.getLabelsMap() : topic.labels());
     Decision<Ok> values = TopicConfigs.check(config, image).then(ok -> TopicLabels.check(labels));
     if (values.isRefused()) {
       return Decision.refuse(values.error());
@@ -334,6 +343,7 @@ public final class TopicCommands {
     if (all || paths.contains("config.retention_group_max_bytes")) {
       merged.setRetentionGroupMaxBytes(wanted.getRetentionGroupMaxBytes());
     }
+    TopicCompaction.merge(merged, wanted, paths);
     return merged.build();
   }
 

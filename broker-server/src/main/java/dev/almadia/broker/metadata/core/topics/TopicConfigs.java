@@ -72,7 +72,8 @@ public final class TopicConfigs {
     if (config.getCompressionValue() == TopicCompression.TOPIC_COMPRESSION_UNSPECIFIED_VALUE) {
       filled.setCompression(TopicCompression.TOPIC_COMPRESSION_ANY);
     }
-    if (config.getRetentionTimeMs() == 0) {
+    TopicCompaction.fillDefaults(filled);
+    if (filled.getRetentionTimeMs() == 0) {
       filled.setRetentionTimeMs(RETENTION_TIME_MS_DEFAULT);
     }
     if (config.getRetentionBytes() == 0) {
@@ -110,6 +111,7 @@ public final class TopicConfigs {
   /** Validates a topic's settings, also against the cluster's feature level. */
   static Decision<Ok> check(TopicConfig config, MetadataImage image) {
     return check(config)
+        .then(ok -> TopicCompaction.checkLevel(config, image))
         .then(
             ok ->
                 config.getMaxBatchBytes() > LEVEL_1_BATCH_BYTES_MAX
@@ -176,7 +178,7 @@ public final class TopicConfigs {
               String.valueOf(windowMs),
               "must be 0, or from " + DEDUP_WINDOW_MS_MIN + " to " + DEDUP_WINDOW_MS_MAX));
     }
-    return checkRetention(config);
+    return TopicCompaction.check(config).then(ok -> checkRetention(config));
   }
 
   private static Decision<Ok> checkRetention(TopicConfig config) {

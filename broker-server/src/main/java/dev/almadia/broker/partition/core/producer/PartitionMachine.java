@@ -6,6 +6,7 @@ import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
 import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
 import dev.almadia.broker.partition.core.retention.LogGrowth;
+import dev.almadia.broker.partition.core.segment.SegmentTable;
 import dev.almadia.broker.partition.core.transaction.PendingStaging;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
 import dev.almadia.internal.v1.PartitionControl;
@@ -20,8 +21,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The state machine of a partition. It derives producers, record ids, staged entries, log time and
- * log size from the log. One instance per opened replica. Shard thread only.
+ * The state machine of a partition. It derives producers, record ids, staged entries, segments, log
+ * time and log size from the log. One instance per opened replica. Shard thread only.
  */
 public final class PartitionMachine implements StateMachine {
   private final Consumer<GroupView> views;
@@ -31,6 +32,7 @@ public final class PartitionMachine implements StateMachine {
   private final StagedTable staged = new StagedTable();
   private final PendingStaging pendingStaging = new PendingStaging(staged);
   private final GrowthSeals seals = new GrowthSeals();
+  private final SegmentTable segments = new SegmentTable();
   private final LogGrowth growth;
 
   // Written by the shard thread, read by whoever counts.
@@ -95,9 +97,23 @@ public final class PartitionMachine implements StateMachine {
     return pendingStaging;
   }
 
+  public SegmentTable segments() {
+    return segments;
+  }
+
   @Override
-  public long readFrom() {
-    return staged.readFrom();
+  public long firstOffset(long logStartOffset) {
+    return Math.max(staged.readFrom(), segments.firstOffset(logStartOffset));
+  }
+
+  @Override
+  public long checkpointIndexMin() {
+    return segments.firstChangeIndex();
+  }
+
+  @Override
+  public boolean isComplete(int replicaId, long term) {
+    return segments.isComplete(replicaId, term);
   }
 
   @Override
@@ -109,6 +125,7 @@ public final class PartitionMachine implements StateMachine {
   @Override
   public void apply(Entry entry) {
     staged.reached(entry);
+    segments.reached(entry);
     if (entry.kind() == EntryKind.CONTROL) {
       applyControl(entry, controlOf(entry));
     } else if (entry.kind() == EntryKind.STAGED) {
@@ -135,7 +152,13 @@ public final class PartitionMachine implements StateMachine {
       }
       case SEAL -> seals.apply(control.getSeal(), entry.nextOffset(), producers);
       case DROP -> growth.dropped(staged.drop(control.getDrop()));
-      case READ_FROM -> staged.trim(control.getReadFrom());
+      case READ_FROM -> {
+        staged.trim(control.getReadFrom());
+        segments.trim(control.getReadFrom());
+      }
+      case SEGMENTS ->
+          segments.change(
+              PartitionCheckpoint.known(control.getSegments()), entry, staged.readFrom());
       case CLOSE -> staged.close(control.getClose());
       case RELEASE -> {
         staged.release(control.getRelease());
@@ -187,7 +210,12 @@ public final class PartitionMachine implements StateMachine {
   @Override
   public byte[] checkpoint() {
     return PartitionCheckpoint.join(
-        growth, producers.checkpoint(), staged.state(), seals.state(), recordIds.checkpoint());
+        growth,
+        producers.checkpoint(),
+        staged.state(),
+        seals.state(),
+        segments.list().state(),
+        recordIds.checkpoint());
   }
 
   @Override
@@ -205,6 +233,7 @@ public final class PartitionMachine implements StateMachine {
       throw new IllegalStateException("no state of a partition in " + state.length + " bytes");
     }
     seals.restore(parts.seals());
+    segments.restore(parts.segments());
     producers.restore(parts.producers());
     staged.restore(parts.staging());
     recordIds.restore(state, parts.recordIdsStart());

@@ -82,7 +82,8 @@ public record ProducerClaim(String producerId, long epoch, long firstSequence) {
 
   /** The write to a partition that the caller named. */
   public ProducerWrite named(int recordCount) {
-    SequenceRange range = new SequenceRange(firstSequence, firstSequence + recordCount - 1, recordCount);
+    SequenceRange range =
+        new SequenceRange(firstSequence, firstSequence + recordCount - 1, recordCount);
     return ProducerWrite.of(producerId, epoch, false, range, firstSequence - 1);
   }
 

@@ -55,9 +55,7 @@ public final class ProducerStamps {
     for (SequenceRange range : stamp.ranges()) {
       out.varint(RANGE_TAG);
       out.varint(
-          bytesOf(range.firstSequence())
-              + bytesOf(range.lastSequence())
-              + bytesOf(range.count()));
+          bytesOf(range.firstSequence()) + bytesOf(range.lastSequence()) + bytesOf(range.count()));
       out.number(FIRST_TAG, range.firstSequence());
       out.number(LAST_TAG, range.lastSequence());
       out.number(COUNT_TAG, range.count());

@@ -100,14 +100,15 @@ public final class KafkaBatches {
     if (stored.form() == RecordForm.KAFKA) {
       return range(stored.records(), fromOffset, bytesMax);
     }
-    int from = (int) Math.max(0, fromOffset - stored.firstOffset());
+    int from = stored.recordsBefore(fromOffset);
     ByteSlice set =
         RecordRanges.range(stored.plain().records(), from, Long.MAX_VALUE, Long.MAX_VALUE).bytes();
     KafkaBatchWriter writer = new KafkaBatchWriter(stored.appendTimeMs(), bytesMax);
+    long baseOffset = stored.offsetOf(from);
+    writer.setOffsetDeltas(number -> (int) (stored.offsetOf(from + number) - baseOffset));
     writer.addRecordSet(set.array(), set.offset(), set.length());
     KafkaBatch batch = writer.finish();
-    batch.place(
-        stored.firstOffset() + from, leaderEpoch(topicId, stored.term()), stored.appendTimeMs());
+    batch.place(baseOffset, leaderEpoch(topicId, stored.term()), stored.appendTimeMs());
     return new Piece(bytesOf(batch), batch.nextOffset());
   }
 

@@ -6,6 +6,7 @@ import com.google.common.primitives.Longs;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaBatchCheck;
@@ -40,7 +41,7 @@ public final class KafkaChecks {
         new KafkaBatchCheck(
                 topic.config().getMaxBatchBytes(),
                 TopicConfigs.recordBytesMax(topic.config()),
-                hasCleanupPolicy(topic, "compact"),
+                TopicCompaction.cleanupPolicy(topic.config(), topic.labels()).contains("compact"),
                 times)
             .check(batch);
     if (result instanceof KafkaBatchCheck.Refused refused) {
@@ -61,13 +62,8 @@ public final class KafkaChecks {
         .map(ok -> (KafkaBatchCheck.Valid) result);
   }
 
-  /** Whether the topic's {@code cleanup.policy} includes "compact" or "delete". */
-  public static boolean hasCleanupPolicy(TopicImage topic, String policy) {
-    return topic.labels().getOrDefault("kafka.cleanup.policy", "delete").contains(policy);
-  }
-
   /** A label can hold any text; one that is no number sets no limit. */
-  private static long limitMs(TopicImage topic, String label) {
+  public static long limitMs(TopicImage topic, String label) {
     Long limit = Longs.tryParse(topic.labels().getOrDefault(label, ""));
     return limit == null ? Long.MAX_VALUE : limit;
   }

@@ -26,6 +26,11 @@ public final class RecordRanges {
    * @param bytesMax most bytes
    */
   public static Range range(ByteSlice set, int from, long recordsMax, long bytesMax) {
+    return range(set, from, recordsMax, bytesMax, 0);
+  }
+
+  /** The same, if each record takes so many bytes more. */
+  static Range range(ByteSlice set, int from, long recordsMax, long bytesMax, int moreBytesEach) {
     WireReader cursor = WireReader.ofChecked(set.array(), set.offset());
     for (int skipped = 0; skipped < from && cursor.at() < set.end(); skipped++) {
       passRecord(cursor, set.end());
@@ -35,7 +40,7 @@ public final class RecordRanges {
     int count = 0;
     while (cursor.at() < set.end() && count < recordsMax) {
       passRecord(cursor, set.end());
-      if (count > 0 && cursor.at() - start > bytesMax) {
+      if (count > 0 && cursor.at() - start + (count + 1L) * moreBytesEach > bytesMax) {
         break;
       }
       stop = cursor.at();

@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.core.record;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.core.WireReader;
@@ -31,7 +32,7 @@ public final class RecordSetScanner {
 
   static final int RECORD_TAG = WireReader.tagOf(1, WireReader.LENGTH);
   static final int KEY_TAG = WireReader.tagOf(1, WireReader.LENGTH);
-  private static final int VALUE_TAG = WireReader.tagOf(2, WireReader.LENGTH);
+  static final int VALUE_TAG = WireReader.tagOf(2, WireReader.LENGTH);
   static final int HEADER_TAG = WireReader.tagOf(3, WireReader.LENGTH);
   static final int TIMESTAMP_TAG = WireReader.tagOf(4, WireReader.VARINT);
   static final int RECORD_ID_TAG = WireReader.tagOf(5, WireReader.LENGTH);
@@ -55,12 +56,14 @@ public final class RecordSetScanner {
   private int setStart;
   private int setEnd;
   private final int recordBytesMax;
+  private final boolean needsKeys;
   private final WireReader cursor;
   private @Nullable BrokerError error;
   private int count;
   private long highestTimestampMs = Long.MIN_VALUE;
   private boolean someWithoutTimestamp;
   private long recordTimestampMs;
+  private boolean recordHasKey;
 
   /** Null if nobody asks for ids. */
   private final @Nullable RecordIdReader ids;
@@ -71,6 +74,7 @@ public final class RecordSetScanner {
 
   private RecordSetScanner(byte[] array, int start, int filled, int setBytes, Rules rules) {
     this.recordBytesMax = rules.recordBytesMax();
+    this.needsKeys = rules.needsKeys();
     this.array = array;
     this.filled = filled;
     this.setStart = start;
@@ -84,9 +88,12 @@ public final class RecordSetScanner {
    *
    * @param readsIds whether the ids of its records are wanted
    */
-  record Rules(boolean readsIds, int recordBytesMax) {
+  record Rules(boolean readsIds, int recordBytesMax, boolean needsKeys) {
     static Rules of(TopicConfig config) {
-      return new Rules(BatchChecks.readsIds(config), TopicConfigs.recordBytesMax(config));
+      return new Rules(
+          BatchChecks.readsIds(config),
+          TopicConfigs.recordBytesMax(config),
+          TopicCompaction.isOn(config));
     }
   }
 
@@ -130,7 +137,7 @@ public final class RecordSetScanner {
    * @param readsIds whether the ids of its records are wanted
    */
   public static Scan scan(ByteSlice set, boolean readsIds) {
-    return scan(set, new Rules(readsIds, RECORD_BYTES_MAX));
+    return scan(set, new Rules(readsIds, RECORD_BYTES_MAX, false));
   }
 
   static Scan scan(ByteSlice set, Rules rules) {
@@ -215,6 +222,10 @@ public final class RecordSetScanner {
         error = recordIdTooLong(idLength);
         return;
       }
+      if (needsKeys && !recordHasKey) {
+        error = keyRequired();
+        return;
+      }
       endRecord();
     }
   }
@@ -232,6 +243,7 @@ public final class RecordSetScanner {
   }
 
   private void scanRecord(int end) {
+    recordHasKey = false;
     recordTimestampMs = 0;
     idLength = 0;
     while (cursor.at() < end && !cursor.failed()) {
@@ -240,6 +252,7 @@ public final class RecordSetScanner {
         return;
       }
       if (tag == KEY_TAG || tag == VALUE_TAG) {
+        recordHasKey |= tag == KEY_TAG;
         cursor.skip(tag, end);
       } else if (tag == TIMESTAMP_TAG) {
         recordTimestampMs = cursor.varint(end);
@@ -301,6 +314,14 @@ public final class RecordSetScanner {
         "The bytes are not a valid record set: " + detail,
         "detail",
         detail);
+  }
+
+  private BrokerError keyRequired() {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_KEY_REQUIRED,
+        "Record " + count + " of the batch has no key, and the topic is compacted",
+        "record",
+        count);
   }
 
   private BrokerError recordIdTooLong(int length) {

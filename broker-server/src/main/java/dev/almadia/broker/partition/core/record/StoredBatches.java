@@ -2,12 +2,15 @@
 package dev.almadia.broker.partition.core.record;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.core.WireReader;
 import dev.almadia.broker.transport.core.WireWriter;
 import dev.almadia.codec.CodecException;
-import dev.almadia.internal.v1.OpaqueStoredBatch;
 import dev.almadia.raft.core.NewerVersionException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.function.IntUnaryOperator;
 
 /**
  * Writes and reads the payload of a data entry: an almadia.v1.StoredBatch, byte for byte as
@@ -22,6 +25,7 @@ public final class StoredBatches {
   private static final int COMPRESSED_TAG = WireReader.tagOf(5, WireReader.LENGTH);
   private static final int CRC_TAG = WireReader.tagOf(6, WireReader.FIXED32);
   private static final int COUNT_TAG = WireReader.tagOf(7, WireReader.VARINT);
+  private static final int DELTAS_TAG = WireReader.tagOf(8, WireReader.LENGTH);
   private static final int PRODUCER_TAG = WireReader.tagOf(9, WireReader.LENGTH);
 
   private static final int RECORD_IDS_TAG = WireReader.tagOf(10, WireReader.LENGTH);
@@ -33,7 +37,7 @@ public final class StoredBatches {
 
   private static final int KAFKA_TAG = WireReader.tagOf(17, WireReader.LENGTH);
 
-  /** A bit for each field that a stored batch may have. */
+  /** A bit for each field that the batch of an entry may have. */
   private static final int FIELDS = 0b10_1111_1110_1111_1110;
 
   private StoredBatches() {}
@@ -66,6 +70,7 @@ public final class StoredBatches {
    *     brokers reads
    * @param logBytes bytes of all batches of the partition before it; for brokers too
    * @param transaction the fields about transactions
+   * @param deltas the offsets of the records; only a batch in a segment has gaps
    */
   public record Stored(
       long firstOffset,
@@ -78,7 +83,36 @@ public final class StoredBatches {
       ByteSlice producer,
       ByteSlice recordIds,
       long logBytes,
-      TransactionFields transaction) {
+      TransactionFields transaction,
+      OffsetDeltas deltas) {
+    /** A batch without gaps. */
+    public Stored(
+        long firstOffset,
+        long appendTimeMs,
+        long term,
+        ByteSlice records,
+        int crc32c,
+        int count,
+        RecordForm form,
+        ByteSlice producer,
+        ByteSlice recordIds,
+        long logBytes,
+        TransactionFields transaction) {
+      this(
+          firstOffset,
+          appendTimeMs,
+          term,
+          records,
+          crc32c,
+          count,
+          form,
+          producer,
+          recordIds,
+          logBytes,
+          transaction,
+          OffsetDeltas.DENSE);
+    }
+
     /** A batch of the gRPC API that has nothing to do with transactions. */
     public Stored(
         long firstOffset,
@@ -107,7 +141,44 @@ public final class StoredBatches {
 
     /** Offset after the last record. */
     public long nextOffset() {
-      return firstOffset + count;
+      return offsetOf(count - 1) + 1;
+    }
+
+    /** The offset of the record with this number. */
+    public long offsetOf(int number) {
+      return firstOffset + deltas.of(number);
+    }
+
+    /** The number of records below an offset. */
+    public int recordsBefore(long offset) {
+      return deltas.below(offset - firstOffset, count);
+    }
+
+    /**
+     * Some of its records as a batch for readers. It omits the producer, whose sequences describe
+     * the whole batch.
+     *
+     * @param numbers which records the content holds, ascending
+     */
+    Stored part(
+        RecordForm partForm,
+        ByteSlice content,
+        int partCrc32c,
+        int partCount,
+        IntUnaryOperator numbers) {
+      return new Stored(
+          offsetOf(numbers.applyAsInt(0)),
+          appendTimeMs,
+          term,
+          content,
+          partCrc32c,
+          partCount,
+          partForm,
+          ByteSlice.EMPTY,
+          ByteSlice.EMPTY,
+          0,
+          transaction.forReaders(),
+          deltas.pick(partCount, numbers));
     }
 
     /** Whether the records are CompressedRecords. */
@@ -138,7 +209,8 @@ public final class StoredBatches {
           compressed() ? producer : ByteSlice.EMPTY,
           ByteSlice.EMPTY,
           0,
-          transaction.forReaders());
+          transaction.forReaders(),
+          deltas);
     }
   }
 
@@ -175,7 +247,9 @@ public final class StoredBatches {
 
   /** Most bytes that a compressed batch has when it is inflated and stored plain. */
   public static long plainBytesMax(Stored batch) {
-    return CompressedSet.readChecked(batch.records()).uncompressedBytes() + OVERHEAD_BYTES_MAX;
+    return CompressedSet.readChecked(batch.records()).uncompressedBytes()
+        + OVERHEAD_BYTES_MAX
+        + (long) batch.count() * batch.deltas().bytesEach();
   }
 
   public static byte[] write(Stored batch) {
@@ -223,6 +297,7 @@ public final class StoredBatches {
       out.fixed32(batch.crc32c());
     }
     out.number(COUNT_TAG, batch.count());
+    out.bytes(DELTAS_TAG, batch.deltas().encode());
     out.bytes(PRODUCER_TAG, batch.producer());
     out.bytes(TRANSACTION_TAG, batch.transaction().id());
     out.bytes(RECORD_IDS_TAG, batch.recordIds());
@@ -276,7 +351,13 @@ public final class StoredBatches {
    *     the broker that made them had a defect
    */
   public static Stored read(byte[] payload) {
-    WireReader cursor = WireReader.ofChecked(payload, 0);
+    return read(ByteSlice.of(payload));
+  }
+
+  /** Reads a batch in a part of an array, such as a segment's block. */
+  public static Stored read(ByteSlice payload) {
+    WireReader cursor = WireReader.ofChecked(payload.array(), payload.offset());
+    OffsetDeltas deltas = OffsetDeltas.DENSE;
     long firstOffset = 0;
     long appendTimeMs = 0;
     long term = 0;
@@ -291,14 +372,14 @@ public final class StoredBatches {
     ByteSlice release = ByteSlice.EMPTY;
     long keptFrom = 0;
     long logBytes = 0;
-    while (cursor.at() < payload.length) {
-      int tag = cursor.tag(payload.length);
+    while (cursor.at() < payload.end()) {
+      int tag = cursor.tag(payload.end());
       if (tag == FIRST_OFFSET_TAG) {
-        firstOffset = cursor.varint(payload.length);
+        firstOffset = cursor.varint(payload.end());
       } else if (tag == APPEND_TIME_TAG) {
-        appendTimeMs = cursor.varint(payload.length);
+        appendTimeMs = cursor.varint(payload.end());
       } else if (tag == TERM_TAG) {
-        term = cursor.varint(payload.length);
+        term = cursor.varint(payload.end());
       } else if (tag == RECORDS_TAG || tag == COMPRESSED_TAG) {
         form = tag == COMPRESSED_TAG ? RecordForm.COMPRESSED : RecordForm.PLAIN;
         records = bytes(cursor, payload);
@@ -308,7 +389,9 @@ public final class StoredBatches {
       } else if (tag == CRC_TAG) {
         crc32c = fixed32(cursor, payload);
       } else if (tag == COUNT_TAG) {
-        count = (int) cursor.varint(payload.length);
+        count = (int) cursor.varint(payload.end());
+      } else if (tag == DELTAS_TAG) {
+        deltas = OffsetDeltas.decode(bytes(cursor, payload), count);
       } else if (tag == PRODUCER_TAG) {
         producer = bytes(cursor, payload);
       } else if (tag == RECORD_IDS_TAG) {
@@ -320,9 +403,9 @@ public final class StoredBatches {
       } else if (tag == RELEASE_TAG) {
         release = bytes(cursor, payload);
       } else if (tag == KEPT_FROM_TAG) {
-        keptFrom = cursor.varint(payload.length);
+        keptFrom = cursor.varint(payload.end());
       } else if (tag == LOG_BYTES_TAG) {
-        logBytes = cursor.varint(payload.length);
+        logBytes = cursor.varint(payload.end());
       } else {
         checkKnown(tag, cursor);
         throw new IllegalStateException("field " + WireReader.field(tag) + " of another type");
@@ -340,56 +423,51 @@ public final class StoredBatches {
         producer,
         recordIds,
         logBytes,
-        new TransactionFields(transaction, staged, release, keptFrom));
+        new TransactionFields(transaction, staged, release, keptFrom),
+        deltas);
   }
 
-  private static ByteSlice bytes(WireReader cursor, byte[] payload) {
-    int length = cursor.length(payload.length);
-    ByteSlice bytes = new ByteSlice(payload, cursor.at(), length);
+  private static ByteSlice bytes(WireReader cursor, ByteSlice payload) {
+    int length = cursor.length(payload.end());
+    ByteSlice bytes = new ByteSlice(payload.array(), cursor.at(), length);
     cursor.moveTo(bytes.end());
     return bytes;
   }
 
-  private static int fixed32(WireReader cursor, byte[] payload) {
+  private static int fixed32(WireReader cursor, ByteSlice payload) {
     int at = cursor.at();
-    cursor.skip(CRC_TAG, payload.length);
+    cursor.skip(CRC_TAG, payload.end());
     RecordRanges.checkSound(cursor);
-    return (payload[at] & 0xff)
-        | (payload[at + 1] & 0xff) << 8
-        | (payload[at + 2] & 0xff) << 16
-        | (payload[at + 3] & 0xff) << 24;
+    return ByteBuffer.wrap(payload.array()).order(ByteOrder.LITTLE_ENDIAN).getInt(at);
   }
 
   /**
    * Slices a batch from an offset, within the limits but with at least one record. A compressed
-   * batch stays whole. A slice omits the broker-only fields and the producer, whose sequences
-   * describe the whole batch.
+   * batch stays whole.
    *
    * @param fromOffset offset in the batch
    * @param recordsMax most records, at least 1
    * @param bytesMax most bytes of records
    */
   public static Stored slice(Stored batch, long fromOffset, long recordsMax, long bytesMax) {
-    int from = (int) Math.max(0, fromOffset - batch.firstOffset());
+    int from = batch.recordsBefore(fromOffset);
     if (batch.form() != RecordForm.PLAIN) {
       return batch;
     }
-    if (from == 0 && recordsMax >= batch.count() && bytesMax >= batch.records().length()) {
+    int deltaBytes = batch.deltas().bytesEach();
+    if (from == 0
+        && recordsMax >= batch.count()
+        && bytesMax >= batch.records().length() + (long) deltaBytes * batch.count()) {
       return batch;
     }
-    RecordRanges.Range range = RecordRanges.range(batch.records(), from, recordsMax, bytesMax);
-    return new Stored(
-        batch.firstOffset() + from,
-        batch.appendTimeMs(),
-        batch.term(),
+    RecordRanges.Range range =
+        RecordRanges.range(batch.records(), from, recordsMax, bytesMax, deltaBytes);
+    return batch.part(
+        RecordForm.PLAIN,
         range.bytes(),
         range.bytes().crc32c(),
         range.count(),
-        RecordForm.PLAIN,
-        ByteSlice.EMPTY,
-        ByteSlice.EMPTY,
-        0,
-        batch.transaction().forReaders());
+        number -> from + number);
   }
 
   /**
@@ -400,21 +478,10 @@ public final class StoredBatches {
    */
   public static ByteString writePassed(Stored batch, RecordFilter.Passed passed) {
     int[] numbers = passed.numbers();
-    OpaqueStoredBatch.Builder out =
-        OpaqueStoredBatch.newBuilder()
-            .setFirstOffset(batch.firstOffset() + numbers[0])
-            .setAppendTimeMs(batch.appendTimeMs())
-            .setTerm(batch.term())
-            .setRecords(ByteString.copyFrom(passed.records().array()))
-            .setCrc32C(passed.records().crc32c())
-            .setRecordCount(numbers.length);
-    ByteSlice id = batch.transaction().id();
-    out.setTransactionIdBytes(ByteString.copyFrom(id.array(), id.offset(), id.length()));
-    if (numbers[numbers.length - 1] - numbers[0] >= numbers.length) {
-      for (int number : numbers) {
-        out.addOffsetDeltas(number - numbers[0]);
-      }
-    }
-    return out.build().toByteString();
+    ByteSlice records = passed.records();
+    Stored part =
+        batch.part(
+            RecordForm.PLAIN, records, records.crc32c(), numbers.length, number -> numbers[number]);
+    return UnsafeByteOperations.unsafeWrap(write(part));
   }
 }

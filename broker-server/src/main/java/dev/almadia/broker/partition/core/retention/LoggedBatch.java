@@ -6,7 +6,7 @@ import dev.almadia.broker.partition.core.record.StoredBatches;
 /**
  * The position of a batch in its partition. No number is below that of the previous batch.
  *
- * @param index index of its entry
+ * @param index index of its entry; 1 if it is in a segment
  * @param firstOffset offset of its first record
  * @param nextOffset offset after its last record
  * @param appendTimeMs append time by the log's clock, milliseconds since 1970

@@ -38,6 +38,11 @@ public record TrimPoint(long index, long startOffset, long records, long bytes) 
         batch -> limits.isOutside(batch, end) && !hold.keeps(batch, end));
   }
 
+  /** Whether there is nothing to trim. Records in segments have no entry. */
+  public boolean isNothing() {
+    return index == 0 && records == 0;
+  }
+
   /** Whether a log without records needs a trim, so that it does not grow forever. */
   public static boolean hasTooManyWithoutRecords(long firstIndex, long lastIndex) {
     return lastIndex - firstIndex >= RECORDLESS_ENTRIES_MAX;
@@ -81,7 +86,7 @@ public record TrimPoint(long index, long startOffset, long records, long bytes) 
         kept = found;
         end = found.firstOffset();
       }
-      if (kept != null && last.index() != first.index()) {
+      if (kept != null && last.nextOffset() != first.nextOffset()) {
         // Example: 40..49 goes and 70..79 stays; the one that is in the middle is next.
         next = last.nextOffset() + (end - last.nextOffset()) / 2;
       } else {

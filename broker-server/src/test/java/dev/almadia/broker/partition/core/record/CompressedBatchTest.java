@@ -73,7 +73,7 @@ class CompressedBatchTest {
 
   private static RecordSetScanner.Scan inPieces(byte[] set, int piecesMax, Random random) {
     RecordSetScanner scanner =
-        RecordSetScanner.inPieces(set.length, new RecordSetScanner.Rules(true, 1 << 20));
+        RecordSetScanner.inPieces(set.length, new RecordSetScanner.Rules(true, 1 << 20, false));
     byte[] piece = new byte[piecesMax];
     int at = 0;
     while (at < set.length) {

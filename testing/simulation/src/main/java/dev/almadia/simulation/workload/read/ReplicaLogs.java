@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.codec.CodecException;
@@ -13,12 +14,15 @@ import dev.almadia.history.ReplicaLog;
 import dev.almadia.history.Seen;
 import dev.almadia.history.Value;
 import dev.almadia.internal.v1.DecisionPart;
+import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.StagedRange;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.shard.GroupView;
+import dev.almadia.simulation.check.RecordLedger;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
+import dev.almadia.simulation.disk.SimSegments;
 import dev.almadia.simulation.disk.StoredGroup;
 import dev.almadia.simulation.workload.ClientWorld;
 import dev.almadia.simulation.workload.KnownTopic;
@@ -82,8 +86,30 @@ public final class ReplicaLogs {
     // Trimmed releases stay in the log for a while, without their staged entries.
     RunningBroker running = broker.running();
     GroupView view = running == null ? null : running.node().view(groupId);
+    if (running != null && view != null) {
+      addSegments(records, running.partitions().get(groupId).segments().list(), groupId, broker);
+    }
     records.removeIf(record -> view != null && record.offset() < view.logStartOffset());
     return records;
+  }
+
+  /** Segments stand in for the log before their end, as far back as this disk has them all. */
+  private static void addSegments(
+      List<Seen> records, SegmentList list, long groupId, SimBroker broker) {
+    records.removeIf(record -> record.offset() < list.endOffset());
+    SimSegments files = broker.disk().segments();
+    for (int number = list.segments().size() - 1;
+        number >= 0 && files.hasIntact(groupId, list.segments().get(number));
+        number--) {
+      Segment segment = list.segments().get(number);
+      records.addAll(
+          0,
+          RecordLedger.recordsOf(
+                  segment, (at, length) -> files.read(groupId, segment.getName(), at, length))
+              .stream()
+              .map(one -> Records.seen(one.record(), one.offset(), one.appendTimeMs()))
+              .toList());
+    }
   }
 
   /** Follows a release to its staged entries. Those of a trimmed release may be gone. */

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import dev.almadia.internal.v1.CompactionMark;
+import dev.almadia.internal.v1.CompactionState;
+import dev.almadia.internal.v1.Segment;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * What one pass of compaction covers.
+ *
+ * @param segments the oldest ones of the list
+ * @param isThorough whether one superseded record is reason enough for a rewrite
+ * @param expiredBefore tombstones before this offset are removed
+ * @param supersededSinceMs no record that the pass leaves was superseded before this time
+ */
+public record PassPlan(
+    List<Segment> segments, boolean isThorough, long expiredBefore, long supersededSinceMs) {
+  private static final int MARKS_MAX = 32;
+
+  static boolean hasTombstoneBefore(Segment segment, long offset) {
+    return segment.getKeys().hasFirstTombstoneOffset()
+        && segment.getKeys().getFirstTombstoneOffset() < Math.min(offset, segment.getEndOffset());
+  }
+
+  /**
+   * The state after the pass, with its mark.
+   *
+   * @param hasLeftSome whether it has left superseded records
+   */
+  public CompactionState ended(SegmentList list, boolean hasLeftSome, long nowMs) {
+    long endOffset = segments.get(segments.size() - 1).getEndOffset();
+    List<CompactionMark> marks = new ArrayList<>(list.compaction().getMarksList());
+    // Of the expired marks, only the last one still matters.
+    while (marks.size() > 1 && marks.get(1).getOffset() <= expiredBefore) {
+      marks.remove(0);
+    }
+    if (endOffset > list.compactedBefore()) {
+      marks.add(CompactionMark.newBuilder().setOffset(endOffset).setTimeMs(nowMs).build());
+    }
+    if (marks.size() > MARKS_MAX) {
+      marks.remove(leastNeeded(marks));
+    }
+    boolean isClean = !hasLeftSome && endOffset >= list.compactedBefore();
+    return list.compaction().toBuilder()
+        .clearMarks()
+        .addAllMarks(marks)
+        .setSupersededSinceMs(isClean ? 0 : supersededSinceMs)
+        .build();
+  }
+
+  /** Without a mark, its tombstones wait for the next one. So the closest neighbours lose least. */
+  private static int leastNeeded(List<CompactionMark> marks) {
+    return IntStream.range(1, marks.size() - 1)
+        .boxed()
+        .min(
+            Comparator.comparingLong(
+                i -> marks.get(i + 1).getTimeMs() - marks.get(i - 1).getTimeMs()))
+        .orElseThrow();
+  }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.raft.store.StoreException;
+import java.nio.ByteBuffer;
+
+/**
+ * The index at the end of a segment's file, read in place. Immutable. All numbers are big-endian.
+ *
+ * <pre>
+ * blocks     whole batches; each is: length 4 | flags 1 | next offset 8 | highest time 8 | StoredBatch
+ * key index  one row per key, by digest: digest 16 | place 8. A page has 170 rows
+ * index      blocks 4 | keys 4 | position of the key index 4
+ *            per block: position 4 | next offset 8 | highest time 8 | size of earlier batches 8 | CRC32C 4
+ *            per page: first digest 16 | CRC32C 4
+ * footer     position of the index 4 | version 4 | magic 4
+ * </pre>
+ */
+public final class SegmentIndex {
+  static final int VERSION = 1;
+  static final int MAGIC = 0x414c5347;
+  static final int BATCH_HEAD_BYTES = 21;
+  static final int ROW_BYTES = 24;
+  static final int PAGE_ROWS = 170;
+  static final int HEAD_BYTES = 12;
+  static final int FOOTER_BYTES = 12;
+  private static final int BLOCK_BYTES = 32;
+  private static final int PAGE_BYTES = 20;
+
+  private final ByteBuffer bytes;
+  final int blocks;
+  final int keys;
+
+  private SegmentIndex(ByteBuffer bytes) {
+    this.bytes = bytes;
+    this.blocks = bytes.getInt(0);
+    this.keys = bytes.getInt(4);
+  }
+
+  /** Reads and checks the index of a segment. */
+  public static SegmentIndex read(Segment segment, SegmentReader.Source file) {
+    byte[] bytes =
+        file.read(segment.getFileBytes() - segment.getIndexBytes(), segment.getIndexBytes());
+    SegmentReader.check(ByteSlice.of(bytes), segment.getIndexCrc32C(), "its index");
+    int version = ByteBuffer.wrap(bytes).getInt(bytes.length - 2 * Integer.BYTES);
+    if (version != VERSION) {
+      throw new StoreException(
+          StoreException.Reason.NEWER_VERSION, "a segment of version " + version);
+    }
+    return new SegmentIndex(ByteBuffer.wrap(bytes));
+  }
+
+  public int memoryBytes() {
+    return bytes.capacity();
+  }
+
+  /** The position of a block; after the last one, that of the key index. */
+  int position(int block) {
+    return bytes.getInt(block == blocks ? 8 : blockAt(block));
+  }
+
+  long nextOffset(int block) {
+    return bytes.getLong(blockAt(block) + 4);
+  }
+
+  long highestTimeMs(int block) {
+    return bytes.getLong(blockAt(block) + 12);
+  }
+
+  long bytesBefore(int block) {
+    return bytes.getLong(blockAt(block) + 20);
+  }
+
+  int blockCrc32c(int block) {
+    return bytes.getInt(blockAt(block) + 28);
+  }
+
+  /** The first block with a record at or after an offset; the number of blocks if there is none. */
+  int blockOf(long offset) {
+    return Searches.first(blocks, block -> nextOffset(block) > offset);
+  }
+
+  /** The only page that may have a key; -1 if none may. */
+  int pageOf(KeyDigest key) {
+    return Searches.first(
+            (keys + PAGE_ROWS - 1) / PAGE_ROWS, page -> key.compareTo(bytes, pageAt(page)) < 0)
+        - 1;
+  }
+
+  int pageCrc32c(int page) {
+    return bytes.getInt(pageAt(page) + 16);
+  }
+
+  private static int blockAt(int block) {
+    return HEAD_BYTES + block * BLOCK_BYTES;
+  }
+
+  private int pageAt(int page) {
+    return blockAt(blocks) + page * PAGE_BYTES;
+  }
+}

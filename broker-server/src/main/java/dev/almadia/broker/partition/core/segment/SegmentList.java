@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import dev.almadia.internal.v1.CompactionState;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.internal.v1.SegmentChange;
+import dev.almadia.internal.v1.SegmentListState;
+import dev.almadia.raft.core.EntryId;
+import dev.almadia.raft.core.Invariant;
+import java.util.List;
+
+/** The segments of a partition, by offset, with adjacent ranges. Immutable. */
+public final class SegmentList {
+  public static final SegmentList EMPTY = new SegmentList(SegmentListState.getDefaultInstance());
+
+  /** Keeps the checkpoint at about 10 MB. A partition with so many segments rolls no more. */
+  public static final int SEGMENTS_MAX = 100_000;
+
+  private final SegmentListState state;
+
+  /** The size of the segments before each one, and of all at the end. */
+  private final long[] bytesBefore;
+
+  private final long endOffset;
+
+  SegmentList(SegmentListState state) {
+    this.state = state;
+    this.bytesBefore = new long[state.getSegmentsCount() + 1];
+    long end = 0;
+    for (int number = 0; number < state.getSegmentsCount(); number++) {
+      Segment segment = state.getSegments(number);
+      Invariant.check(
+          number == 0 || segment.getFirstOffset() == end, "no segment at offset {}", end);
+      end = segment.getEndOffset();
+      bytesBefore[number + 1] = bytesBefore[number] + segment.getBytes();
+    }
+    this.endOffset = end;
+  }
+
+  public SegmentListState state() {
+    return state;
+  }
+
+  /** The number of changes so far. A trim is no change. */
+  public long version() {
+    return state.getVersion();
+  }
+
+  public List<Segment> segments() {
+    return state.getSegmentsList();
+  }
+
+  public boolean isEmpty() {
+    return state.getSegmentsCount() == 0;
+  }
+
+  /** The end of the last segment; 0 if there is none. */
+  public long endOffset() {
+    return endOffset;
+  }
+
+  /**
+   * The end to report to a reader. This list may be newer than the reader's view, and lack records
+   * that later ones have superseded. The reader must then not believe that it has all keys.
+   */
+  public long highWatermark(long ofView) {
+    return Math.max(ofView, endOffset);
+  }
+
+  /** The size of all segments, as retention counts it. */
+  public long bytes() {
+    return bytesBefore[state.getSegmentsCount()];
+  }
+
+  /**
+   * The position of a segment among the bytes that the partition has logged. Removed records count
+   * as if they had been the oldest, so the distance to the log's end is what remains.
+   */
+  public long startBytes(int number) {
+    return state.getEndBytes() - bytes() + bytesBefore[number];
+  }
+
+  public CompactionState compaction() {
+    return state.getCompaction();
+  }
+
+  /** The end of the last pass; 0 if there was none. */
+  public long compactedBefore() {
+    int marks = compaction().getMarksCount();
+    return marks == 0 ? 0 : compaction().getMarks(marks - 1).getOffset();
+  }
+
+  /**
+   * The number of segments that end at or before an offset, and so that of the one which holds it.
+   */
+  public int numberOf(long offset) {
+    return Searches.first(
+        state.getSegmentsCount(), number -> state.getSegments(number).getEndOffset() > offset);
+  }
+
+  public boolean contains(Segment segment) {
+    int number = numberOf(segment.getFirstOffset());
+    return number < state.getSegmentsCount()
+        && state.getSegments(number).getName().equals(segment.getName());
+  }
+
+  /** The name of a new segment. It begins with the stamp: the term and this version. */
+  public String newName(long term, int random) {
+    return term + "-" + version() + "-" + Integer.toHexString(random);
+  }
+
+  /** Applies a change that was made for this version. */
+  SegmentList with(SegmentChange change, EntryId entry) {
+    SegmentListState.Builder next =
+        state.toBuilder().setVersion(version() + 1).setTerm(entry.term()).setIndex(entry.index());
+    if (change.hasSegment()) {
+      Segment added = change.getSegment();
+      next.clearSegments()
+          .addAllSegments(segments().subList(0, numberOf(added.getFirstOffset())))
+          .addSegments(added)
+          .addAllSegments(segments().subList(numberOf(added.getEndOffset()), segments().size()));
+      if (added.getEndOffset() <= state.getStartOffset()) {
+        // A trim has overtaken the change.
+        next.clearSegments().addAllSegments(segments());
+      }
+    }
+    if (change.getEndBytes() > 0) {
+      next.setEndBytes(change.getEndBytes());
+    }
+    if (change.hasCompaction()) {
+      next.setCompaction(change.getCompaction());
+    }
+    return new SegmentList(next.build()).from(change.getStartOffset());
+  }
+
+  /** Trims the records before an offset, and drops the segments that hold no others. */
+  SegmentList from(long offset) {
+    if (version() == 0 || offset <= state.getStartOffset()) {
+      return this;
+    }
+    List<Segment> kept = segments().subList(numberOf(offset), segments().size());
+    return new SegmentList(
+        state.toBuilder().setStartOffset(offset).clearSegments().addAllSegments(kept).build());
+  }
+
+  /** Ends the list where the log ends after an unsafe recovery. The last file may hold more. */
+  SegmentList until(long offset, long index) {
+    SegmentListState.Builder next =
+        state.toBuilder()
+            .clearSegments()
+            .setStartOffset(Math.min(offset, state.getStartOffset()))
+            .setIndex(Math.min(index, state.getIndex()));
+    for (Segment segment : segments()) {
+      if (segment.getFirstOffset() < offset && state.getStartOffset() < offset) {
+        next.addSegments(
+            segment.toBuilder().setEndOffset(Math.min(offset, segment.getEndOffset())));
+      }
+    }
+    CompactionState.Builder compaction = next.getCompactionBuilder();
+    compaction.setDeletesRemovedBefore(Math.min(offset, compaction.getDeletesRemovedBefore()));
+    compaction
+        .getMarksBuilderList()
+        .forEach(mark -> mark.setOffset(Math.min(offset, mark.getOffset())));
+    return new SegmentList(next.build());
+  }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import dev.almadia.internal.v1.KeyCounts;
+import dev.almadia.internal.v1.Segment;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.stream.LongStream;
+
+/** The rows of one segment's key index that newer segments supersede: one bit each. One thread. */
+public final class Superseded {
+  /** A segment is rewritten if one record in so many is superseded. */
+  private static final int WORTH_ONE_IN = 5;
+
+  private final Segment segment;
+  private final BitSet rows;
+
+  /** Whether a newer segment has deleted one of its keys. */
+  private boolean hasDeletedKey;
+
+  /**
+   * The records with a key that a rewrite keeps.
+   *
+   * @param offsets ascending
+   * @param deletesRemovedBefore the offset after the last expired tombstone; 0 if there is none
+   */
+  @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
+  public record Survivors(long[] offsets, long deletesRemovedBefore) {
+    public boolean contains(long offset) {
+      return Arrays.binarySearch(offsets, offset) >= 0;
+    }
+  }
+
+  public Superseded(Segment segment) {
+    this.segment = segment;
+    this.rows = new BitSet(segment.getKeys().getKeys());
+  }
+
+  public Segment segment() {
+    return segment;
+  }
+
+  void add(int row, boolean isDeleted) {
+    rows.set(row);
+    hasDeletedKey |= isDeleted;
+  }
+
+  /** The number of superseded records, including those that the segment itself supersedes. */
+  public long records() {
+    return (long) rows.cardinality() + segment.getKeys().getSuperseded();
+  }
+
+  /** Whether the segment must be rewritten in this pass. */
+  public boolean needsRewrite(PassPlan pass) {
+    KeyCounts keys = segment.getKeys();
+    // The index does not say which keys the segment's own superseded records have.
+    boolean holdsDeletedValue =
+        hasDeletedKey || (keys.hasFirstTombstoneOffset() && keys.getSuperseded() > 0);
+    return holdsDeletedValue
+        || PassPlan.hasTombstoneBefore(segment, pass.expiredBefore())
+        || (records() > 0
+            && (pass.isThorough() || records() * WORTH_ONE_IN >= segment.getRecords()));
+  }
+
+  /** Reads the segment's key index, and selects what stays. */
+  public Survivors survivors(KeyRows index, long expiredBefore) {
+    LongStream.Builder kept = LongStream.builder();
+    long removedBefore = 0;
+    while (index.next()) {
+      long offset = KeyTable.offsetOf(index.place);
+      if (rows.get(index.number)) {
+        continue;
+      }
+      if (KeyTable.isTombstone(index.place) && offset < expiredBefore) {
+        removedBefore = Math.max(removedBefore, offset + 1);
+      } else {
+        kept.add(offset);
+      }
+    }
+    return new Survivors(kept.build().sorted().toArray(), removedBefore);
+  }
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.partition.core.record.BatchRecords;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.segment.KeyDigest;
+import dev.almadia.broker.partition.core.segment.KeyTable;
+import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.transport.grpc.ByteSlices;
+import dev.almadia.codec.CodecException;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.StoreException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the newest record of a key in one replica. It looks among the keys of the log, and then in
+ * the key indexes of the segments, newest first. The first look-up reads the log's keys and later
+ * ones add the new ones, so writes pay nothing. Read pool only.
+ */
+final class KeyLookup {
+  /** One look-up reads at most so much of the log; the next one goes on from there. */
+  private static final long READ_BYTES_MAX = 32 << 20;
+
+  private static final long PAGE_BYTES = 1 << 20;
+
+  private final Partition partition;
+  private final LogReader reader;
+  private final LocalSegments local;
+
+  // Set on the read pool, read by the thread of the segments.
+  private volatile long rollBefore;
+
+  /** The keys of an offset range of the log. */
+  private final class LogKeys implements LocalSegments.Cached {
+    final KeyTable table = new KeyTable();
+    final long fromOffset;
+    long nextOffset;
+    long nextIndex;
+
+    LogKeys(long fromOffset) {
+      this.fromOffset = fromOffset;
+      this.nextOffset = fromOffset;
+    }
+
+    @Override
+    public int memoryBytes() {
+      return table.memoryBytes();
+    }
+
+    @Override
+    public void evicted() {
+      rollBefore = nextOffset;
+    }
+  }
+
+  KeyLookup(Partition partition, LogReader reader, LocalSegments local) {
+    this.partition = partition;
+    this.reader = reader;
+    this.local = local;
+  }
+
+  boolean needsRoll() {
+    return rollBefore > partition.segments().list().endOffset();
+  }
+
+  void forget() {
+    local.cache.invalidate(this);
+  }
+
+  StoredBatches.@Nullable Stored latest(SegmentList list, KeyDigest key) {
+    long place = placeInLog(list, key);
+    for (int number = list.segments().size() - 1;
+        number >= 0 && place == KeyTable.ABSENT;
+        number--) {
+      Segment segment = list.segments().get(number);
+      if (!segment.hasKeys()) {
+        throw unindexed(segment.getFirstOffset(), segment.getEndOffset());
+      }
+      place = partition.segments().read(segment, file -> file.placeOf(key));
+    }
+    long offset = KeyTable.offsetOf(place);
+    GroupView view = view();
+    if (place == KeyTable.ABSENT || KeyTable.isTombstone(place) || offset < view.logStartOffset()) {
+      return null;
+    }
+    Scan scan =
+        reader.scan(view, list, new Scan.Range(offset, 0, offset + 1, 1, 1), Scan.UNCHANGED);
+    if (scan.batches().isEmpty()) {
+      throw new StoreException(
+          StoreException.Reason.NOT_FOUND, "offset " + offset + " is not in the view yet");
+    }
+    try {
+      return StoredBatches.slice(
+          StoredBatches.read(ByteSlices.of(scan.batches().get(0))).plain(),
+          offset,
+          1,
+          Long.MAX_VALUE);
+    } catch (CodecException e) {
+      throw Conversions.unreadable(offset, e);
+    }
+  }
+
+  private synchronized long placeInLog(SegmentList list, KeyDigest key) {
+    GroupView view = view();
+    long unrolled = LogTrims.unrolledOffset(view, list);
+    LogKeys keys = (LogKeys) local.cache.getIfPresent(this);
+    if (keys == null
+        || keys.nextOffset < unrolled
+        || keys.fromOffset > unrolled
+        || (isLarge(keys) && keys.fromOffset < unrolled)) {
+      keys = new LogKeys(unrolled);
+    }
+    if (keys.nextOffset < view.highWatermark()) {
+      extend(keys, view, list);
+      local.cache.put(this, keys);
+    }
+    if (keys.nextOffset < view.highWatermark()) {
+      rollBefore = isLarge(keys) ? keys.nextOffset : rollBefore;
+      throw unindexed(keys.nextOffset, view.highWatermark());
+    }
+    long place = keys.table.placeOf(key);
+    return KeyTable.offsetOf(place) < unrolled ? KeyTable.ABSENT : place;
+  }
+
+  private boolean isLarge(LogKeys keys) {
+    return keys.table.size() > local.limits().records() * 3 / 2;
+  }
+
+  private void extend(LogKeys keys, GroupView view, SegmentList list) {
+    for (long bytes = 0;
+        keys.nextOffset < view.highWatermark() && bytes < READ_BYTES_MAX && !isLarge(keys); ) {
+      Scan page =
+          reader.scan(
+              view,
+              list,
+              new Scan.Range(keys.nextOffset, keys.nextIndex, PAGE_BYTES),
+              Scan.UNCHANGED);
+      for (ByteString batch : page.batches()) {
+        BatchRecords.forEach(
+            StoredBatches.read(ByteSlices.of(batch)),
+            (offset, timeMs, key, isTombstone) -> {
+              if (key != null) {
+                keys.table.put(key, offset, isTombstone);
+              }
+            });
+      }
+      bytes += page.bytes();
+      keys.nextOffset = page.nextOffset();
+      keys.nextIndex = page.nextIndex();
+    }
+  }
+
+  private GroupView view() {
+    GroupView view = partition.view();
+    if (view == null) {
+      throw new StoreException(StoreException.Reason.NOT_FOUND, "the replica is closed");
+    }
+    return view;
+  }
+
+  private BrokerException unindexed(long fromOffset, long toOffset) {
+    return partition.segments().pending(fromOffset, toOffset, "are still being indexed by key");
+  }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
+import dev.almadia.storage.SegmentFiles;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/** The segment files of this broker, and the memory for their indexes. Any thread. */
+public final class LocalSegments {
+  private static final long CACHE_BYTES_MAX = 64 << 20;
+
+  /** Something in memory that can be made again. */
+  interface Cached {
+    int memoryBytes();
+
+    /** It was dropped to make room. */
+    default void evicted() {}
+  }
+
+  private final SegmentFiles files;
+  private final SegmentLimits limits;
+  private final Map<Long, SegmentShelf> shelves = new ConcurrentSkipListMap<>();
+  final Counter damaged;
+
+  /** Indexes of segments, and the keys of logs. The least recently used is dropped. */
+  final Cache<Object, Cached> cache =
+      CacheBuilder.newBuilder()
+          .concurrencyLevel(1)
+          .maximumWeight(CACHE_BYTES_MAX)
+          .<Object, Cached>weigher((key, value) -> value.memoryBytes())
+          .removalListener(
+              removal -> {
+                if (removal.wasEvicted() && removal.getValue() != null) {
+                  removal.getValue().evicted();
+                }
+              })
+          .build();
+
+  /** Finds the files that are on the disk. */
+  public LocalSegments(SegmentFiles files, SegmentLimits limits, MeterRegistry meters) {
+    this.files = files;
+    this.limits = limits;
+    this.damaged = Metric.SEGMENTS_DAMAGED.counter(meters);
+    files.restore().forEach((raftGroupId, sizes) -> sizes.forEach(shelf(raftGroupId)::add));
+    Metric.SEGMENTS.read(
+        meters, this, all -> all.shelves.values().stream().mapToInt(SegmentShelf::size).sum());
+    Metric.SEGMENT_BYTES.read(meters, this, LocalSegments::bytes);
+  }
+
+  public SegmentFiles files() {
+    return files;
+  }
+
+  public SegmentLimits limits() {
+    return limits;
+  }
+
+  public SegmentShelf shelf(long raftGroupId) {
+    return shelves.computeIfAbsent(raftGroupId, unused -> new SegmentShelf());
+  }
+
+  /** The Raft groups that have or should have files. Removing one forgets its shelf. */
+  public Set<Long> raftGroups() {
+    return shelves.keySet();
+  }
+
+  /** The size of all files. */
+  public long bytes() {
+    return shelves.values().stream().mapToLong(SegmentShelf::bytes).sum();
+  }
+}

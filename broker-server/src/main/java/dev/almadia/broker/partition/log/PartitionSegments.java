@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.broker.partition.core.segment.SegmentIndex;
+import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.SegmentReader;
+import dev.almadia.broker.partition.core.segment.SegmentTable;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.internal.v1.SegmentChange;
+import dev.almadia.internal.v1.SegmentReport;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.v1.ErrorReason;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The segments of one local replica: its list, and reads of the files. A read blocks. It throws
+ * NOT_FOUND if the list has changed, and a {@link BrokerException} if a listed file is missing or
+ * damaged. Only that file is then copied again; the replica stays. Any thread.
+ */
+public final class PartitionSegments {
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionSegments.class);
+  private static final long READ_BYTES_MAX = 4 << 20;
+
+  private record IndexName(long raftGroupId, String name) {}
+
+  private record CachedIndex(SegmentIndex index) implements LocalSegments.Cached {
+    @Override
+    public int memoryBytes() {
+      return index.memoryBytes() + 256;
+    }
+  }
+
+  /** What became of a change. */
+  public enum Outcome {
+    APPLIED,
+    /** It was not appended, and may be proposed again. */
+    POSTPONED,
+    /** The term or the list's version has passed, or may have. */
+    OUTDATED
+  }
+
+  private final BrokerContext broker;
+  private final LocalSegments local;
+  private final long raftGroupId;
+  private final SegmentTable table;
+
+  // Written by the thread of the segments while this replica leads.
+  private volatile SegmentReport progress = SegmentReport.getDefaultInstance();
+
+  PartitionSegments(LocalPartitions shared, long raftGroupId, SegmentTable table) {
+    this.broker = shared.broker;
+    this.local = shared.segments();
+    this.raftGroupId = raftGroupId;
+    this.table = table;
+  }
+
+  /** The applied list. */
+  public SegmentList list() {
+    return table.list();
+  }
+
+  public SegmentShelf shelf() {
+    return local.shelf(raftGroupId);
+  }
+
+  /** The files that may be deleted. Each is named once, until something changes. */
+  public List<String> garbage() {
+    return shelf().garbage(table);
+  }
+
+  /** Runs a read with one list, and again if a roll or a rewrite got in its way. */
+  <T> T withList(Function<SegmentList, T> read) {
+    while (true) {
+      SegmentList list = list();
+      try {
+        T result = read.apply(list);
+        if (list().endOffset() == list.endOffset()) {
+          return result;
+        }
+      } catch (StoreException e) {
+        if (e.reason() != StoreException.Reason.NOT_FOUND || list().equals(list)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  public <T> T read(Segment segment, Function<SegmentReader, T> step) {
+    SegmentReader.Source file =
+        (position, length) -> local.files().read(raftGroupId, segment.getName(), position, length);
+    try {
+      IndexName name = new IndexName(raftGroupId, segment.getName());
+      CachedIndex cached = (CachedIndex) local.cache.getIfPresent(name);
+      if (cached == null) {
+        cached = new CachedIndex(SegmentIndex.read(segment, file));
+        local.cache.put(name, cached);
+      }
+      return step.apply(new SegmentReader(segment, cached.index(), file));
+    } catch (StoreException e) {
+      if (e.reason() == StoreException.Reason.EXHAUSTED
+          || e.reason() == StoreException.Reason.NEWER_VERSION) {
+        throw e;
+      }
+      if (!list().contains(segment)) {
+        throw new StoreException(
+            StoreException.Reason.NOT_FOUND, "segment " + segment.getName() + " was replaced", e);
+      }
+      markDamaged(segment.getName(), String.valueOf(e.getMessage()));
+      shelf().want(segment);
+      throw shelf().isLost(segment)
+          ? error(
+              ErrorReason.ERROR_REASON_DATA_CORRUPTION,
+              segment.getFirstOffset(),
+              segment.getEndOffset(),
+              "are in a segment that no replica has intact")
+          : pending(
+              segment.getFirstOffset(),
+              segment.getEndOffset(),
+              "are still being copied to broker " + broker.brokerId());
+    }
+  }
+
+  public void markDamaged(String name, String why) {
+    if (!broker.isStopping() && shelf().markDamaged(name)) {
+      local.damaged.increment();
+      LOG.error(
+          "segment {} of Raft group {} is damaged, and is copied again: {}",
+          name,
+          raftGroupId,
+          why);
+    }
+  }
+
+  BrokerException pending(long fromOffset, long toOffset, String what) {
+    return error(ErrorReason.ERROR_REASON_SEGMENT_PENDING, fromOffset, toOffset, what);
+  }
+
+  private BrokerException error(ErrorReason reason, long fromOffset, long toOffset, String what) {
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(raftGroupId);
+    if (known == null) {
+      return new BrokerException(LeaderReads.noLeader(broker, raftGroupId));
+    }
+    String topic = known.topic().name();
+    int partition = known.partition().partition();
+    return new BrokerException(
+        BrokerError.of(
+            reason,
+            "Offsets "
+                + fromOffset
+                + " to "
+                + (toOffset - 1)
+                + " of partition "
+                + partition
+                + " of topic '"
+                + topic
+                + "' "
+                + what,
+            "topic",
+            topic,
+            "partition",
+            partition,
+            "broker_id",
+            broker.brokerId(),
+            "from_offset",
+            fromOffset,
+            "to_offset",
+            toOffset));
+  }
+
+  /** Gives a scan the batches of its list, up to an offset. */
+  void scan(Scan scan, long endOffset) {
+    while (!scan.isFull() && scan.nextOffset() < endOffset) {
+      Segment segment = segmentAt(scan.list(), scan.nextOffset());
+      long bytesMax = Math.min(READ_BYTES_MAX, scan.bytesToLoad());
+      List<SegmentReader.Batch> batches =
+          read(segment, reader -> reader.read(scan.nextOffset(), bytesMax));
+      if (batches.isEmpty()) {
+        scan.skipGap(Math.min(endOffset, segment.getEndOffset()));
+      }
+      for (SegmentReader.Batch batch : batches) {
+        if (batch.nextOffset() > endOffset && !scan.isFull()) {
+          scan.skipGap(endOffset);
+          return;
+        }
+        if (!scan.isFull()) {
+          scan.take(batch.bytes());
+        }
+      }
+      if (scan.bytes() > scan.bytesLeft()) {
+        // Another read would mostly not fit.
+        return;
+      }
+    }
+  }
+
+  private Segment segmentAt(SegmentList list, long offset) {
+    Segment segment = list.segments().get(list.numberOf(offset));
+    if (segment.getFirstOffset() > offset) {
+      throw new StoreException(
+          StoreException.Reason.NOT_FOUND,
+          "Raft group " + raftGroupId + " starts behind " + offset);
+    }
+    return segment;
+  }
+
+  /** The first listed record from an offset on that has this time or a later one; -1 if none. */
+  long offsetOfTime(SegmentList list, long timeMs, long fromOffset) {
+    for (Segment segment : list.segments()) {
+      if (segment.getHighestTimestampMs() >= timeMs && segment.getEndOffset() > fromOffset) {
+        long offset = read(segment, reader -> reader.offsetOfTime(timeMs, fromOffset));
+        if (offset >= 0) {
+          return offset;
+        }
+      }
+    }
+    return -1;
+  }
+
+  /** The batch that retention sees at a listed offset. A trim can pass a segment that is lost. */
+  LoggedBatch batchAt(SegmentList list, long offset) {
+    Segment segment = segmentAt(list, offset);
+    long startBytes = list.startBytes(list.numberOf(offset));
+    return shelf().isLost(segment)
+        ? SegmentReader.asOneBatch(segment, startBytes)
+        : read(segment, reader -> reader.batchAt(offset, startBytes));
+  }
+
+  /**
+   * Proposes a change of the list. It is appended only in this term, and only if the holders of its
+   * segment are a majority.
+   */
+  public CompletableFuture<Outcome> propose(long term, SegmentChange change, Set<Integer> holders) {
+    SegmentProposal proposal = new SegmentProposal(term, change, Set.copyOf(holders));
+    broker.raft().propose(raftGroupId, proposal);
+    return proposal.outcome;
+  }
+
+  /** Tells Raft which replicas have all files of a version, so that they may become voters. */
+  public void setHolders(long term, long version, Set<Integer> replicaIds) {
+    table.setHolders(term, version, replicaIds);
+  }
+
+  /** Notes for reports how late the leader's work is, and why it fails. */
+  public void setProgress(long lateMs, String problem) {
+    if (lateMs != progress.getLateMs() || !problem.equals(progress.getProblem())) {
+      progress = SegmentReport.newBuilder().setLateMs(lateMs).setProblem(problem).build();
+    }
+  }
+
+  public SegmentReport report() {
+    SegmentList list = list();
+    if (list.isEmpty()) {
+      return progress;
+    }
+    SegmentReport.Builder report =
+        progress.toBuilder()
+            .setSegments(list.segments().size())
+            .setBytes(list.bytes())
+            .setCompactedBefore(list.compactedBefore());
+    List<Segment> missing = shelf().missing(list);
+    if (!missing.isEmpty()) {
+      report
+          .setMissing(missing.size())
+          .setLost((int) missing.stream().filter(shelf()::isLost).count())
+          .setMissingFromOffset(missing.get(0).getFirstOffset())
+          .setMissingToOffset(missing.get(missing.size() - 1).getEndOffset());
+    }
+    return report.build();
+  }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.SegmentTable;
+import dev.almadia.internal.v1.Segment;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Knows which segment files of one partition are on this disk, and which are damaged. Any thread.
+ */
+public final class SegmentShelf {
+  /** The size of each file, by name. */
+  private final Map<String, Long> sizes = new TreeMap<>();
+
+  private final Set<String> damaged = new HashSet<>();
+
+  /** Segments that no replica could give to this one. */
+  private final Set<String> lost = new HashSet<>();
+
+  // The results for this list and term; a change of the shelf drops them.
+  private @Nullable SegmentList knownList;
+  private List<Segment> missing = List.of();
+  private long sweptTerm = -1;
+
+  /** The segment that a reader has missed last. */
+  private @Nullable Segment wanted;
+
+  /** Notes a whole and synced file. */
+  public synchronized void add(String name, long bytes) {
+    remove(name);
+    sizes.put(name, bytes);
+  }
+
+  public synchronized void remove(String name) {
+    sizes.remove(name);
+    damaged.remove(name);
+    lost.remove(name);
+    knownList = null;
+  }
+
+  /** Notes damage, and returns whether that is news. The file stays, for its intact blocks. */
+  public synchronized boolean markDamaged(String name) {
+    knownList = null;
+    return sizes.containsKey(name) && damaged.add(name);
+  }
+
+  public synchronized void markLost(Segment segment) {
+    lost.add(segment.getName());
+  }
+
+  public synchronized boolean isLost(Segment segment) {
+    return lost.contains(segment.getName());
+  }
+
+  /** Whether there is a file of this name, even a damaged one. */
+  public synchronized boolean has(String name) {
+    return sizes.containsKey(name);
+  }
+
+  /** The size of a file that is not known to be damaged; 0 if there is none. */
+  public synchronized long intactBytes(String name) {
+    return damaged.contains(name) ? 0 : sizes.getOrDefault(name, 0L);
+  }
+
+  public boolean holds(Segment segment) {
+    return intactBytes(segment.getName()) == segment.getFileBytes();
+  }
+
+  synchronized void want(Segment segment) {
+    wanted = segment;
+  }
+
+  /** The listed segments that have to be copied. */
+  public synchronized List<Segment> missing(SegmentList list) {
+    if (!list.equals(knownList)) {
+      knownList = list;
+      missing = list.segments().stream().filter(segment -> !holds(segment)).toList();
+      sweptTerm = -1;
+    }
+    return missing;
+  }
+
+  /** The missing segment to copy next; null if none. One that a reader waits for goes first. */
+  public synchronized @Nullable Segment nextMissing(SegmentList list, Predicate<Segment> mayTry) {
+    List<Segment> all = missing(list);
+    if (wanted != null && all.contains(wanted) && mayTry.test(wanted)) {
+      return wanted;
+    }
+    return all.stream().filter(mayTry).findFirst().orElse(null);
+  }
+
+  /** The files that no list will name again, unless nothing has changed since the last call. */
+  synchronized List<String> garbage(SegmentTable table) {
+    long term = table.appliedTerm();
+    List<Segment> unused = missing(table.list());
+    if (sweptTerm == term) {
+      return List.of();
+    }
+    sweptTerm = term;
+    lost.retainAll(missing.stream().map(Segment::getName).collect(Collectors.toSet()));
+    return table.garbage(sizes.keySet());
+  }
+
+  public synchronized List<String> names() {
+    return List.copyOf(sizes.keySet());
+  }
+
+  synchronized int size() {
+    return sizes.size();
+  }
+
+  synchronized long bytes() {
+    return sizes.values().stream().mapToLong(Long::longValue).sum();
+  }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.segment;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.partition.core.record.Murmur2;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderCall;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.TopicLookup;
+import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.broker.transport.grpc.ByteSlices;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.v1.CompactPartitionRequest;
+import dev.almadia.v1.CompactPartitionResponse;
+import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.GetLatestRequest;
+import dev.almadia.v1.GetLatestResponse;
+import dev.almadia.v1.RecordSet;
+import dev.almadia.v1.TopicServiceGrpc;
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Serves GetLatest and CompactPartition on the partition's leader. Any thread; nothing blocks. */
+public final class CompactionCalls {
+  /** A large partition takes long to compact. */
+  private static final long COMPACT_MS = TimeUnit.HOURS.toMillis(6);
+
+  private final Leaders leaders;
+  private final BrokerContext broker;
+  private final LocalPartitions partitions;
+  private final SegmentJobs jobs;
+  private final TopicLookup topics;
+
+  public CompactionCalls(Leaders leaders, SegmentJobs jobs) {
+    this.leaders = leaders;
+    this.broker = leaders.broker();
+    this.partitions = jobs.work.partitions;
+    this.jobs = jobs;
+    this.topics = new TopicLookup(broker);
+  }
+
+  public SegmentCopies copies() {
+    return jobs.copies();
+  }
+
+  public CompletableFuture<GetLatestResponse> latest(GetLatestRequest request, CallContext call) {
+    return topics
+        .find(request.getTopic(), request.getPartition(), call)
+        .thenCompose(
+            topic -> {
+              byte[] key = request.getKey().toByteArray();
+              int number =
+                  request.hasPartition()
+                      ? request.getPartition()
+                      : Murmur2.partition(key, 0, key.length, topic.partitions().size());
+              var forwarded = request.toBuilder().setPartition(number).build();
+              return atLeader(
+                  new Target(topic, number, call, call.deadline()),
+                  ConsumerServiceGrpc.getGetLatestMethod(),
+                  forwarded,
+                  (partition, view) ->
+                      partition.read(
+                          broker.readPool(),
+                          () -> responseOf(topic, number, partition.latest(request.getKey()))));
+            });
+  }
+
+  private GetLatestResponse responseOf(
+      TopicImage topic, int partition, StoredBatches.@Nullable Stored found) {
+    GetLatestResponse.Builder response = GetLatestResponse.newBuilder().setPartition(partition);
+    if (found == null) {
+      return response.build();
+    }
+    broker.measurements().traffic().read(topic, 1, found.records().length());
+    try {
+      return response
+          .setRecord(RecordSet.parseFrom(ByteSlices.share(found.records())).getRecords(0))
+          .setOffset(found.firstOffset())
+          .setAppendTimeMs(found.appendTimeMs())
+          .setTransactionIdBytes(ByteSlices.share(found.transaction().id()))
+          .build();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("a stored record cannot be parsed", e);
+    }
+  }
+
+  public CompletableFuture<CompactPartitionResponse> compact(
+      CompactPartitionRequest request, CallContext call) {
+    Deadline deadline =
+        call.deadline() == null ? broker.deadlineAfter(COMPACT_MS) : call.deadline();
+    return topics
+        .find(request.getTopic(), request.getPartition(), call)
+        .thenCompose(
+            topic ->
+                atLeader(
+                    new Target(topic, request.getPartition(), call, deadline),
+                    TopicServiceGrpc.getCompactPartitionMethod(),
+                    request,
+                    (partition, view) -> jobs.compact(view)));
+  }
+
+  private record Target(
+      TopicImage topic, int partition, CallContext call, @Nullable Deadline deadline) {}
+
+  /** Runs a step on the confirmed leader. Both calls may be repeated. */
+  private <Q, R> CompletableFuture<R> atLeader(
+      Target target,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      BiFunction<Partition, GroupView, CompletableFuture<R>> step) {
+    TopicImage topic = target.topic();
+    CallContext call = target.call();
+    if (target.partition() < 0) {
+      return Async.refused(
+          Errors.partitionNotFound(topic.name(), target.partition(), topic.partitions().size()));
+    }
+    return LeaderCall.start(
+        broker,
+        call.hop(),
+        call.context(),
+        leaders.budget(call.deadline()),
+        new LeaderCall.Steps<R>() {
+          @Override
+          public Route route() {
+            // The broker that the client called has decided; the leader's metadata may lag.
+            Decision<Ok> isOn = TopicCompaction.checkOn(broker.image().newest(topic));
+            if (isOn.isRefused()) {
+              return call.hop() == Hop.FORWARDED
+                  ? new Route.NoLeader(Errors.noLeader(topic.name(), target.partition()))
+                  : new Route.Refused(isOn.error());
+            }
+            return leaders.route(topic, target.partition(), call.hop());
+          }
+
+          @Override
+          public CompletableFuture<R> runLocally(Route.Local local) {
+            Partition partition = partitions.get(local.raftGroupId());
+            return partition.confirmLeader().thenCompose(view -> step.apply(partition, view));
+          }
+
+          @Override
+          public CompletableFuture<R> forward(int brokerId) {
+            return leaders
+                .forwarder()
+                .unary(
+                    Leaders.at(brokerId, topic).onBehalfOf(call.caller()),
+                    method,
+                    request,
+                    Forwarder.Effect.READ,
+                    target.deadline());
+          }
+        });
+  }
+}

@@ -1,0 +1,345 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.segment;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.core.record.BatchRecords;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
+import dev.almadia.broker.partition.core.segment.SegmentReader;
+import dev.almadia.broker.partition.core.segment.SegmentWriter;
+import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.log.Scan;
+import dev.almadia.broker.partition.log.SegmentShelf;
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.broker.transport.grpc.ByteSlices;
+import dev.almadia.internal.v1.BrokerServiceGrpc;
+import dev.almadia.internal.v1.ReadSegmentRequest;
+import dev.almadia.internal.v1.ReadSegmentResponse;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.storage.SegmentFiles;
+import dev.almadia.v1.ErrorReason;
+import io.micrometer.core.instrument.Counter;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes and checks the files of segments. A job returns when its file is synced and on the shelf.
+ * Thread of the segments only.
+ */
+final class SegmentBuilds {
+  private static final long CALL_MS = 10_000;
+
+  private final SegmentWork work;
+  private final SegmentLimits limits;
+  private final SegmentFiles files;
+
+  /**
+   * The range of a roll.
+   *
+   * @param endOffset it ends there at the latest
+   * @param bytesMax or when it is this large or full
+   * @param oldMs or where its records become younger than this, so that the old ones can be
+   *     compacted
+   */
+  record Range(long firstOffset, long endOffset, long bytesMax, long oldMs) {}
+
+  SegmentBuilds(SegmentWork work) {
+    this.work = work;
+    this.limits = work.limits;
+    this.files = work.partitions.segments().files();
+  }
+
+  /** Makes a segment of a range of the log. */
+  CompletableFuture<Segment> roll(
+      Partition partition, String name, Range range, boolean indexesKeys) {
+    NewFile file = new NewFile(partition, name, "roll", indexesKeys);
+    return file.keep(new Roll(partition, range, file, indexesKeys).run(name));
+  }
+
+  /** Makes the leader's segment from the own log. It fails if the result differs. */
+  CompletableFuture<Segment> rollLike(Partition partition, Segment wanted) {
+    NewFile file = new NewFile(partition, wanted.getName(), "roll", wanted.hasKeys());
+    Range range =
+        new Range(wanted.getFirstOffset(), wanted.getEndOffset(), Long.MAX_VALUE, Long.MAX_VALUE);
+    return file.keep(
+        new Roll(partition, range, file, wanted.hasKeys())
+            .run(wanted.getName())
+            .thenApply(made -> checked(made.equals(wanted), made)));
+  }
+
+  private static Segment checked(boolean isRight, Segment segment) {
+    if (!isRight) {
+      throw new StoreException(
+          StoreException.Reason.CORRUPT, "segment " + segment.getName() + " has a wrong checksum");
+    }
+    return segment;
+  }
+
+  private final class Roll {
+    private final Partition partition;
+    private final Range range;
+    private final SegmentWriter writer;
+    private long nextOffset;
+    private long nextIndex;
+    private boolean hasOld;
+    private boolean isOver;
+
+    Roll(Partition partition, Range range, NewFile file, boolean indexesKeys) {
+      this.partition = partition;
+      this.range = range;
+      this.writer = new SegmentWriter(file::write, limits.blockBytes(), indexesKeys);
+      this.nextOffset = range.firstOffset();
+    }
+
+    CompletableFuture<Segment> run(String name) {
+      return work.paced(this::step)
+          .thenApply(
+              ok -> writer.finish().setName(name).setFirstOffset(range.firstOffset()).build());
+    }
+
+    private long step() {
+      if (isOver || nextOffset >= range.endOffset()) {
+        return 0;
+      }
+      GroupView view = partition.view();
+      if (view == null
+          || view.highWatermark() < range.endOffset()
+          || partition.segments().list().endOffset() > nextOffset) {
+        throw new StoreException(
+            StoreException.Reason.NOT_FOUND, "the log does not have the range");
+      }
+      var page =
+          new Scan.Range(
+              nextOffset, nextIndex, range.endOffset(), Long.MAX_VALUE, limits.stepBytes());
+      Scan scan = partition.scan(view, page, Scan.UNCHANGED);
+      for (ByteString batch : scan.batches()) {
+        add(ByteSlices.of(batch));
+      }
+      nextOffset = scan.nextOffset();
+      nextIndex = scan.nextIndex();
+      return Math.max(1, scan.bytes());
+    }
+
+    private void add(ByteSlice batch) {
+      boolean isOld = StoredBatches.read(batch).appendTimeMs() <= range.oldMs();
+      isOver |= hasOld && !isOld;
+      if (!isOver) {
+        writer.add(batch);
+        hasOld |= isOld;
+        isOver =
+            writer.bytes() >= range.bytesMax() || limits.isFull(writer.bytes(), writer.records());
+      }
+    }
+  }
+
+  /**
+   * Makes one segment with a key index from adjacent ones.
+   *
+   * @param stays selects among the records with a key, by offset
+   */
+  CompletableFuture<Segment> rewrite(
+      Partition partition, String name, List<Segment> inputs, LongPredicate stays) {
+    NewFile file = new NewFile(partition, name, "rewrite", true);
+    SegmentWriter writer = new SegmentWriter(file::write, limits.blockBytes(), true);
+    Deque<Segment> left = new ArrayDeque<>(inputs);
+    long[] nextOffset = {0};
+    LongSupplier step =
+        () -> {
+          if (left.isEmpty()) {
+            return 0;
+          }
+          List<SegmentReader.Batch> batches =
+              partition
+                  .segments()
+                  .read(left.element(), reader -> reader.read(nextOffset[0], limits.stepBytes()));
+          long bytes = 1;
+          for (SegmentReader.Batch batch : batches) {
+            addSurvivors(writer, batch.bytes(), stays);
+            nextOffset[0] = batch.nextOffset();
+            bytes += batch.bytes().length();
+          }
+          if (batches.isEmpty()) {
+            left.remove();
+          }
+          return bytes;
+        };
+    Segment first = inputs.get(0);
+    Segment last = inputs.get(inputs.size() - 1);
+    return file.keep(
+        work.unhurried(step)
+            .thenApply(
+                ok ->
+                    writer
+                        .finish()
+                        .setName(name)
+                        .setFirstOffset(first.getFirstOffset())
+                        .setEndOffset(last.getEndOffset())
+                        .setFirstAppendMs(first.getFirstAppendMs())
+                        .setLastAppendMs(last.getLastAppendMs())
+                        .build()));
+  }
+
+  /** A batch that loses no record keeps its bytes. */
+  private static void addSurvivors(SegmentWriter writer, ByteSlice bytes, LongPredicate stays) {
+    StoredBatches.Stored batch = StoredBatches.read(bytes);
+    IntStream.Builder kept = IntStream.builder();
+    int[] number = {0};
+    BatchRecords.forEach(
+        batch,
+        (offset, timeMs, key, isTombstone) -> {
+          if (key == null || stays.test(offset)) {
+            kept.add(number[0]);
+          }
+          number[0]++;
+        });
+    int[] numbers = kept.build().toArray();
+    if (numbers.length == batch.count()) {
+      writer.add(bytes);
+    } else if (numbers.length > 0) {
+      writer.add(ByteSlice.of(StoredBatches.write(BatchRecords.keep(batch, numbers))));
+    }
+  }
+
+  /**
+   * Copies a segment from another broker. It fails with NOT_FOUND if that has no such file, and
+   * with CORRUPT if its bytes are wrong.
+   *
+   * @param isListed a new segment is not held back by the rate for catching up
+   */
+  CompletableFuture<Segment> copy(
+      Partition partition, Segment segment, int brokerId, boolean isListed) {
+    NewFile file =
+        new NewFile(partition, segment.getName(), "copy", segment.hasKeys() && !isListed);
+    CRC32C crc = new CRC32C();
+    var request =
+        ReadSegmentRequest.newBuilder()
+            .setGroupId(partition.raftGroupId())
+            .setSegment(segment.getName());
+    Function<ReadSegmentResponse, CompletableFuture<Boolean>> take =
+        response -> {
+          ByteSlice piece = ByteSlices.of(response.getPiece());
+          if (piece.length() == 0) {
+            throw new StoreException(
+                StoreException.Reason.NOT_FOUND, "broker " + brokerId + " has no intact copy");
+          }
+          file.write(piece);
+          crc.update(piece.array(), piece.offset(), piece.length());
+          return (isListed ? work.copies : work.steps)
+              .spend(piece.length())
+              .thenApply(ok -> file.bytes < segment.getFileBytes());
+        };
+    return file.keep(
+        work.repeat(
+                () ->
+                    work.call(
+                            brokerId,
+                            BrokerServiceGrpc.getReadSegmentMethod(),
+                            request.setPosition(file.bytes).build(),
+                            CALL_MS)
+                        .thenCompose(take))
+            .thenApply(
+                ok ->
+                    checked(
+                        file.bytes == segment.getFileBytes()
+                            && (int) crc.getValue() == segment.getCrc32C(),
+                        segment)));
+  }
+
+  /** Reads a file of the shelf whole, notes there whether it is intact, and says so. */
+  CompletableFuture<Boolean> check(Partition partition, Segment segment) {
+    SegmentShelf shelf = partition.segments().shelf();
+    CRC32C crc = new CRC32C();
+    int[] position = {0};
+    return work.paced(
+            () -> {
+              int length = Math.min(limits.stepBytes(), segment.getFileBytes() - position[0]);
+              crc.update(
+                  files.read(partition.raftGroupId(), segment.getName(), position[0], length));
+              position[0] += length;
+              return length;
+            })
+        .thenApply(ok -> checked((int) crc.getValue() == segment.getCrc32C(), segment))
+        .handle(
+            (intact, thrown) -> {
+              Throwable cause = thrown == null ? null : work.causeOf(thrown);
+              if (cause instanceof StoreException e
+                  && e.reason() == StoreException.Reason.EXHAUSTED) {
+                throw e;
+              }
+              if (cause != null) {
+                partition
+                    .segments()
+                    .markDamaged(segment.getName(), String.valueOf(cause.getMessage()));
+              } else if (shelf.has(segment.getName())) {
+                shelf.add(segment.getName(), segment.getFileBytes());
+              }
+              return cause == null;
+            });
+  }
+
+  /** A file that is being written. It never takes the disk's last bytes. */
+  private final class NewFile {
+    private final Partition partition;
+    private final String name;
+    private final boolean freesSpace;
+    private final Counter written;
+    private SegmentFiles.@Nullable Output output;
+    private long bytes;
+
+    NewFile(Partition partition, String name, String job, boolean freesSpace) {
+      this.partition = partition;
+      this.name = name;
+      this.freesSpace = freesSpace;
+      this.written = Metric.SEGMENT_WRITTEN_BYTES.counter(work.broker.meters(), job);
+    }
+
+    void write(ByteSlice more) {
+      if (work.room(freesSpace) < more.length()) {
+        throw new BrokerException(
+            BrokerError.of(
+                ErrorReason.ERROR_REASON_DISK_FULL,
+                "The disk of broker " + work.broker.brokerId() + " has no room for a segment",
+                "broker_id",
+                work.broker.brokerId(),
+                "free_bytes",
+                work.allowance.freeBytes().getAsLong()));
+      }
+      if (output == null) {
+        output = files.create(partition.raftGroupId(), name);
+      }
+      output.write(more.array(), more.offset(), more.length());
+      bytes += more.length();
+      written.increment(more.length());
+    }
+
+    /** Keeps the file if its job succeeds, and discards it otherwise. */
+    CompletableFuture<Segment> keep(CompletableFuture<Segment> job) {
+      return job.thenApply(
+              segment -> {
+                Objects.requireNonNull(output).finish();
+                partition.segments().shelf().add(name, bytes);
+                return segment;
+              })
+          .whenComplete(
+              (segment, thrown) -> {
+                if (output != null) {
+                  output.close();
+                }
+              });
+    }
+  }
+}

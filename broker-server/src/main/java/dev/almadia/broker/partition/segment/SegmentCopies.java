@@ -1,0 +1,386 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.segment;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.log.LocalSegments;
+import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.log.SegmentShelf;
+import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.internal.v1.BrokerServiceGrpc;
+import dev.almadia.internal.v1.CheckSegmentsRequest;
+import dev.almadia.internal.v1.CheckSegmentsResponse;
+import dev.almadia.internal.v1.PrepareSegmentRequest;
+import dev.almadia.internal.v1.PrepareSegmentRequestOrBuilder;
+import dev.almadia.internal.v1.PrepareSegmentResponse;
+import dev.almadia.internal.v1.ReadSegmentRequest;
+import dev.almadia.internal.v1.ReadSegmentResponse;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.raft.core.config.ReplicaId;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.v1.ErrorReason;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the files of this broker's replicas in line with their lists. It makes the segments that a
+ * leader prepares, copies those that are missing or damaged, and deletes garbage. Public methods
+ * may be called on any thread.
+ */
+public final class SegmentCopies {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentCopies.class);
+
+  /** How long PrepareSegment waits for the file. */
+  static final long PREPARE_WAIT_MS = 2_000;
+
+  private static final int JOBS_AT_ONCE = 2;
+
+  private final SegmentWork work;
+  private final BrokerContext broker;
+  private final LocalSegments local;
+  private final SegmentBuilds builds;
+  private final SegmentWork.Turns preparations;
+  private final SegmentWork.Turns repairs;
+
+  /** The segment that each partition is preparing. */
+  private final Map<Long, Preparation> preparing = new TreeMap<>();
+
+  /** The partitions that are copying listed segments, with the one in work. */
+  private final Map<Long, String> repairing = new TreeMap<>();
+
+  /** When a partition whose copies have failed tries again. */
+  private final Map<Long, Long> retryNanos = new TreeMap<>();
+
+  // Written by the thread of the segments, read by a scrape.
+  private volatile int missingCount;
+
+  private record Preparation(String name, CompletableFuture<Boolean> isHeld) {}
+
+  SegmentCopies(SegmentWork work, SegmentBuilds builds) {
+    this.work = work;
+    this.broker = work.broker;
+    this.local = work.partitions.segments();
+    this.builds = builds;
+    this.preparations = work.new Turns(JOBS_AT_ONCE);
+    this.repairs = work.new Turns(JOBS_AT_ONCE);
+    Metric.SEGMENTS_MISSING.read(broker.meters(), this, copies -> copies.missingCount);
+  }
+
+  /** Serves ReadSegment. */
+  public CompletableFuture<ReadSegmentResponse> read(ReadSegmentRequest request) {
+    long raftGroupId = request.getGroupId();
+    long left = local.shelf(raftGroupId).intactBytes(request.getSegment()) - request.getPosition();
+    if (left <= 0 || request.getPosition() < 0) {
+      return CompletableFuture.completedFuture(ReadSegmentResponse.getDefaultInstance());
+    }
+    int length = (int) Math.min(left, work.limits.stepBytes());
+    return work.partitions
+        .get(raftGroupId)
+        .read(
+            broker.readPool(),
+            () -> {
+              try {
+                byte[] piece =
+                    local
+                        .files()
+                        .read(raftGroupId, request.getSegment(), request.getPosition(), length);
+                return ReadSegmentResponse.newBuilder()
+                    .setPiece(UnsafeByteOperations.unsafeWrap(piece))
+                    .build();
+              } catch (StoreException e) {
+                if (e.reason() == StoreException.Reason.EXHAUSTED) {
+                  throw e;
+                }
+                work.partitions
+                    .get(raftGroupId)
+                    .segments()
+                    .markDamaged(request.getSegment(), String.valueOf(e.getMessage()));
+                return ReadSegmentResponse.getDefaultInstance();
+              }
+            });
+  }
+
+  /** Serves PrepareSegment. */
+  public CompletableFuture<PrepareSegmentResponse> prepare(PrepareSegmentRequest request) {
+    return work.start(
+        () -> {
+          Partition partition = work.partitions.get(request.getGroupId());
+          GroupView view = partition.view();
+          if (view == null) {
+            return CompletableFuture.completedFuture(PrepareSegmentResponse.getDefaultInstance());
+          }
+          PrepareSegmentResponse.Builder response = stateOf(partition, view, request);
+          if (!request.hasSegment() || response.getHeld()) {
+            return CompletableFuture.completedFuture(response.build());
+          }
+          Segment segment = request.getSegment();
+          Preparation job = preparing.get(partition.raftGroupId());
+          if ((job == null || job.isHeld.isDone())
+              && !segment.getName().equals(repairing.get(partition.raftGroupId()))) {
+            job =
+                new Preparation(
+                    segment.getName(), preparations.run(() -> make(partition, request)));
+            preparing.put(partition.raftGroupId(), job);
+          }
+          return answer(response, partition.segments().shelf(), segment, job);
+        });
+  }
+
+  /** What a replica has now. */
+  static PrepareSegmentResponse.Builder stateOf(
+      Partition partition, GroupView view, PrepareSegmentRequestOrBuilder request) {
+    var response = PrepareSegmentResponse.newBuilder().setReplicaId(view.selfId());
+    SegmentShelf shelf = partition.segments().shelf();
+    SegmentList list = partition.segments().list();
+    return request.hasSegment()
+        ? response.setHeld(shelf.holds(request.getSegment()))
+        : response.setVersion(list.version()).setComplete(shelf.missing(list).isEmpty());
+  }
+
+  /** Answers when the partition's preparation has ended, or after a while. */
+  private CompletableFuture<PrepareSegmentResponse> answer(
+      PrepareSegmentResponse.Builder response,
+      SegmentShelf shelf,
+      Segment segment,
+      @Nullable Preparation job) {
+    if (job == null) {
+      return CompletableFuture.completedFuture(response.build());
+    }
+    return CompletableFuture.anyOf(
+            job.isHeld, work.pause(TimeUnit.MILLISECONDS.toNanos(PREPARE_WAIT_MS)))
+        .thenApply(
+            any ->
+                response
+                    .setHeld(shelf.holds(segment))
+                    .setPending(!job.isHeld.isDone() || !job.name.equals(segment.getName()))
+                    .build());
+  }
+
+  /** A roll needs no records from the network, unless the own log lacks some. */
+  private CompletableFuture<Boolean> make(Partition partition, PrepareSegmentRequest request) {
+    Segment segment = request.getSegment();
+    Supplier<CompletableFuture<Segment>> copy =
+        () -> builds.copy(partition, segment, request.getBrokerId(), false);
+    CompletableFuture<Segment> made =
+        request.getRolled()
+            ? builds
+                .rollLike(partition, segment)
+                .exceptionallyCompose(
+                    thrown -> {
+                      LOG.debug("segment {} is copied", segment.getName(), work.causeOf(thrown));
+                      return copy.get();
+                    })
+            : copy.get();
+    return made.handle(
+        (held, thrown) -> {
+          if (thrown != null) {
+            LOG.debug("segment {} is not prepared", segment.getName(), work.causeOf(thrown));
+          }
+          return thrown == null;
+        });
+  }
+
+  /** Serves CheckSegments. */
+  public CompletableFuture<CheckSegmentsResponse> check(CheckSegmentsRequest request) {
+    Partition partition = work.partitions.get(request.getGroupId());
+    SegmentList list = partition.segments().list();
+    List<Segment> segments = request.hasSegment() ? List.of(request.getSegment()) : list.segments();
+    var response =
+        CheckSegmentsResponse.newBuilder()
+            .setVersion(list.version())
+            .setStartOffset(list.state().getStartOffset())
+            .setDigest(Hashing.sha256().hashBytes(list.state().toByteArray()).toString())
+            .setSegments(segments.size())
+            .setRecords(segments.stream().mapToLong(Segment::getRecords).sum());
+    Iterator<Segment> left = segments.iterator();
+    return work.repeat(
+            () -> {
+              if (!left.hasNext()) {
+                return CompletableFuture.completedFuture(false);
+              }
+              Segment segment = left.next();
+              return builds
+                  .check(partition, segment)
+                  .thenApply(
+                      isIntact -> {
+                        if (!isIntact
+                            && response.getProblem().isEmpty()
+                            && partition.segments().list().contains(segment)) {
+                          response.setProblem(
+                              "the segment with offsets "
+                                  + segment.getFirstOffset()
+                                  + " to "
+                                  + (segment.getEndOffset() - 1)
+                                  + " is missing or has a wrong checksum");
+                        }
+                        return true;
+                      });
+            })
+        .thenApply(ok -> response.build());
+  }
+
+  /** Looks at all files once. Called about every second. */
+  void turn(List<Partition> listing) {
+    preparing.values().removeIf(job -> job.isHeld.isDone());
+    retryNanos.values().removeIf(nanos -> nanos - broker.nanoTime() <= 0);
+    int missing = 0;
+    for (Partition partition : listing) {
+      int own = partition.segments().shelf().missing(partition.segments().list()).size();
+      missing += own;
+      if (own > 0
+          && !retryNanos.containsKey(partition.raftGroupId())
+          && repairing.putIfAbsent(partition.raftGroupId(), "") == null) {
+        repairAll(partition);
+      }
+    }
+    missingCount = missing;
+    List.copyOf(local.raftGroups()).forEach(this::sweep);
+  }
+
+  private void sweep(long raftGroupId) {
+    SegmentShelf shelf = local.shelf(raftGroupId);
+    MetadataImage image = broker.image();
+    MetadataImage.PartitionOfTopic known = image.partitionOf(raftGroupId);
+    // The next life of a replica on this broker can use the files of the last one.
+    boolean hasLeft =
+        !work.partitions.isOpen(raftGroupId)
+            && (known == null
+                ? image.isDeleted(raftGroupId)
+                : !known.partition().touches(broker.brokerId()));
+    try {
+      for (String name :
+          hasLeft ? shelf.names() : work.partitions.get(raftGroupId).segments().garbage()) {
+        local.files().delete(raftGroupId, name);
+        shelf.remove(name);
+      }
+      if (hasLeft) {
+        local.raftGroups().remove(raftGroupId);
+      }
+    } catch (StoreException e) {
+      LOG.warn("a segment of Raft group {} is not deleted: {}", raftGroupId, e.getMessage());
+    }
+  }
+
+  /** Tries each missing segment once. Partitions take turns by segment. */
+  private void repairAll(Partition partition) {
+    long raftGroupId = partition.raftGroupId();
+    Set<String> tried = new HashSet<>();
+    Async.whenDone(
+        work.repeat(() -> repairs.run(() -> repairNext(partition, tried))),
+        (ok, thrown) -> {
+          repairing.remove(raftGroupId);
+          if (thrown != null && !broker.isStopping()) {
+            LOG.warn(
+                "Raft group {} cannot copy a segment: {}",
+                raftGroupId,
+                work.causeOf(thrown).getMessage());
+          }
+          if (thrown != null || partition.segments().report().getLost() > 0) {
+            retryNanos.put(
+                raftGroupId,
+                broker.nanoTime() + TimeUnit.MILLISECONDS.toNanos(work.limits.retryMs()));
+          }
+        });
+  }
+
+  private CompletableFuture<Boolean> repairNext(Partition partition, Set<String> tried) {
+    GroupView view = partition.view();
+    SegmentShelf shelf = partition.segments().shelf();
+    Preparation job = preparing.get(partition.raftGroupId());
+    String prepared = job == null || job.isHeld.isDone() ? "" : job.name;
+    Segment segment =
+        shelf.nextMissing(
+            partition.segments().list(),
+            one -> !tried.contains(one.getName()) && !one.getName().equals(prepared));
+    // A replay passes older lists, whose files are gone.
+    if (view == null || view.appliedIndex() < view.commitIndex() || segment == null) {
+      return CompletableFuture.completedFuture(false);
+    }
+    tried.add(segment.getName());
+    repairing.put(partition.raftGroupId(), segment.getName());
+    // The read that failed may have met a passing error of the device.
+    CompletableFuture<Boolean> isIntact =
+        shelf.has(segment.getName())
+            ? builds.check(partition, segment)
+            : CompletableFuture.completedFuture(false);
+    return isIntact
+        .thenCompose(intact -> intact ? work.pause(0) : copyFromAny(partition, segment, view))
+        .thenApply(ok -> true);
+  }
+
+  /** Asks the members in turn. The segment is lost if all of them answer that they lack it. */
+  private CompletableFuture<Ok> copyFromAny(Partition partition, Segment segment, GroupView view) {
+    List<Integer> sources =
+        new ArrayList<>(
+            SegmentChanges.membersOf(view).stream().map(ReplicaId::broker).distinct().toList());
+    sources.remove(Integer.valueOf(broker.brokerId()));
+    Collections.rotate(sources, segment.getName().hashCode());
+    Set<Integer> lacking = new HashSet<>();
+    Iterator<Integer> left = sources.stream().filter(broker::isReachable).iterator();
+    SegmentShelf shelf = partition.segments().shelf();
+    return work.repeat(
+        () -> {
+          if (lacking.size() == sources.size()) {
+            shelf.markLost(segment);
+          }
+          if (!left.hasNext()) {
+            return CompletableFuture.completedFuture(false);
+          }
+          int source = left.next();
+          return builds
+              .copy(partition, segment, source, true)
+              .handle(
+                  (held, thrown) -> {
+                    if (thrown != null && lacks(partition, segment, source, work.causeOf(thrown))) {
+                      lacking.add(source);
+                    }
+                    return thrown != null;
+                  });
+        });
+  }
+
+  /**
+   * Whether a copy has failed because its source lacks the segment. Faults of this disk are thrown.
+   */
+  private boolean lacks(Partition partition, Segment segment, int source, Throwable cause) {
+    if (cause instanceof BrokerException e
+        && e.error().reason() == ErrorReason.ERROR_REASON_DISK_FULL) {
+      throw e;
+    }
+    if (!(cause instanceof StoreException e)) {
+      return false;
+    }
+    if (e.reason() == StoreException.Reason.CORRUPT) {
+      // The source does not know of its damage yet.
+      var request =
+          CheckSegmentsRequest.newBuilder()
+              .setGroupId(partition.raftGroupId())
+              .setSegment(segment)
+              .build();
+      var unused =
+          work.call(source, BrokerServiceGrpc.getCheckSegmentsMethod(), request, PREPARE_WAIT_MS);
+    } else if (e.reason() != StoreException.Reason.NOT_FOUND) {
+      throw e;
+    }
+    return true;
+  }
+}

@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.segment;
+
+import com.google.common.base.Throwables;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
+import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.raft.store.StoreException;
+import io.grpc.MethodDescriptor;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The one thread on which a broker makes and deletes segments. Jobs are chains of short steps, so
+ * they share it without locks. All futures here complete on that thread.
+ */
+public final class SegmentWork implements Executor {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentWork.class);
+
+  /** What any step costs of the rate. */
+  private static final int STEP_BYTES_MIN = 4096;
+
+  /** A pass that yields to writers gets one in so many parts of the rate. */
+  private static final int YIELDING_PARTS = 8;
+
+  /**
+   * What the broker allows.
+   *
+   * @param bytesPerSecond for all steps together; 0 for no limit
+   * @param copyBytesPerSecond for copies of listed segments, which are a replica's catching up
+   * @param freeBytes of the disk
+   * @param reserveBytes the part of them that records may not use
+   */
+  public record Allowance(
+      long bytesPerSecond,
+      LongSupplier copyBytesPerSecond,
+      LongSupplier freeBytes,
+      LongSupplier reserveBytes) {}
+
+  final BrokerContext broker;
+  final LocalPartitions partitions;
+  final SegmentLimits limits;
+  final Allowance allowance;
+  final Pace steps;
+  final Pace copies;
+  private final Pace yielding;
+  private final Forwarder forwarder;
+  private final ScheduledExecutorService thread;
+  private boolean isYielding;
+
+  public SegmentWork(
+      Leaders leaders,
+      LocalPartitions partitions,
+      ScheduledExecutorService thread,
+      Allowance allowance) {
+    this.broker = leaders.broker();
+    this.forwarder = leaders.forwarder();
+    this.partitions = partitions;
+    this.limits = partitions.segments().limits();
+    this.thread = thread;
+    this.allowance = allowance;
+    this.steps =
+        new Pace(
+            () -> allowance.bytesPerSecond() == 0 ? Long.MAX_VALUE : allowance.bytesPerSecond());
+    this.yielding =
+        new Pace(
+            () ->
+                isYielding
+                    ? Math.max(1, allowance.bytesPerSecond() / YIELDING_PARTS)
+                    : Long.MAX_VALUE);
+    this.copies = new Pace(allowance.copyBytesPerSecond());
+  }
+
+  @Override
+  public void execute(Runnable step) {
+    after(0, step);
+  }
+
+  void after(long nanos, Runnable step) {
+    try {
+      Future<?> unused = thread.schedule(step, nanos, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      LOG.debug("the broker ends", e);
+    }
+  }
+
+  CompletableFuture<Ok> pause(long nanos) {
+    CompletableFuture<Ok> over = new CompletableFuture<>();
+    after(nanos, () -> over.complete(Ok.OK));
+    return over;
+  }
+
+  /** The outcome of a future, on this thread. */
+  <T> CompletableFuture<T> here(CompletableFuture<T> future) {
+    return future.whenCompleteAsync((answer, thrown) -> {}, this);
+  }
+
+  /** Starts a job on this thread. What it throws becomes its outcome. */
+  <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> job) {
+    return pause(0).thenCompose(ok -> job.get());
+  }
+
+  /** Repeats a step until it says false. */
+  CompletableFuture<Ok> repeat(Supplier<CompletableFuture<Boolean>> step) {
+    CompletableFuture<Ok> done = new CompletableFuture<>();
+    repeat(step, done);
+    return done;
+  }
+
+  private void repeat(Supplier<CompletableFuture<Boolean>> step, CompletableFuture<Ok> done) {
+    Async.whenDone(
+        start(step),
+        (goesOn, thrown) -> {
+          if (thrown != null) {
+            done.completeExceptionally(thrown);
+          } else if (Boolean.TRUE.equals(goesOn)) {
+            repeat(step, done);
+          } else {
+            done.complete(Ok.OK);
+          }
+        });
+  }
+
+  /**
+   * Repeats a step at the broker's rate. It returns the bytes that it handled; 0 when it is done.
+   */
+  CompletableFuture<Ok> paced(LongSupplier step) {
+    return repeat(
+        () -> {
+          long bytes = step.getAsLong();
+          return steps.spend(bytes).thenApply(ok -> bytes > 0);
+        });
+  }
+
+  /** As {@link #paced}, for work that can wait: it is slower while a pass yields to writers. */
+  CompletableFuture<Ok> unhurried(LongSupplier step) {
+    return repeat(
+        () -> {
+          long bytes = step.getAsLong();
+          return steps.spend(bytes).thenCombine(yielding.spend(bytes), (one, other) -> bytes > 0);
+        });
+  }
+
+  void setYielding(boolean on) {
+    isYielding = on;
+  }
+
+  <Q, R> CompletableFuture<R> call(
+      int brokerId, MethodDescriptor<Q, R> method, Q request, long waitMs) {
+    return here(
+        forwarder.unary(
+            Forwarder.Destination.of(brokerId),
+            method,
+            request,
+            Forwarder.Effect.READ,
+            broker.deadlineAfter(waitMs)));
+  }
+
+  /**
+   * The bytes that a new file may take. Compaction frees space, so it may use half of the reserve.
+   */
+  long room(boolean freesSpace) {
+    long reserveBytes = allowance.reserveBytes().getAsLong();
+    return allowance.freeBytes().getAsLong() - (freesSpace ? reserveBytes / 2 : reserveBytes);
+  }
+
+  /**
+   * Why a job failed. A defect or an Error is also thrown on this thread, where a future cannot
+   * swallow it.
+   */
+  Throwable causeOf(Throwable thrown) {
+    Throwable cause = Statuses.unwrap(thrown);
+    if (!(cause instanceof BrokerException || cause instanceof StoreException)) {
+      execute(
+          () -> {
+            Throwables.throwIfUnchecked(cause);
+            throw new IllegalStateException(cause);
+          });
+    }
+    return cause;
+  }
+
+  /** Spreads bytes over time. Unused time is not saved up. */
+  final class Pace {
+    private final LongSupplier bytesPerSecond;
+    private long spentUntilNanos = broker.nanoTime();
+
+    private Pace(LongSupplier bytesPerSecond) {
+      this.bytesPerSecond = bytesPerSecond;
+    }
+
+    /** Completes when the rate allows the next step. The time of the last one counts. */
+    CompletableFuture<Ok> spend(long bytes) {
+      long nowNanos = broker.nanoTime();
+      long costNanos = (long) (1e9 * Math.max(STEP_BYTES_MIN, bytes) / bytesPerSecond.getAsLong());
+      spentUntilNanos = nowNanos + Math.max(0, spentUntilNanos - nowNanos + costNanos);
+      return pause(spentUntilNanos - nowNanos);
+    }
+  }
+
+  /** Lets so many jobs run at once. The others wait in order. */
+  final class Turns {
+    private final Queue<Runnable> waiting = new ArrayDeque<>();
+    private int free;
+
+    Turns(int count) {
+      free = count;
+    }
+
+    <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> job) {
+      CompletableFuture<Ok> turn = new CompletableFuture<>();
+      waiting.add(() -> turn.complete(Ok.OK));
+      admit();
+      return turn.thenCompose(ok -> start(job))
+          .whenComplete(
+              (answer, thrown) -> {
+                free++;
+                admit();
+              });
+    }
+
+    private void admit() {
+      for (; free > 0 && !waiting.isEmpty(); free--) {
+        execute(waiting.remove());
+      }
+    }
+  }
+}

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.partition.core.record.BatchRecords;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.v1.Record;
+import dev.almadia.v1.StoredBatch;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Segments in memory, against a list of their records. */
+class SegmentFormatTest {
+  private record Written(long offset, int key, boolean isTombstone, long timeMs) {}
+
+  private record Made(List<Written> records, Segment segment, byte[] file) {
+    SegmentReader reader() {
+      SegmentReader.Source source =
+          (at, length) -> Arrays.copyOfRange(file, (int) at, (int) at + length);
+      return new SegmentReader(segment, SegmentIndex.read(segment, source), source);
+    }
+
+    KeyRows rows() {
+      return new KeyRows(segment, reader()::pages);
+    }
+  }
+
+  private static ByteString keyOf(int key) {
+    return ByteString.copyFromUtf8("key " + key);
+  }
+
+  /** Batches of up to nine records, with gaps between them. */
+  private static Made make(Random random, long firstOffset, int batches, int keys) {
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    SegmentWriter writer =
+        new SegmentWriter(
+            bytes -> file.write(bytes.array(), bytes.offset(), bytes.length()), 300, true);
+    List<Written> all = new ArrayList<>();
+    long offset = firstOffset;
+    for (int batch = 0; batch < batches; batch++) {
+      offset += random.nextInt(3);
+      var stored =
+          StoredBatch.newBuilder()
+              .setFirstOffset(offset)
+              .setAppendTimeMs(1)
+              .setRecordCount(1 + random.nextInt(9));
+      for (int i = 0; i < stored.getRecordCount(); i++) {
+        Written one =
+            new Written(
+                offset++,
+                random.nextInt(keys),
+                random.nextInt(5) == 0,
+                10 + offset + random.nextInt(50));
+        Record.Builder record =
+            Record.newBuilder().setKey(keyOf(one.key)).setTimestampMs(one.timeMs);
+        stored
+            .getRecordsBuilder()
+            .addRecords(one.isTombstone ? record : record.setValue(ByteString.EMPTY));
+        all.add(one);
+      }
+      stored.setCrc32C(ByteSlice.of(stored.getRecords().toByteArray()).crc32c());
+      writer.add(ByteSlice.of(stored.build().toByteArray()));
+    }
+    Segment segment = writer.finish().setName("1-0-0").setFirstOffset(firstOffset).build();
+    return new Made(all, segment, file.toByteArray());
+  }
+
+  private static List<Long> offsetsFrom(SegmentReader reader, long from, int bytesMax) {
+    List<Long> offsets = new ArrayList<>();
+    for (long next = from; reader.hasRecordsFrom(next); ) {
+      for (SegmentReader.Batch batch : reader.read(next, bytesMax)) {
+        BatchRecords.forEach(
+            StoredBatches.read(batch.bytes()),
+            (offset, timeMs, key, isTombstone) -> offsets.add(offset));
+        next = batch.nextOffset();
+      }
+    }
+    offsets.removeIf(offset -> offset < from);
+    return offsets;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void everyOffsetTimeAndKeyIsFoundAsByAScan(int seed) {
+    Random random = new Random(seed);
+    Made made = make(random, 100, 150, 600);
+    SegmentReader reader = made.reader();
+
+    for (int i = 0; i < 610; i++) {
+      int key = i;
+      long from = 95 + random.nextInt(900);
+      long timeMs = random.nextInt(1_200);
+      assertThat(offsetsFrom(reader, from, random.nextInt(2_000)))
+          .isEqualTo(
+              made.records.stream().map(Written::offset).filter(offset -> offset >= from).toList());
+      assertThat(reader.offsetOfTime(timeMs, from))
+          .isEqualTo(
+              made.records.stream()
+                  .filter(one -> one.offset >= from && one.timeMs >= timeMs)
+                  .mapToLong(Written::offset)
+                  .findFirst()
+                  .orElse(-1));
+      long place = reader.placeOf(KeyDigest.of(keyOf(key).asReadOnlyByteBuffer()));
+      assertThat(place == KeyTable.ABSENT ? -1 : KeyTable.offsetOf(place))
+          .isEqualTo(
+              made.records.stream()
+                  .filter(one -> one.key == key)
+                  .mapToLong(Written::offset)
+                  .max()
+                  .orElse(-1));
+    }
+  }
+
+  @Test
+  void everyFlippedByteIsFoundByTheReadThatNeedsIt() {
+    Made made = make(new Random(4), 0, 12, 30);
+    for (int at = 0; at < made.file.length; at++) {
+      made.file[at] ^= 0x10;
+      assertThatThrownBy(
+              () -> {
+                offsetsFrom(made.reader(), 0, 1);
+                made.reader().pages(0, 100);
+              })
+          .as("byte %d", at)
+          .isInstanceOfSatisfying(
+              StoreException.class,
+              e -> assertThat(e.reason()).isEqualTo(StoreException.Reason.CORRUPT));
+      made.file[at] ^= 0x10;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {5, 200, 5_000})
+  void aMergeKeepsExactlyTheNewestRecordOfEachKey(int keys) {
+    Random random = new Random(keys);
+    List<Made> segments =
+        IntStream.range(0, 6)
+            .mapToObj(number -> make(random, 10_000L * number, 400, keys))
+            .toList();
+    List<Superseded> found = segments.stream().map(made -> new Superseded(made.segment)).toList();
+    Map<Integer, Written> newest = new HashMap<>();
+    segments.forEach(made -> made.records.forEach(one -> newest.put(one.key, one)));
+    long expiredBefore = 35_000;
+
+    KeyMerge merge =
+        new KeyMerge(
+            IntStream.range(0, 6)
+                .mapToObj(
+                    number -> new KeyMerge.Input(segments.get(number).rows(), found.get(number)))
+                .toList());
+    while (merge.step(1 + random.nextInt(5_000)) > 0) {
+      // until all rows are merged
+    }
+
+    assertThat(
+            IntStream.range(0, 6)
+                .boxed()
+                .flatMapToLong(
+                    number ->
+                        LongStream.of(
+                            found
+                                .get(number)
+                                .survivors(segments.get(number).rows(), expiredBefore)
+                                .offsets()))
+                .toArray())
+        .isEqualTo(
+            newest.values().stream()
+                .filter(one -> !one.isTombstone || one.offset >= expiredBefore)
+                .mapToLong(Written::offset)
+                .sorted()
+                .toArray());
+  }
+
+  @Test
+  void theBytesOfASegmentNeverChange() {
+    Segment segment = make(new Random(1), 7, 100, 300).segment;
+
+    // Replicas of different versions make the same file from their logs.
+    assertThat(List.of(segment.getFileBytes(), segment.getCrc32C()))
+        .containsExactly(18_133, 2_115_238_135);
+  }
+}

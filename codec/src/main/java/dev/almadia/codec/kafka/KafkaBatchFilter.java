@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.codec.kafka;
+
+import dev.almadia.codec.CodecException;
+import dev.almadia.codec.Codecs;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Removes records from a Kafka batch. The others keep their bytes, offsets and timestamps. */
+public final class KafkaBatchFilter {
+  private KafkaBatchFilter() {}
+
+  /**
+   * The batch with only the records whose offsets pass; null if none does. It keeps its codec, but
+   * Snappy becomes LZ4, because no Snappy is written here.
+   */
+  public static @Nullable KafkaBatch keep(KafkaBatch batch, LongPredicate passes)
+      throws CodecException {
+    byte[] kept = new byte[batch.sizeBytes()];
+    int length = 0;
+    int count = 0;
+    long lastOffset = 0;
+    long maxTimestampMs = KafkaRecords.NO_TIMESTAMP;
+    for (KafkaRecords records = KafkaRecords.of(batch); records.next(); ) {
+      if (passes.test(records.offset())) {
+        ByteBuffer record = records.encoded();
+        int bytes = record.remaining();
+        kept = KafkaRecords.withRoom(kept, length + bytes);
+        record.get(kept, length, bytes);
+        length += bytes;
+        count++;
+        lastOffset = records.offset();
+        maxTimestampMs = Math.max(maxTimestampMs, records.timestampMs());
+      }
+    }
+    if (count == 0 || count == batch.count()) {
+      return count == 0 ? null : batch;
+    }
+    KafkaBatch rebuilt = withRecords(batch, kept, length);
+    rebuilt
+        .bytes()
+        .putInt(KafkaBatch.LAST_OFFSET_DELTA_AT, (int) (lastOffset - batch.baseOffset()))
+        .putLong(KafkaBatch.MAX_TIMESTAMP_AT, maxTimestampMs)
+        .putInt(KafkaBatch.COUNT_AT, count);
+    rebuilt.renewCrc();
+    return rebuilt;
+  }
+
+  private static KafkaBatch withRecords(KafkaBatch batch, byte[] records, int length) {
+    KafkaCompression codec =
+        batch.compression() == KafkaCompression.SNAPPY ? KafkaCompression.LZ4 : batch.compression();
+    byte[] body =
+        codec == KafkaCompression.NONE
+            ? Arrays.copyOf(records, length)
+            : Codecs.compress(codec.codec(), records, 0, length);
+    ByteBuffer out =
+        ByteBuffer.allocate(KafkaBatch.HEADER_BYTES + body.length)
+            .put(batch.array(), batch.arrayOffset(), KafkaBatch.HEADER_BYTES)
+            .put(body);
+    int attributes = (batch.attributes() & ~KafkaBatch.COMPRESSION_MASK) | codec.id();
+    out.putInt(KafkaBatch.LENGTH_AT, out.capacity() - KafkaBatch.PREFIX_BYTES)
+        .putShort(KafkaBatch.ATTRIBUTES_AT, (short) attributes);
+    return new KafkaBatch(out.array(), 0, out.capacity());
+  }
+}

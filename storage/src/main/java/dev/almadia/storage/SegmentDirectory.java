@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.raft.store.StoreException.Reason;
+import java.io.IOError;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * The segments of a data directory: {@code DIR/segments/GROUP/NAME.segment}. A file is written
+ * under another name, synced and renamed, so every segment that a crash leaves is whole.
+ *
+ * <p>A read opens its file and closes it again, so segments need no more file descriptors than
+ * there are threads. Files are not mapped, because a disk error would then kill the process.
+ */
+public final class SegmentDirectory implements SegmentFiles {
+  private static final String SUFFIX = ".segment";
+  private static final String UNFINISHED_SUFFIX = ".tmp";
+  private static final Pattern NAME = Pattern.compile("[0-9a-f-]{1,64}");
+  private static final Pattern GROUP = Pattern.compile("[0-9]{1,18}");
+
+  /** Small syncs keep the disk's queue short for the journal. */
+  private static final int UNSYNCED_BYTES_MAX = 1 << 20;
+
+  private final DataDirectory directory;
+  private final Path top;
+
+  private final Map<Long, Map<String, Long>> found = new TreeMap<>();
+
+  private SegmentDirectory(DataDirectory directory) {
+    this.directory = directory;
+    this.top = directory.path().resolve("segments");
+  }
+
+  /** Lists the segments, and deletes unfinished files. */
+  public static SegmentDirectory open(DataDirectory directory) {
+    SegmentDirectory opened = new SegmentDirectory(directory);
+    if (Files.exists(opened.top)) {
+      opened.list();
+    }
+    return opened;
+  }
+
+  @Override
+  public Map<Long, Map<String, Long>> restore() {
+    return found;
+  }
+
+  private void list() {
+    try (DirectoryStream<Path> folders = Files.newDirectoryStream(top, Files::isDirectory)) {
+      for (Path folder : folders) {
+        String group = folder.getFileName().toString();
+        if (GROUP.matcher(group).matches()) {
+          found.put(Long.parseLong(group), restore(folder));
+        }
+      }
+      SafeFiles.syncDirectory(top);
+    } catch (IOException | DirectoryIteratorException e) {
+      throw new StoreException(Reason.IO, "cannot list the segments in " + top + ": " + e, e);
+    }
+  }
+
+  private static Map<String, Long> restore(Path folder) throws IOException {
+    Map<String, Long> sizes = new TreeMap<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+      for (Path file : files) {
+        String full = file.getFileName().toString();
+        String name = full.substring(0, Math.max(0, full.lastIndexOf('.')));
+        if (full.endsWith(UNFINISHED_SUFFIX)) {
+          Files.delete(file);
+        } else if (full.endsWith(SUFFIX) && NAME.matcher(name).matches()) {
+          sizes.put(name, Files.size(file));
+        }
+      }
+    }
+    // The last process may have ended between a rename and its sync.
+    SafeFiles.syncDirectory(folder);
+    return sizes;
+  }
+
+  @Override
+  public Output create(long groupId, String name) {
+    Path unfinished = pathOf(groupId, name, UNFINISHED_SUFFIX);
+    directory.setSegments();
+    try {
+      createFolder(top, directory.path());
+      createFolder(folderOf(groupId), top);
+      return new FileOutput(groupId, name, unfinished);
+    } catch (IOException e) {
+      throw failure("cannot create", unfinished, e);
+    }
+  }
+
+  /** A folder stays only if its name was synced. */
+  private static void createFolder(Path folder, Path parent) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      try (FileChannel names = FileChannel.open(parent)) {
+        SafeFiles.createPrivateDirectory(folder);
+        sync(names);
+      }
+    }
+  }
+
+  /** Nobody knows what is on the disk after a failed sync, so that ends the process. */
+  private static void sync(FileChannel channel) throws IOException {
+    try {
+      channel.force(false);
+    } catch (ClosedChannelException e) {
+      throw e; // the broker stops, and has interrupted this thread
+    } catch (IOException e) {
+      throw new IOError(e);
+    }
+  }
+
+  @Override
+  public byte[] read(long groupId, String name, long position, int length) {
+    Path file = pathOf(groupId, name, SUFFIX);
+    ByteBuffer bytes = ByteBuffer.allocate(length);
+    try (FileChannel channel = FileChannel.open(file)) {
+      while (bytes.hasRemaining()) {
+        if (channel.read(bytes, position + bytes.position()) < 0) {
+          throw new StoreException(Reason.CORRUPT, file + " ends at byte " + channel.size());
+        }
+      }
+      return bytes.array();
+    } catch (NoSuchFileException e) {
+      throw new StoreException(Reason.NOT_FOUND, file + " does not exist", e);
+    } catch (IOException e) {
+      throw failure("cannot read", file, e);
+    }
+  }
+
+  @Override
+  public void delete(long groupId, String name) {
+    Path file = pathOf(groupId, name, SUFFIX);
+    try {
+      Files.deleteIfExists(file);
+      Files.deleteIfExists(folderOf(groupId));
+    } catch (DirectoryNotEmptyException e) {
+      // The partition has other segments.
+    } catch (IOException e) {
+      throw failure("cannot delete", file, e);
+    }
+  }
+
+  private Path folderOf(long groupId) {
+    return top.resolve(Long.toString(groupId));
+  }
+
+  /** Names come from other brokers, and must not lead out of the folder. */
+  private Path pathOf(long groupId, String name, String suffix) {
+    if (!NAME.matcher(name).matches()) {
+      throw new StoreException(Reason.NOT_FOUND, "that is not the name of a segment");
+    }
+    return folderOf(groupId).resolve(name + suffix);
+  }
+
+  private StoreException failure(String what, Path file, IOException cause) {
+    Reason reason = OpenFiles.areLeft(directory.path()) ? Reason.IO : Reason.EXHAUSTED;
+    return new StoreException(reason, what + " " + file + ": " + cause.getMessage(), cause);
+  }
+
+  private final class FileOutput implements Output {
+    private final long groupId;
+    private final String name;
+    private final Path unfinished;
+    private final FileChannel channel;
+    private long writtenBytes;
+    private long syncedBytes;
+
+    FileOutput(long groupId, String name, Path unfinished) throws IOException {
+      this.groupId = groupId;
+      this.name = name;
+      this.unfinished = unfinished;
+      this.channel =
+          FileChannel.open(unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) {
+      try {
+        SafeFiles.writeFully(channel, ByteBuffer.wrap(bytes, offset, length), writtenBytes);
+        writtenBytes += length;
+        if (writtenBytes - syncedBytes >= UNSYNCED_BYTES_MAX) {
+          sync(channel);
+          syncedBytes = writtenBytes;
+        }
+      } catch (IOException e) {
+        throw failure("cannot write", unfinished, e);
+      }
+    }
+
+    @Override
+    public void finish() {
+      CrashPoints points = directory.points();
+      try (FileChannel names = FileChannel.open(folderOf(groupId))) {
+        points.before(DurableStep.FILE_SYNC);
+        sync(channel);
+        points.before(DurableStep.FILE_RENAME);
+        Files.move(unfinished, pathOf(groupId, name, SUFFIX), StandardCopyOption.ATOMIC_MOVE);
+        points.before(DurableStep.DIRECTORY_SYNC);
+        sync(names);
+      } catch (IOException e) {
+        throw failure("cannot finish", unfinished, e);
+      }
+    }
+
+    @Override
+    public void close() {
+      try {
+        channel.close();
+        Files.deleteIfExists(unfinished);
+      } catch (IOException e) {
+        throw failure("cannot discard", unfinished, e);
+      }
+    }
+  }
+}

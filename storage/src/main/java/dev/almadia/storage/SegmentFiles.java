@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.store.StoreException;
+import java.util.Map;
+
+/**
+ * Stores the segments of a broker's partitions as immutable files. It does not know their format.
+ * One thread creates and deletes; any thread reads. Failures are a {@link StoreException}.
+ */
+public interface SegmentFiles {
+  /** A file that is being written. Until it is finished, nobody sees it and no crash leaves it. */
+  interface Output extends AutoCloseable {
+    void write(byte[] bytes, int offset, int length);
+
+    /** Puts the file on stable storage under its name. It replaces a file of that name. */
+    void finish();
+
+    /** Discards the file, unless it is finished. */
+    @Override
+    void close();
+  }
+
+  /** The sizes of the files that were there at the start, by Raft group and name. */
+  Map<Long, Map<String, Long>> restore();
+
+  Output create(long groupId, String name);
+
+  /**
+   * Reads a range of a file into a new array.
+   *
+   * @throws StoreException NOT_FOUND if there is no such file; CORRUPT if it ends earlier
+   */
+  byte[] read(long groupId, String name, long position, int length);
+
+  /** Deletes a file if it exists. A power cut may bring it back. */
+  void delete(long groupId, String name);
+}

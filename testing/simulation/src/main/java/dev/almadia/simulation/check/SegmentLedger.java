@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.check;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.internal.v1.CompactionState;
+import dev.almadia.internal.v1.PartitionControl;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.internal.v1.SegmentChange;
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.config.GroupConfig;
+import dev.almadia.raft.core.config.GroupConfigCodec;
+import dev.almadia.raft.core.config.ReplicaId;
+import dev.almadia.raft.core.log.LogStart;
+import dev.almadia.v1.Record;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+
+/**
+ * Follows the committed entries of one partition with a list of segments of its own, and checks
+ * each change of the list against all committed records and against the disks.
+ */
+public final class SegmentLedger {
+  private final Violations violations;
+  private final long groupId;
+  private final RecordLedger records = new RecordLedger();
+
+  /** By end offset. */
+  private final NavigableMap<Long, Segment> listed = new TreeMap<>();
+
+  private final Map<String, byte[]> contents = new HashMap<>();
+
+  /** The brokers that have ever finished each file. A lost disk is no fault of theirs. */
+  private final Map<String, Set<Integer>> makers = new HashMap<>();
+
+  /** The lowest version of the list at which a replica has deleted each file. */
+  private final Map<String, Long> deletedAt = new HashMap<>();
+
+  private CompactionState compaction = CompactionState.getDefaultInstance();
+  private GroupConfig config = GroupConfig.UNKNOWN;
+  private long version;
+  private long startOffset;
+  private boolean mayBeCompacted;
+
+  SegmentLedger(Violations violations, long groupId) {
+    this.violations = violations;
+    this.groupId = groupId;
+  }
+
+  public RecordLedger records() {
+    return records;
+  }
+
+  /** The records before this offset were trimmed. */
+  public long startOffset() {
+    return startOffset;
+  }
+
+  public long version() {
+    return version;
+  }
+
+  public Collection<Segment> segments() {
+    return listed.values();
+  }
+
+  /** The topic has compaction on. */
+  public void mayBeCompacted() {
+    mayBeCompacted = true;
+  }
+
+  public void finished(int brokerId, String name, byte[] bytes) {
+    if (!Arrays.equals(bytes, contents.computeIfAbsent(name, unused -> bytes))) {
+      broken(
+          "G2", "a segment has the same bytes everywhere", name + " differs on broker " + brokerId);
+    }
+    makers.computeIfAbsent(name, unused -> new TreeSet<>()).add(brokerId);
+  }
+
+  /** A replica with this list has deleted a file. This ledger may lag behind it. */
+  public void deleted(int brokerId, String name, SegmentList own) {
+    deletedAt.merge(name, own.version(), Math::min);
+    boolean isKnown = version >= own.version() && startOffset >= own.state().getStartOffset();
+    if (isKnown && listed.values().stream().anyMatch(segment -> segment.getName().equals(name))) {
+      broken("G1", "no listed segment is deleted", "broker " + brokerId + " deleted " + name);
+    }
+  }
+
+  /**
+   * Takes the next committed entry.
+   *
+   * @param first the configuration that the group was created with, if it is known and still in
+   *     force
+   */
+  void commit(Entry entry, GroupConfig first) {
+    config = config.voters().isEmpty() ? first : config;
+    switch (entry.kind()) {
+      case DATA, STAGED -> records.commit(entry);
+      case CONTROL -> control(entry);
+      case CONFIG -> {
+        config = GroupConfigCodec.decode(entry.payload());
+        checkVoters();
+      }
+      case LOG_START -> {
+        long offset = LogStart.decode(entry.payload()).nextOffset();
+        trim(offset > endOffset() ? offset : 0);
+      }
+      case NOOP -> {}
+    }
+  }
+
+  private void control(Entry entry) {
+    PartitionControl control;
+    try {
+      control = PartitionControl.parseFrom(entry.payload());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(e);
+    }
+    trim(control.getReadFrom());
+    if (control.hasSegments()) {
+      SegmentChange change = control.getSegments();
+      if (change.getVersion() != version) {
+        broken(
+            "G2",
+            "a change is made for the list that it changes",
+            "version " + change.getVersion() + " meets " + version);
+      }
+      if (change.hasSegment()) {
+        checkStored(change.getSegment(), entry);
+        list(change);
+      }
+      compaction = change.hasCompaction() ? change.getCompaction() : compaction;
+      version++;
+      checkMark();
+    }
+  }
+
+  private long endOffset() {
+    return listed.isEmpty() ? 0 : listed.lastKey();
+  }
+
+  private void trim(long offset) {
+    startOffset = Math.max(startOffset, offset);
+    listed.headMap(startOffset, true).clear();
+  }
+
+  private void checkStored(Segment segment, Entry entry) {
+    String name = segment.getName();
+    if (!name.startsWith(entry.term() + "-" + version + "-")) {
+      broken(
+          "G1",
+          "a segment is listed only with its own stamp",
+          name + " in term " + entry.term() + " for version " + version);
+    }
+    if (deletedAt.getOrDefault(name, Long.MAX_VALUE) <= version) {
+      broken("G1", "no listed segment is deleted", name + " was deleted before it was listed");
+    }
+
+    if (!config.voters().isEmpty()
+        && !(isOnMajority(name, config.voters())
+            && (!config.isJoint() || isOnMajority(name, config.outgoing())))) {
+      broken(
+          "G1",
+          "a segment is listed only when a majority has it",
+          name + " is on " + makers.get(name) + ", of " + config);
+    }
+  }
+
+  private boolean isOnMajority(String name, List<Integer> voters) {
+    Set<Integer> brokers = makers.getOrDefault(name, Set.of());
+    return voters.stream().filter(voter -> brokers.contains(ReplicaId.broker(voter))).count()
+        > voters.size() / 2;
+  }
+
+  private void checkVoters() {
+    for (Segment segment : listed.values()) {
+      if (config.isJoint() && !isOnMajority(segment.getName(), config.voters())) {
+        broken(
+            "G1",
+            "new voters have all segments",
+            segment.getName() + " is on " + makers.get(segment.getName()) + ", of " + config);
+      }
+    }
+  }
+
+  private void list(SegmentChange change) {
+    Segment segment = change.getSegment();
+    byte[] file = Objects.requireNonNull(contents.get(segment.getName()));
+    if (segment.getFirstOffset() > Math.max(startOffset, endOffset())) {
+      broken(
+          "G1",
+          "segments are adjacent",
+          segment.getName() + " begins at " + segment.getFirstOffset());
+    }
+    listed.subMap(segment.getFirstOffset(), false, segment.getEndOffset(), true).clear();
+    listed.put(segment.getEndOffset(), segment);
+    Set<Long> kept = new HashSet<>();
+    for (RecordLedger.Placed one :
+        RecordLedger.recordsOf(
+            segment, (at, length) -> Arrays.copyOfRange(file, (int) at, (int) at + length))) {
+      kept.add(one.offset());
+      if (one.offset() >= records.endOffset()
+          || !one.equals(records.at(one.offset()))
+          || records.isRemoved(one.offset())) {
+        broken(
+            "G4",
+            "a segment has only committed records",
+            segment.getName() + " has another at offset " + one.offset());
+      }
+    }
+    List<Long> gone =
+        LongStream.range(segment.getFirstOffset(), segment.getEndOffset())
+            .filter(offset -> !kept.contains(offset) && !records.isRemoved(offset))
+            .boxed()
+            .toList();
+    gone.forEach(records::remove);
+    gone.stream()
+        .filter(offset -> offset >= startOffset)
+        .forEach(offset -> checkRemoved(records.at(offset), change));
+    trim(startOffset);
+  }
+
+  private void checkRemoved(RecordLedger.Placed one, SegmentChange change) {
+    long offset = one.offset();
+    NavigableSet<Long> sameKey = records.offsetsOf(one.record().getKey());
+    Long next = sameKey.higher(offset);
+    if (!mayBeCompacted || !one.record().hasKey() || offset == endOffset() - 1) {
+      broken(
+          "G15",
+          "compaction keeps what has no key, and the last record",
+          "offset " + offset + " is gone");
+    } else if (next != null && next < endOffset()) {
+      return;
+    } else if (one.record().hasValue()) {
+      broken("G15", "the newest value of a key stays", "offset " + offset + " is gone");
+    } else if (offset >= compactedBefore() || hasKept(sameKey.headSet(offset, false))) {
+      broken(
+          "G15",
+          "a tombstone outlives the values that it deleted",
+          "offset " + offset + " is gone");
+    } else if (offset >= change.getCompaction().getDeletesRemovedBefore()) {
+      broken("G15", "readers can tell that a tombstone is gone", "offset " + offset + " is gone");
+    }
+  }
+
+  /** Whether a value among these records can still be read. */
+  private boolean hasKept(Set<Long> offsets) {
+    return offsets.stream()
+        .anyMatch(
+            offset ->
+                offset >= startOffset
+                    && !records.isRemoved(offset)
+                    && records.at(offset).record().hasValue());
+  }
+
+  private long compactedBefore() {
+    return compaction.getMarksCount() == 0
+        ? 0
+        : compaction.getMarks(compaction.getMarksCount() - 1).getOffset();
+  }
+
+  /** A key whose last record before the mark is a tombstone has no value there any more. */
+  private void checkMark() {
+    for (long offset = startOffset; offset < compactedBefore(); offset++) {
+      Record record = records.at(offset).record();
+      if (record.hasKey() && record.hasValue() && !records.isRemoved(offset)) {
+        long last =
+            Objects.requireNonNull(records.offsetsOf(record.getKey()).lower(compactedBefore()));
+        if (!records.at(last).record().hasValue()) {
+          broken(
+              "G15",
+              "a pass removes the values of deleted keys",
+              "offset " + offset + " was deleted at " + last);
+        }
+      }
+    }
+  }
+
+  private void broken(String guarantee, String rule, String text) {
+    violations.add(guarantee, rule, "group " + groupId + ": " + text);
+  }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.disk;
+
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.storage.SegmentFiles;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+
+/**
+ * The segment files on a simulated disk. A finished file is durable, an unfinished one is never
+ * seen, and a power loss may bring back a deleted one.
+ */
+public final class SimSegments implements SegmentFiles {
+  /** Hears what the broker does with its files. */
+  public interface Watcher {
+    void finished(long groupId, String name, byte[] bytes);
+
+    void deleted(long groupId, String name);
+  }
+
+  /** The name of a file. */
+  public record Name(long groupId, String name) {}
+
+  private static final Comparator<Name> ORDER =
+      Comparator.comparingLong(Name::groupId).thenComparing(Name::name);
+
+  private final SimRandom random;
+  private final LongSupplier freeBytes;
+  private final SortedMap<Name, byte[]> files = new TreeMap<>(ORDER);
+  private final SortedMap<Name, byte[]> deleted = new TreeMap<>(ORDER);
+  private final List<Watcher> watchers = new ArrayList<>();
+  private long bytes;
+  private int refusalsLeft;
+
+  SimSegments(SimRandom random, LongSupplier freeBytes) {
+    this.random = random;
+    this.freeBytes = freeBytes;
+  }
+
+  public void watch(Watcher watcher) {
+    watchers.add(watcher);
+  }
+
+  @Override
+  public Map<Long, Map<String, Long>> restore() {
+    deleted.clear();
+    Map<Long, Map<String, Long>> sizes = new TreeMap<>();
+    files.forEach(
+        (file, content) ->
+            sizes
+                .computeIfAbsent(file.groupId(), unused -> new TreeMap<>())
+                .put(file.name(), (long) content.length));
+    return sizes;
+  }
+
+  @Override
+  public Output create(long groupId, String name) {
+    if (refusalsLeft > 0) {
+      refusalsLeft--;
+      throw new StoreException(StoreException.Reason.IO, "the device has refused a new file");
+    }
+    ByteArrayOutputStream content = new ByteArrayOutputStream();
+    return new Output() {
+      @Override
+      public void write(byte[] more, int offset, int length) {
+        if (content.size() + length > freeBytes.getAsLong()) {
+          throw new StoreException(StoreException.Reason.IO, "no space left on the disk");
+        }
+        content.write(more, offset, length);
+      }
+
+      @Override
+      public void finish() {
+        byte[] whole = content.toByteArray();
+        put(new Name(groupId, name), whole);
+        watchers.forEach(watcher -> watcher.finished(groupId, name, whole));
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  private void put(Name name, byte[] content) {
+    byte[] before = files.put(name, content);
+    bytes += content.length - (before == null ? 0 : before.length);
+  }
+
+  @Override
+  public byte[] read(long groupId, String name, long position, int length) {
+    byte[] content = files.get(new Name(groupId, name));
+    if (content == null || position + length > content.length) {
+      throw new StoreException(
+          content == null ? StoreException.Reason.NOT_FOUND : StoreException.Reason.CORRUPT,
+          name + " lacks that range");
+    }
+    return Arrays.copyOfRange(content, (int) position, (int) position + length);
+  }
+
+  @Override
+  public void delete(long groupId, String name) {
+    byte[] content = files.remove(new Name(groupId, name));
+    if (content != null) {
+      bytes -= content.length;
+      deleted.put(new Name(groupId, name), content);
+      watchers.forEach(watcher -> watcher.deleted(groupId, name));
+    }
+  }
+
+  /** Whether the disk has this segment with its right bytes. */
+  public boolean hasIntact(long groupId, Segment segment) {
+    byte[] content = files.get(new Name(groupId, segment.getName()));
+    return content != null && ByteSlice.of(content).crc32c() == segment.getCrc32C();
+  }
+
+  /** Makes the next so many new files fail. */
+  public void refuseFiles(int count) {
+    refusalsLeft = count;
+  }
+
+  /** Changes one bit of a file. */
+  public void flipBit(long groupId, String name) {
+    byte[] content = Objects.requireNonNull(files.get(new Name(groupId, name))).clone();
+    content[random.below(content.length)] ^= (byte) (1 << random.below(Byte.SIZE));
+    put(new Name(groupId, name), content);
+  }
+
+  public Set<Name> names() {
+    return Collections.unmodifiableSet(files.keySet());
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  void powerLoss() {
+    deleted.forEach(
+        (name, content) -> {
+          if (random.chance(0.5) && !files.containsKey(name)) {
+            put(name, content);
+          }
+        });
+    deleted.clear();
+  }
+
+  Map<Name, byte[]> backup() {
+    return new TreeMap<>(files);
+  }
+
+  /** Replaces all files. */
+  void putBack(Map<Name, byte[]> backup) {
+    files.clear();
+    deleted.clear();
+    bytes = 0;
+    backup.forEach(this::put);
+  }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.scenario;
+
+import dev.almadia.simulation.fault.Intensity;
+import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.simulation.workload.Consumers;
+import dev.almadia.simulation.workload.compaction.CompactionWorkload;
+import java.util.List;
+
+/**
+ * Draws the variants of the scenario with a compacted topic. Each takes the faults of another one.
+ */
+final class CompactionScenario {
+  private static final Intensity SOME = new Intensity(3, 2, 10, false);
+  private static final List<String> BASES =
+      List.of(
+          "mix",
+          "mix",
+          "mix",
+          "members",
+          "members",
+          "members",
+          "elections",
+          "left-behind",
+          "power",
+          "disks",
+          "buffered",
+          "backups",
+          "calm");
+
+  private CompactionScenario() {}
+
+  static Scenario draw(Scenario scenario, SimRandom seed) {
+    SimRandom random = seed.split("variant");
+    Scenario base = Scenarios.named(random.pick(BASES));
+    ClusterHints hints = base.hints();
+    boolean losesDisks = hints.members();
+    Scenario variant =
+        scenario
+            .shortVariant(base.kinds())
+            .with(base.kinds().isEmpty() ? Intensity.NONE : SOME)
+            .with(
+                new ClusterHints(
+                    losesDisks ? List.of(3, 3, 4) : List.of(1, 3, 3, 3, 3, 3, 5),
+                    false,
+                    0,
+                    hints.buffered(),
+                    hints.members()))
+            .with(base.ending())
+            .with(random.chance(0.15) ? new Consumers(1, 2) : Consumers.NONE)
+            .withWorkload(
+                (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks));
+    return random.chance(0.3) ? variant.withTrims() : variant;
+  }
+}

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.workload.compaction;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.simulation.check.RecordLedger;
+import dev.almadia.simulation.check.SegmentLedger;
+import dev.almadia.simulation.cluster.SimCluster;
+import dev.almadia.simulation.workload.Caller;
+import dev.almadia.simulation.workload.ClientWorld;
+import dev.almadia.v1.GetLatestResponse;
+import dev.almadia.v1.Record;
+import dev.almadia.v1.ResolvedOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One partition of the compacted topic, and the checks of what its clients get. They compare with
+ * the ledger of all committed records. That may lag, so a failed check is repeated at the end.
+ */
+final class Table {
+  static final String TOPIC = "table";
+  private static final long CALL_MILLIS = 3_000;
+
+  final int partition;
+  final long groupId;
+  final SegmentLedger ledger;
+  final List<ByteString> keys;
+  private final ClientWorld world;
+  private final List<Check> doubtful = new ArrayList<>();
+
+  private record Check(String rule, Supplier<@Nullable String> problem) {}
+
+  Table(ClientWorld world, SimCluster cluster, PartitionImage image, int keyCount) {
+    this.world = world;
+    this.partition = image.partition();
+    this.groupId = image.raftGroupId();
+    this.ledger = cluster.world().invariants().segments().of(groupId);
+    // The first key is empty.
+    this.keys =
+        IntStream.range(0, keyCount)
+            .mapToObj(i -> ByteString.copyFromUtf8(i == 0 ? "" : "key-" + i))
+            .toList();
+  }
+
+  static Caller.Ask ask(Caller caller, String method) {
+    return new Caller.Ask(method, caller.broker(), CALL_MILLIS, false);
+  }
+
+  RecordLedger records() {
+    return ledger.records();
+  }
+
+  /** Runs a check that says what is wrong; null if nothing is. */
+  void check(String rule, Supplier<@Nullable String> problem) {
+    if (problem.get() != null) {
+      doubtful.add(new Check(rule, problem));
+    }
+  }
+
+  /** Repeats the failed checks. Returns false after a violation. */
+  boolean judge() {
+    for (Check check : doubtful) {
+      String problem = check.problem().get();
+      if (problem != null) {
+        world
+            .responseChecks()
+            .broken("G15", check.rule(), "partition " + partition + ": " + problem);
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** A response from one offset to another has all records between them that are not removed. */
+  void checkRead(long from, long next, SortedMap<Long, Record> read) {
+    check(
+        "a read skips only removed records",
+        () -> {
+          if (next > records().endOffset()
+              || (!read.isEmpty() && (read.firstKey() < from || read.lastKey() >= next))) {
+            return "a read from " + from + " to " + next + " has " + read.keySet();
+          }
+          for (long offset = from; offset < next; offset++) {
+            Record got = read.get(offset);
+            if (got == null
+                ? !records().isRemoved(offset)
+                : !isSame(got, records().at(offset).record())) {
+              return "a read from "
+                  + from
+                  + " has "
+                  + (got == null ? "nothing" : "another record")
+                  + " at "
+                  + offset;
+            }
+          }
+          return null;
+        });
+  }
+
+  /** Kafka's readers get the append time for a missing timestamp. */
+  private static boolean isSame(Record got, Record committed) {
+    return got.toBuilder()
+        .clearTimestampMs()
+        .build()
+        .equals(committed.toBuilder().clearTimestampMs().build());
+  }
+
+  /** A reader of a range has the newest value of each key in it, and no deleted key. */
+  void checkValues(long from, long to, Map<ByteString, Long> valueOffsets) {
+    check(
+        "a reader at the end has the table",
+        () -> {
+          for (ByteString key : keys) {
+            Long last = records().offsetsOf(key).lower(to);
+            Long expected =
+                last != null && last >= from && records().at(last).record().hasValue()
+                    ? last
+                    : null;
+            if (!Objects.equals(expected, valueOffsets.get(key))) {
+              return "from "
+                  + from
+                  + " to "
+                  + to
+                  + ", '"
+                  + key.toStringUtf8()
+                  + "' is at "
+                  + valueOffsets.get(key)
+                  + ", not "
+                  + expected;
+            }
+          }
+          return null;
+        });
+  }
+
+  /** A look-up gives the key's state at some end, which is at least that at its start. */
+  void checkLatest(ByteString key, long endAtStart, GetLatestResponse response) {
+    check(
+        "a look-up is linearizable",
+        () -> {
+          NavigableSet<Long> all = records().offsetsOf(key);
+          Long known = all.lower(endAtStart);
+          Set<Long> possible = known == null ? all : all.tailSet(known, true);
+          boolean isRight =
+              response.hasRecord()
+                  ? possible.contains(response.getOffset())
+                      && response.getRecord().hasValue()
+                      && response.getRecord().equals(records().at(response.getOffset()).record())
+                  : known == null
+                      || known < ledger.startOffset()
+                      || possible.stream()
+                          .anyMatch(offset -> !records().at(offset).record().hasValue());
+          return isRight
+              ? null
+              : "'"
+                  + key.toStringUtf8()
+                  + "' was at "
+                  + known
+                  + ", and the answer is "
+                  + (response.hasRecord() ? response.getOffset() : "none");
+        });
+  }
+
+  /** No record that is kept before the answer has reached the time. */
+  void checkTime(long timeMs, ResolvedOffset answer) {
+    check(
+        "a look-up by time skips no record",
+        () -> {
+          long end = Math.min(answer.getOffset(), records().endOffset());
+          return LongStream.range(Math.max(answer.getLogStartOffset(), ledger.startOffset()), end)
+              .filter(
+                  offset ->
+                      !records().isRemoved(offset)
+                          && records().at(offset).record().getTimestampMs() >= timeMs)
+              .mapToObj(
+                  offset ->
+                      "time " + timeMs + " is at " + offset + ", not at " + answer.getOffset())
+              .findFirst()
+              .orElse(null);
+        });
+  }
+}
