@@ -11,6 +11,7 @@ import dev.almadia.cli.brokers.BrokersCommand;
 import dev.almadia.cli.certs.CertsCommand;
 import dev.almadia.cli.cluster.ClusterCommand;
 import dev.almadia.cli.consume.ConsumeCommand;
+import dev.almadia.cli.consume.GetCommand;
 import dev.almadia.cli.demo.DemoCommand;
 import dev.almadia.cli.groups.GroupsCommand;
 import dev.almadia.cli.help.CompletionCommand;
@@ -59,6 +60,7 @@ final class RootCommand {
           CertsCommand.class,
           ProduceCommand.class,
           ConsumeCommand.class,
+          GetCommand.class,
           TopicsCommand.class,
           ApplyCommand.class,
           PartitionsCommand.class,

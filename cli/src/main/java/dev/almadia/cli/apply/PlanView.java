@@ -52,7 +52,8 @@ final class PlanView {
       parts.add(difference.key() + " " + from + shown(difference.to()));
     }
     return String.join(", ", parts)
-        + (change.removesRecords() ? "; removes " + loss(change.loss()) : "");
+        + (change.removesRecords() ? "; removes " + loss(change.loss()) : "")
+        + (change.startsCompaction() ? "; removes all but the newest record of each key" : "");
   }
 
   private static String shown(@Nullable String value) {

@@ -39,7 +39,15 @@ record TopicChange(Action action, Topic before, Topic after, RetentionImpact los
 
   /** Whether it removes a topic, records or replicas. */
   boolean isDestructive() {
-    return after.getReplicationFactor() < before.getReplicationFactor() || removesRecords();
+    return after.getReplicationFactor() < before.getReplicationFactor()
+        || removesRecords()
+        || startsCompaction();
+  }
+
+  boolean startsCompaction() {
+    return action == Action.UPDATE
+        && TopicConfigs.isCompacted(after.getConfig())
+        && !TopicConfigs.isCompacted(before.getConfig());
   }
 
   boolean removesRecords() {

@@ -6,8 +6,11 @@ import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Table;
+import dev.almadia.cli.topics.TopicConfigs;
 import dev.almadia.client.Admin;
+import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.BrokerVersion;
+import dev.almadia.v1.Topic;
 import dev.almadia.v1.Upgrade;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -118,7 +121,28 @@ final class ClusterUpgradeCommand {
       }
       upgrade = admin.finishUpgrade(false);
       console.say("finished: " + next(upgrade));
+      nameUncompacted(admin);
       return ExitCode.OK;
+    }
+
+    /** The upgrade is finished even if this fails. */
+    private void nameUncompacted(Admin admin) {
+      try {
+        for (Topic topic : admin.listTopics("")) {
+          if (!TopicConfigs.isCompacted(topic.getConfig())
+              && topic.getLabelsOrDefault("kafka.cleanup.policy", "").contains("compact")) {
+            console.say(
+                "topic '"
+                    + topic.getTopic()
+                    + "' has cleanup.policy=compact, and keeps all its records until you run: almadia topics alter "
+                    + topic.getTopic()
+                    + " --config compaction=on");
+          }
+        }
+      } catch (AlmadiaException e) {
+        console.say(
+            "the topics could not be listed; 'almadia cluster health' names those that wait for compaction");
+      }
     }
   }
 }

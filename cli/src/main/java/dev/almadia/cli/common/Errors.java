@@ -29,7 +29,8 @@ public final class Errors {
           "BATCH_TOO_LARGE",
           "CHECKSUM_MISMATCH",
           "COUNT_MISMATCH",
-          "MALFORMED_RECORDS");
+          "MALFORMED_RECORDS",
+          "KEY_REQUIRED");
 
   /** No topic can allow a larger record. */
   private static final long RECORD_BYTES_MAX = 10 << 20;

@@ -1,22 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
-import com.google.gson.JsonElement;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
-import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
-import dev.almadia.cli.common.GlobalOptions;
-import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Units;
-import dev.almadia.cli.text.Yaml;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Subscription;
-import dev.almadia.codec.text.RecordJson;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -81,13 +75,7 @@ public final class ConsumeCommand extends ClientCommand {
       description = "Stop after this many records")
   private long count = Long.MAX_VALUE;
 
-  @Option(
-      names = {"-f", "--format"},
-      paramLabel = "FORMAT",
-      description =
-          "%%t topic, %%p partition, %%o offset, %%T time (ms), %%k key, %%v value, %%h headers;"
-              + " %%k and %%v also with {hex}, {base64}, {json}; \\n, \\t and so on")
-  private @Nullable String format;
+  @Mixin private RecordPrinter printer;
 
   @Option(
       names = "--follow",
@@ -112,14 +100,14 @@ public final class ConsumeCommand extends ClientCommand {
   private boolean meta;
 
   private long written;
-  private @Nullable RecordFormat recordFormat;
+  private BiConsumer<String, ReadRecord> print = (topic, record) -> {};
 
   /** With --meta: how far each partition was last said to be. */
   private final Map<Integer, Long> shownOffsets = new HashMap<>();
 
   @Override
   public Integer call() {
-    recordFormat = format == null ? null : RecordFormat.parse(format);
+    print = printer.to(console, global);
     if (count < 1) {
       throw CliException.usage("-n must be at least 1");
     }
@@ -154,7 +142,8 @@ public final class ConsumeCommand extends ClientCommand {
       if (!wantsMore()) {
         return false;
       }
-      ConsumeCommand.this.write(topic, record);
+      print.accept(topic, record);
+      written++;
       return true;
     }
 
@@ -238,42 +227,5 @@ public final class ConsumeCommand extends ClientCommand {
                   ? ""
                   : ", from broker " + chunk.servedBy() + ", " + chunk.stalenessMs() + " ms old"));
     }
-  }
-
-  private void write(String topic, ReadRecord read) {
-    byte[] bytes = recordFormat == null ? render(topic, read) : recordFormat.format(topic, read);
-    console.out().write(bytes, 0, bytes.length);
-    written++;
-  }
-
-  private byte[] render(String topic, ReadRecord read) {
-    var source =
-        new RecordJson.Source(
-            topic, read.partition(), read.offset(), read.appendTimeMs(), read.transactionId());
-    JsonElement json = RecordJson.of(source, read.record());
-    GlobalOptions.Format form = global.output == null ? GlobalOptions.Format.jsonl : global.output;
-    String text =
-        switch (form) {
-          case json -> Json.pretty(json) + "\n";
-          case jsonl -> Json.compact(json) + "\n";
-          case yaml -> "---\n" + Yaml.of(json);
-          case table ->
-              String.format(
-                  Locale.ROOT,
-                  "%d  %d  %s  %s  %s%n",
-                  read.partition(),
-                  read.offset(),
-                  Instant.ofEpochMilli(read.timestampMs()),
-                  shown(read.record().hasKey() ? read.record().getKey() : null),
-                  shown(read.record().hasValue() ? read.record().getValue() : null));
-        };
-    return text.getBytes(StandardCharsets.UTF_8);
-  }
-
-  private static String shown(com.google.protobuf.@Nullable ByteString bytes) {
-    return bytes == null
-        ? "-"
-        : Errors.oneLine(
-            RecordJson.utf8(bytes).orElseGet(() -> "(" + bytes.size() + " bytes, not UTF-8)"));
   }
 }

@@ -315,6 +315,11 @@ final class GroupReader {
     }
 
     @Override
+    public void deletesMissed(TopicPartition partition) {
+      sink.say("partition " + nameOf(partition) + ": " + RangeReader.DELETES_MISSED);
+    }
+
+    @Override
     public void streamFailed(String name, AlmadiaException failure) {
       // A refusal ends the command with a line of its own.
       if (failure.isTransient() || Errors.exitCode(failure) != ExitCode.AUTH) {

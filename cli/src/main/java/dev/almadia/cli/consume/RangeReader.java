@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code consume} without a group: reads a range of each partition. One run, one thread. */
 final class RangeReader {
+  static final String DELETES_MISSED =
+      "compaction has removed tombstones after the offset that was read from, so deletes may be missing";
+
   private static final Duration POLL = Duration.ofMillis(200);
 
   private static final long EXPLAIN_NANOS = 2_000_000_000;
@@ -170,10 +173,15 @@ final class RangeReader {
       if (request.range().from().position().hasEarliest()) {
         subscription.followLogStart();
       }
+      Set<Integer> warned = new HashSet<>();
       while (!subscription.isDone() && sink.wantsMore()) {
         Subscription.Chunk chunk = subscription.poll(POLL);
         if (chunk != null) {
           take(chunk, each);
+          if (subscription.mayHaveMissedDeletes(chunk.partition())
+              && warned.add(chunk.partition())) {
+            sink.say("partition " + chunk.partition() + ": " + DELETES_MISSED);
+          }
         }
         boolean isRead =
             (chunk == null || chunk.records().isEmpty()) ? sink.hasReader() : sink.flush();

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Sorts the brokers' findings into checks, and adds what only a client can see: whether each broker
@@ -202,10 +203,10 @@ final class DoctorChecks {
     return facts.probes().stream().anyMatch(l -> l.brokerId() == brokerId && l.info() != null);
   }
 
-  /** An unfinished upgrade is a note to the brokers, and a warning to the doctor. */
+  /** What an upgrade has left to do is a note to the brokers, and a warning to the doctor. */
   private Optional<String> versionsNote() {
     for (Finding note : facts.health().getNotesList()) {
-      if (note.getCode().equals("UPGRADE_UNFINISHED")) {
+      if (Set.of("UPGRADE_UNFINISHED", "COMPACTION_OFF").contains(note.getCode())) {
         warn(note.getCode(), note.getResource(), note.getMessage(), note.getHint());
       }
     }

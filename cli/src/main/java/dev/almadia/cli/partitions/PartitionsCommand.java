@@ -4,11 +4,14 @@ package dev.almadia.cli.partitions;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.protobuf.Message;
 import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.ClientCommand;
+import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.common.Output;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -26,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -34,7 +38,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code partitions} commands. */
 @Command(
     name = "partitions",
-    description = "Show partitions, compare their replicas, and move them.",
+    description = "Show, verify, compact and move partitions.",
     footer = {
       "  almadia partitions list orders",
       "  almadia partitions describe orders 3",
@@ -47,6 +51,7 @@ import picocli.CommandLine.Parameters;
       PartitionsCommand.ListPartitions.class,
       PartitionsCommand.Describe.class,
       PartitionsCommand.Verify.class,
+      CompactCommand.class,
       ReassignmentCommands.Move.class,
       MovesCommand.class,
       ReassignmentCommands.TransferLeader.class,
@@ -122,12 +127,39 @@ public final class PartitionsCommand {
               replica.getCommitIndex(),
               replica.getHighWatermark(),
               replica.getLagEntries(),
-              Errors.oneLine(replica.getProblem()));
+              problem(replica));
         }
         output()
-            .tree(Json.of(found), columns -> table.render(columns) + transactions(client, columns));
+            .tree(
+                Json.of(found),
+                columns -> table.render(columns) + segments(found) + transactions(client, columns));
         return ExitCode.OK;
       }
+    }
+
+    private static String problem(ReplicaState replica) {
+      return replica.getProblem().isEmpty() && replica.getMissingSegments() > 0
+          ? "lacks " + Units.count(replica.getMissingSegments(), "segment")
+          : Errors.oneLine(replica.getProblem());
+    }
+
+    private static String segments(Partition found) {
+      if (found.getSegments() == 0 && found.getCompactionLateMs() == 0) {
+        return "";
+      }
+      return "\n"
+          + Units.bytes(found.getSegmentBytes())
+          + " of "
+          + Units.bytes(found.getLogBytes())
+          + " are in "
+          + Units.count(found.getSegments(), "segment")
+          + (found.getCompactedBefore() == 0
+              ? ""
+              : "; compacted before offset " + found.getCompactedBefore())
+          + (found.getCompactionLateMs() < 1000
+              ? ""
+              : "; compaction has been due for " + found.getCompactionLateMs() / 1000 + " s")
+          + "\n";
     }
 
     /** The replicas are shown even if the transactions cannot be listed. */
@@ -176,8 +208,7 @@ public final class PartitionsCommand {
 
     @Override
     protected int run(Admin admin) {
-      int count = admin.getTopic(topic).getPartitions();
-      List<Integer> wanted = partitions.isEmpty() ? upTo(count) : partitions;
+      List<Integer> wanted = chosen(admin, topic, partitions);
       Table table =
           new Table("PARTITION", "EQUAL", "FROM INDEX", "TO INDEX", "RECORDS", "DIGESTS", "NOTE")
               .withOptional("FROM INDEX", "TO INDEX");
@@ -192,7 +223,7 @@ public final class PartitionsCommand {
             verdict(answer),
             answer.getFromIndex(),
             answer.getToIndex(),
-            answer.getRecords(),
+            answer.getRecords() + answer.getSegmentRecords(),
             digests(answer),
             note);
         tree.add(item(topic, partition, answer));
@@ -200,7 +231,7 @@ public final class PartitionsCommand {
           bad.add("partition " + partition + ": " + note);
         }
       }
-      print(tree, table);
+      print(console, global, tree, table);
       if (!bad.isEmpty()) {
         console.say(
             "almadia: "
@@ -214,20 +245,9 @@ public final class PartitionsCommand {
       }
       return bad.isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
-
-    private void print(JsonArray tree, Table table) {
-      if (global.format() == GlobalOptions.Format.jsonl) {
-        for (JsonElement item : tree) {
-          console.out().println(Json.compact(item));
-        }
-        boolean unused = console.flush();
-      } else {
-        output().tree(tree, table);
-      }
-    }
   }
 
-  private static JsonObject item(String topic, int partition, VerifyPartitionResponse answer) {
+  static JsonObject item(String topic, int partition, Message answer) {
     JsonObject item = new JsonObject();
     item.addProperty("topic", topic);
     item.addProperty("partition", partition);
@@ -235,12 +255,21 @@ public final class PartitionsCommand {
     return item;
   }
 
-  private static List<Integer> upTo(int count) {
-    List<Integer> numbers = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      numbers.add(i);
+  /** The partitions that were named, or else all. */
+  static List<Integer> chosen(Admin admin, String topic, List<Integer> named) {
+    int count = admin.getTopic(topic).getPartitions();
+    return named.isEmpty() ? IntStream.range(0, count).boxed().toList() : named;
+  }
+
+  static void print(Console console, GlobalOptions global, JsonArray tree, Table table) {
+    if (global.format() == GlobalOptions.Format.jsonl) {
+      for (JsonElement item : tree) {
+        console.out().println(Json.compact(item));
+      }
+      boolean unused = console.flush();
+    } else {
+      new Output(console, global).tree(tree, table);
     }
-    return numbers;
   }
 
   /** A replica that is down says nothing about whether it is equal. */

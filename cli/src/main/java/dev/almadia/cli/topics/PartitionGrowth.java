@@ -76,6 +76,10 @@ final class PartitionGrowth {
         "about "
             + movedPercent(from, to)
             + "% of the keys move to another partition, and their stored records stay; readers may get a key's newer records first");
+    if (TopicConfigs.isCompacted(before.getConfig())) {
+      console.say(
+          "warning: compaction works per partition, so a moved key keeps its old value in its former one; 'almadia get' finds it only with --partition, and a tombstone does not remove it");
+    }
     showGroups(to - from, groupWait != null);
     if (isDryRun) {
       console.say("valid; nothing was changed");

@@ -6,6 +6,7 @@ import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.text.Units;
 import dev.almadia.codec.text.Suggestions;
 import dev.almadia.v1.Codec;
+import dev.almadia.v1.Compaction;
 import dev.almadia.v1.Durability;
 import dev.almadia.v1.TopicCompression;
 import dev.almadia.v1.TopicConfig;
@@ -28,6 +29,14 @@ public final class TopicConfigs {
   static final String RETENTION_RECORDS = "retention.records";
   static final String RETENTION_GROUP = "retention.group";
   static final String RETENTION_GROUP_MAX_BYTES = "retention.group.max.bytes";
+  static final String COMPACTION = "compaction";
+  static final String COMPACTION_MIN_AGE = "compaction.min.age";
+  static final String COMPACTION_MAX_AGE = "compaction.max.age";
+  static final String COMPACTION_DELETES = "compaction.deletes";
+
+  private static final List<String> TIMES =
+      List.of(
+          DEDUP_WINDOW, RETENTION_TIME, COMPACTION_MIN_AGE, COMPACTION_MAX_AGE, COMPACTION_DELETES);
   public static final List<String> KEYS =
       List.of(
           DURABILITY,
@@ -38,7 +47,11 @@ public final class TopicConfigs {
           RETENTION_BYTES,
           RETENTION_RECORDS,
           RETENTION_GROUP,
-          RETENTION_GROUP_MAX_BYTES);
+          RETENTION_GROUP_MAX_BYTES,
+          COMPACTION,
+          COMPACTION_MIN_AGE,
+          COMPACTION_MAX_AGE,
+          COMPACTION_DELETES);
 
   /** The help text of {@code --config}. */
   public static final String HELP =
@@ -53,7 +66,12 @@ public final class TopicConfigs {
           + "retention.records=N|unlimited%n"
           + "keep records until a group commits:%n"
           + "retention.group=GROUP|none%n"
-          + "retention.group.max.bytes=SIZE|unlimited";
+          + "retention.group.max.bytes=SIZE|unlimited%n"
+          + "keep the newest record of each key:%n"
+          + "compaction=on|off%n"
+          + "compaction.min.age=TIME (default 1h)%n"
+          + "compaction.max.age=TIME (default 7d)%n"
+          + "compaction.deletes=TIME (default 1d)";
 
   private static final String OFF = "off";
   private static final String FOREVER = "forever";
@@ -68,13 +86,17 @@ public final class TopicConfigs {
 
   /** The name of the API's field for a key, for update masks. */
   public static String field(String key) {
-    String unit = key.equals(DEDUP_WINDOW) || key.equals(RETENTION_TIME) ? "_ms" : "";
+    String unit = TIMES.contains(key) ? "_ms" : "";
     return "config." + key.replace('.', '_') + unit;
   }
 
   /** Whether changing this may remove records. */
   public static boolean isRetention(String key) {
     return key.startsWith("retention.");
+  }
+
+  public static boolean isCompacted(TopicConfig config) {
+    return config.getCompaction() == Compaction.COMPACTION_ON;
   }
 
   /**
@@ -108,6 +130,8 @@ public final class TopicConfigs {
       case RETENTION_GROUP -> config.setRetentionGroup(value.equals(NONE) ? "" : value);
       case RETENTION_GROUP_MAX_BYTES ->
           config.setRetentionGroupMaxBytes(limit(key, value, UNLIMITED, Units::size));
+      case COMPACTION -> config.setCompaction(compaction(value));
+      case COMPACTION_MIN_AGE, COMPACTION_MAX_AGE, COMPACTION_DELETES -> setAge(config, key, value);
       default ->
           throw CliException.usage("no setting '" + key + "'; " + Suggestions.nearOrAll(key, KEYS));
     }
@@ -115,12 +139,19 @@ public final class TopicConfigs {
 
   /** Whether a setting has the same value in both. */
   public static boolean isSame(String key, TopicConfig one, TopicConfig other) {
+    if (key.startsWith(COMPACTION)) {
+      return value(one, key).equals(value(other, key));
+    }
     return one.getField(descriptor(key)).equals(other.getField(descriptor(key)));
   }
 
   /** Copies one setting, even if it is unset. */
   public static void copy(String key, TopicConfig from, TopicConfig.Builder to) {
-    to.setField(descriptor(key), from.getField(descriptor(key)));
+    if (from.hasField(descriptor(key))) {
+      to.setField(descriptor(key), from.getField(descriptor(key)));
+    } else {
+      to.clearField(descriptor(key));
+    }
   }
 
   private static FieldDescriptor descriptor(String key) {
@@ -131,7 +162,34 @@ public final class TopicConfigs {
   public static String value(TopicConfig config, String key) {
     return key.endsWith(".bytes")
         ? limit((Long) config.getField(descriptor(key)), UNLIMITED, Units::exactSize)
-        : show(config).getOrDefault(key, NONE);
+        : show(config)
+            .getOrDefault(
+                key, key.equals(COMPACTION) ? OFF : key.startsWith(COMPACTION) ? DEFAULT : NONE);
+  }
+
+  private static Compaction compaction(String value) {
+    return switch (value.toLowerCase(Locale.ROOT)) {
+      // YAML tools rewrite on and off as true and false.
+      case "on", "true" -> Compaction.COMPACTION_ON;
+      case OFF, "false" -> Compaction.COMPACTION_OFF;
+      default -> throw CliException.usage("compaction is 'on' or 'off', not '" + value + "'");
+    };
+  }
+
+  private static void setAge(TopicConfig.Builder config, String key, String value) {
+    if (value.equals(DEFAULT)) {
+      config.clearField(descriptor(key));
+      return;
+    }
+    try {
+      long ageMs = value.equals("0") ? 0 : Units.time(value).toMillis();
+      if (ageMs == 0 && key.equals(COMPACTION_MAX_AGE)) {
+        throw new IllegalArgumentException("must be at least 1s");
+      }
+      config.setField(descriptor(key), ageMs);
+    } catch (IllegalArgumentException | ArithmeticException e) {
+      throw CliException.usage(key + ": " + e.getMessage());
+    }
   }
 
   private static Durability durability(String value) {
@@ -236,6 +294,15 @@ public final class TopicConfigs {
       settings.put(
           RETENTION_GROUP_MAX_BYTES,
           limit(config.getRetentionGroupMaxBytes(), UNLIMITED, String::valueOf));
+    }
+    if (isCompacted(config)) {
+      settings.put(COMPACTION, "on");
+    }
+    for (String key : List.of(COMPACTION_MIN_AGE, COMPACTION_MAX_AGE, COMPACTION_DELETES)) {
+      if (config.hasField(descriptor(key))) {
+        long ageMs = (Long) config.getField(descriptor(key));
+        settings.put(key, ageMs == 0 ? "0s" : window(ageMs));
+      }
     }
     return settings;
   }

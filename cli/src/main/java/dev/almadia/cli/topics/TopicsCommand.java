@@ -101,6 +101,7 @@ public final class TopicsCommand {
         "  almadia topics create orders --partitions 6 --replication-factor 3",
         "  almadia topics create clicks --partitions 12 --config durability=buffered",
         "  almadia topics create logs --config retention.time=2d",
+        "  almadia topics create prices --config compaction=on",
         "  almadia topics create orders --partitions 6 --validate-only",
         ""
       })
@@ -193,7 +194,12 @@ public final class TopicsCommand {
       long bytes = partitions.stream().mapToLong(Partition::getLogBytes).sum();
       long records =
           partitions.stream().mapToLong(p -> p.getHighWatermark() - p.getLogStartOffset()).sum();
-      return Units.records(records) + ", " + Units.bytes(bytes) + " on each replica";
+      boolean hasGaps = partitions.stream().anyMatch(p -> p.getCompactedBefore() > 0);
+      return (hasGaps ? "up to " : "")
+          + Units.records(records)
+          + ", "
+          + Units.bytes(bytes)
+          + " on each replica";
     }
   }
 
@@ -306,11 +312,28 @@ public final class TopicsCommand {
             change.confirm(client.admin(), request.build());
           }
         }
+        if (TopicConfigs.isCompacted(changed.getConfig()) && !validateOnly && !yes) {
+          confirmCompaction(client.admin());
+        }
         Topic updated = client.admin().updateTopic(request.build());
         output().one(updated, table(List.of(updated)));
       }
       console.say(validateOnly ? "valid; nothing was changed" : "changed");
       return ExitCode.OK;
+    }
+
+    private void confirmCompaction(Admin admin) {
+      if (TopicConfigs.isCompacted(admin.getTopic(topic).getConfig())
+          || admin.listPartitions(topic).stream()
+              .allMatch(p -> p.getLeaderBrokerId() != 0 && p.getHighWatermark() == 0)) {
+        return;
+      }
+      String effect = "removes all but the newest record of each key from topic '" + topic + "'";
+      Confirmation.ask(
+          console,
+          "Compaction " + effect + ".",
+          topic,
+          "compaction " + effect + ", and needs --yes");
     }
 
     private int grow(int total) {

@@ -96,6 +96,17 @@ class ClusterUpgradeCommandTest {
   }
 
   @Test
+  void finishingNamesTheTopicsThatWaitForCompaction() {
+    membership.upgrade = underWay(List.of());
+    cli.run("topics create table --label kafka.cleanup.policy=compact").succeeds();
+    cli.run("topics create plain --label kafka.cleanup.policy=delete").succeeds();
+
+    assertThat(cli.run("cluster upgrade finish --yes").succeeds().err())
+        .contains("almadia topics alter table --config compaction=on")
+        .doesNotContain("plain");
+  }
+
+  @Test
   void anUnfinishedUpgradeIsToldByAClusterThatIsHealthy() {
     membership.notes.add(
         Finding.newBuilder()

@@ -7,6 +7,8 @@ import dev.almadia.v1.Broker;
 import dev.almadia.v1.CancelOperationRequest;
 import dev.almadia.v1.ChangeReplicationFactorRequest;
 import dev.almadia.v1.ClusterServiceGrpc;
+import dev.almadia.v1.CompactPartitionRequest;
+import dev.almadia.v1.CompactPartitionResponse;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DecommissionBrokerRequest;
@@ -228,6 +230,13 @@ public final class Admin {
     VerifyPartitionRequest request =
         VerifyPartitionRequest.newBuilder().setTopic(topic).setPartition(partition).build();
     return calls.read(TopicServiceGrpc.getVerifyPartitionMethod(), request, deadline, deadline);
+  }
+
+  /** Compacts a partition now, and waits for the end. That goes on if the deadline passes. */
+  public CompactPartitionResponse compactPartition(String topic, int partition, Duration deadline) {
+    CompactPartitionRequest request =
+        CompactPartitionRequest.newBuilder().setTopic(topic).setPartition(partition).build();
+    return calls.read(TopicServiceGrpc.getCompactPartitionMethod(), request, deadline, deadline);
   }
 
   /** Turns a position into offsets; no partitions means all. */

@@ -189,6 +189,10 @@ final class AssignedPartitions {
     if (partition == null || from == null) {
       owedBytes += records.getChargedBytes();
     } else {
+      if (partition.firstMissesDeletes(records)) {
+        callbacks.add(() -> log.missedDeletes(partition.source));
+        callbacks.add(() -> listener.deletesMissed(partition.source));
+      }
       giveBack(partition, partition.add(records, from));
       line(partition);
     }

@@ -45,6 +45,13 @@ public interface ConsumerListener {
   default void dataLost(TopicPartition partition, long fromOffset, long toOffset) {}
 
   /**
+   * Compaction may have removed a tombstone before the consumer read it, because the consumer was
+   * more than {@code compaction.deletes} behind. A table that was built from the records may have
+   * deleted keys. Reading goes on.
+   */
+  default void deletesMissed(TopicPartition partition) {}
+
+  /**
    * A partition has stopped until the application calls {@link GroupConsumer#resume} or {@link
    * GroupConsumer#seek}.
    *

@@ -38,6 +38,17 @@ final class ConsumerLog {
         failure);
   }
 
+  void missedDeletes(TopicPartition partition) {
+    failures.warn(
+        "deletes of " + partition.getTopic(),
+        consumer
+            + " may have missed tombstones of '"
+            + partition.getTopic()
+            + "', which compaction has removed. "
+            + TombstoneWatch.REMEDY,
+        null);
+  }
+
   void waitsFor(String topic) {
     failures.warn(
         topic,

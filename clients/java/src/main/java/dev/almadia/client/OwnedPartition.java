@@ -62,6 +62,8 @@ final class OwnedPartition {
   private long sessionId;
 
   private final Deque<Message> queue = new ArrayDeque<>();
+  private final TombstoneWatch tombstones = new TombstoneWatch();
+  private boolean missedDeletes;
 
   /** The message being delivered; {@code rest} holds its undelivered records. */
   private @Nullable Message current;
@@ -171,6 +173,21 @@ final class OwnedPartition {
 
   private void changed() {
     wanted = !isHeld() && !revoking && !gap && sought == null;
+  }
+
+  /** True for the first message before which a needed tombstone may be gone. Call before add. */
+  boolean firstMissesDeletes(OpaqueConsumeRecords records) {
+    Message last = queue.isEmpty() ? current : queue.getLast();
+    boolean isMissed =
+        wanted
+            && tombstones.hasMissed(
+                last == null ? givenOffset : last.records().getNextOffset(),
+                records.getLogStartOffset(),
+                records.getCompactedBefore(),
+                records.getDeletesRemovedBefore());
+    boolean isFirst = isMissed && !missedDeletes;
+    missedDeletes |= isMissed;
+    return isFirst;
   }
 
   /** Takes a message of the broker; returns the credit that is free at once. */
@@ -347,6 +364,7 @@ final class OwnedPartition {
   /** Goes on elsewhere, as soon as nobody works on it. Returns the credit that is free. */
   long seek(Position position, @Nullable ConsumeConnection stream) {
     sought = position;
+    missedDeletes = false;
     retry();
     return drop(stream);
   }

@@ -3,12 +3,16 @@ package dev.almadia.client;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
+import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.GetLatestRequest;
+import dev.almadia.v1.GetLatestResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
-/** Reads from one partition with single {@code Fetch} calls. Thread-safe. */
+/** Reads from one partition with single calls. Thread-safe. */
 public final class Reader {
   private static final int WAIT_MS_MAX = 30_000;
 
@@ -66,5 +70,32 @@ public final class Reader {
         answer.getLogStartOffset(),
         answer.getServedBy(),
         answer.getStalenessMs());
+  }
+
+  /**
+   * Reads the newest record of a key in a compacted topic. It sees every write that was
+   * acknowledged before the call.
+   *
+   * @return empty if the key has no record, or was deleted
+   * @throws AlmadiaException on failure, such as NOT_COMPACTED
+   */
+  public Optional<ReadRecord> latest(String topic, String key) {
+    return latest(
+        GetLatestRequest.newBuilder().setTopic(topic).setKey(ByteString.copyFromUtf8(key)).build());
+  }
+
+  /** As {@link #latest(String, String)}, for a key of any bytes or in a named partition. */
+  public Optional<ReadRecord> latest(GetLatestRequest request) {
+    GetLatestResponse found =
+        calls.read(ConsumerServiceGrpc.getGetLatestMethod(), request, timeout, timeout);
+    return found.hasRecord()
+        ? Optional.of(
+            new ReadRecord(
+                found.getPartition(),
+                found.getOffset(),
+                found.getAppendTimeMs(),
+                found.getRecord(),
+                found.getTransactionId()))
+        : Optional.empty();
   }
 }

@@ -3,6 +3,8 @@ package dev.almadia.client;
 
 /** A subscription's position and failure state for one partition. Reading thread only. */
 final class SubscribedPartition {
+  final TombstoneWatch tombstones = new TombstoneWatch();
+
   private Stretch stretch;
   private long nextOffset;
   private long highWatermark;

@@ -26,6 +26,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads offset ranges of partitions over {@code Subscribe}. After an interruption it resumes at the
@@ -70,10 +71,14 @@ public final class Subscription implements AutoCloseable {
   /** Up to this many partitions report progress every second. With more, the interval grows. */
   private static final int PROGRESS_PARTITIONS = 1_000;
 
+  private static final FailureLog FAILURES =
+      new FailureLog(LoggerFactory.getLogger(Subscription.class), System::nanoTime);
+
   private final SubscriptionContext context;
   private final BrokerConnections brokers;
   private final LinkedBlockingQueue<SubscribeStream.Event> queue = new LinkedBlockingQueue<>();
   private final Set<SubscribeStream> streams = ConcurrentHashMap.newKeySet();
+  private final Set<Integer> missedDeletes = new HashSet<>();
   private int partitionsPerStream;
   private final int progressMs;
   private int unfinished;
@@ -199,6 +204,15 @@ public final class Subscription implements AutoCloseable {
     unfinished += added.size();
     partitionsPerStream = (unfinished + STREAMS_MAX - 1) / STREAMS_MAX;
     open(added);
+  }
+
+  /**
+   * Whether compaction may have removed a tombstone of this partition before it was read. A table
+   * that was built from the records may then have deleted keys. This happens to a reader that is
+   * more than {@code compaction.deletes} behind.
+   */
+  public boolean mayHaveMissedDeletes(int partition) {
+    return missedDeletes.contains(partition);
   }
 
   /** Whether every range has been read to its end. */
@@ -352,6 +366,20 @@ public final class Subscription implements AutoCloseable {
 
   private Chunk records(
       SubscribeStream from, SubscribedPartition of, OpaqueSubscribedRecords records) {
+    if (of.tombstones.hasMissed(
+            of.nextOffset(),
+            records.getLogStartOffset(),
+            records.getCompactedBefore(),
+            records.getDeletesRemovedBefore())
+        && missedDeletes.add(of.number())) {
+      FAILURES.warn(
+          context.topic(),
+          "a subscription to '"
+              + context.topic()
+              + "' may have missed tombstones, which compaction has removed. "
+              + TombstoneWatch.REMEDY,
+          null);
+    }
     List<ReadRecord> list = new ArrayList<>();
     for (ByteString batch : records.getBatchesList()) {
       Batches.unpack(of.number(), batch, of.nextOffset(), of.endOffset(), list);
