@@ -120,6 +120,13 @@ class KafkaCluster(Cluster):
         self.call("TopicService/CreateTopic", {"topic": {"topic": topic, "partitions": partitions, "replicationFactor": len(self.ids)}})
         wait_for(lambda: len(self.leaders(topic)) == partitions, f"{topic} has leaders")
 
+    def compact(self, topic: str) -> int:
+        """Compacts all records of a topic that has compaction on, and returns how many went."""
+        update = {"topic": {"topic": topic, "config": {"compactionMinAgeMs": 0}}, "updateMask": "config.compactionMinAgeMs"}
+        partitions = self.call("TopicService/UpdateTopic", update)["topic"]["partitions"]
+        results = [self.call("TopicService/CompactPartition", {"topic": topic, "partition": number}) for number in range(partitions)]
+        return sum(int(result.get("removedRecords", 0)) for result in results)
+
     def leaders(self, topic: str) -> list[int]:
         """The leader of each partition that has one."""
         partitions = json.loads(run_kcat(self.bootstrap(), "-L", "-J", "-t", topic).stdout)["topics"][0]["partitions"]

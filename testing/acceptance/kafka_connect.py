@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Two Kafka Connect workers copy a growing file through a topic, while a broker and then a worker are killed."""
+"""Two Kafka Connect workers copy a growing file through a topic, while a broker and a worker are killed and their topics compacted."""
 
 import argparse
 import textwrap
@@ -92,4 +92,12 @@ def connect(cluster: KafkaCluster, args: argparse.Namespace) -> str:
     copy.workers.pop(str(wait_for(lambda: copy.owner("source"), "the source runs"))).kill()
     copy.append()
     copy.verify("after a worker's death")
-    return f"the output equals the input of {copy.lines} lines; the topic's leader and the source's worker were killed"
+    cluster.launch()
+    copy.workers.popitem()[1].terminate()
+    removed = sum(cluster.compact(f"connect-{name}") for name in ("configs", "offsets", "status"))
+    demand(removed > 0, "compaction removed nothing from Connect's topics")
+    copy.workers = {f"127.0.0.1:{port}": start_worker(cluster, port) for port in free_ports(1)}
+    copy.append()
+    copy.verify("after a restart from compacted topics")
+    return (f"the output equals the input of {copy.lines} lines; the topic's leader and the source's worker were killed, "
+            f"and a new worker started from topics that had lost {removed} records to compaction")

@@ -51,7 +51,10 @@ def broker_tests() -> dict[str, str]:
 def write_scripts(directory: pathlib.Path) -> None:
     """Some tests call scripts of a Kafka installation. The suite's Java consumer runs from its source, so `make java` has no work."""
     jvm = shlex.join(java(jars(artifact("kafka-tools"), LOGGER), "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"))
-    scripts = {"bin/kafka-topics.sh": f'exec {jvm} org.apache.kafka.tools.TopicCommand "$@"',
+    # The tool of Kafka 4 itself refuses the small segment.bytes of 0077, before it asks a broker.
+    older = shlex.join(java(jars(artifact("kafka-tools", "3.9.1"), LOGGER), "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"))
+    main = 'org.apache.kafka.tools.TopicCommand "$@"'
+    scripts = {"bin/kafka-topics.sh": f'case "$*" in *0077-compaction*) exec {older} {main};; *) exec {jvm} {main};; esac',
                "java/run-class.sh": f'class=$1; shift; exec {jvm} {shlex.quote(str(SOURCE))}/tests/java/"$class".java "$@"'}
     for name, line in scripts.items():
         (directory / name).parent.mkdir(exist_ok=True)

@@ -15,6 +15,7 @@ from kafka_kcat import kcat
 from kafka_libraries import libraries
 from kafka_librdkafka import librdkafka
 from kafka_mirror import mirror_maker
+from kafka_streams import streams
 from kafka_tools_tests import tools_tests
 
 
@@ -30,6 +31,7 @@ PARTS = {
     "libraries": Part(libraries, quick=True),
     "java": Part(java_clients, quick=True),
     "connect": Part(connect),
+    "streams": Part(streams),
     "mirror-maker": Part(mirror_maker),
     "librdkafka": Part(librdkafka),
     "tools": Part(tools_tests),

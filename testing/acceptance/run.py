@@ -21,6 +21,8 @@
   testing/acceptance/run.py idempotent [--records 1000000]  each record once, while leaders are killed and paused
   testing/acceptance/run.py retention [--minutes 10] [--limit 1GiB]   space comes back while a topic is written at full speed
   testing/acceptance/run.py payload-files                  large records of two topics share files while brokers are killed
+  testing/acceptance/run.py compaction                      ten million records become a table while its leaders are killed
+  testing/acceptance/run.py new-voter                       a large coordinator and a partition written at full speed move
   testing/acceptance/run.py groups [--minutes 10]           a consumer group in three languages while members and brokers die
   testing/acceptance/run.py slow-consumer                   a record that takes a minute
   testing/acceptance/run.py many-groups                     1,000 groups commit once a second
@@ -53,6 +55,7 @@ import traceback
 
 from alerts import alerts
 from cluster import TOP, Cluster, Failed, demand, use_quick_compiler
+from compaction import compaction, new_voter
 from console import console, console_load, console_login
 from flood import flood
 from groups import groups, many_groups, slow_consumer
@@ -335,6 +338,7 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login, "quotas": quotas,
              "idempotent": idempotent, "retention": retention,
+             "compaction": compaction, "new-voter": new_voter,
              "payload-files": payload_files, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales,
              "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka}

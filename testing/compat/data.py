@@ -3,7 +3,7 @@
 """Data directories of the releases, and whether today's brokers read them whole.
 
   ALMADIA=/path/to/released/almadia testing/compat/data.py make VERSION    writes VERSION/data-*.tar.xz; `record` calls it
-  testing/compat/data.py check [VERSION]                                   opens copies with today's version and compares everything
+  testing/compat/data.py check [VERSION]                                   opens copies with today's version; compares and compacts all
 
 An archive holds the directories of brokers that were ended by kill -9. Its `expected.json` has what the release itself showed when it
 started from them: records, topics, producers, groups, keys, roles and quotas. Needs kcat.
@@ -15,6 +15,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import urllib.parse
 from typing import Any, Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "acceptance"))
@@ -92,6 +93,30 @@ def demand_writable_and_equal(cluster: StoredCluster, topics: dict[str, Any]) ->
             wait_until(lambda: api.call("TopicService/VerifyPartition", **place).get("equal"), f"the replicas of {place} are equal", 60)
 
 
+def demand_compactable(cluster: StoredCluster) -> int:
+    """After the upgrade's end, every topic compacts to the newest record of each key. Returns the number of records that went."""
+    api, removed = cluster.api(), 0
+    wait_until(lambda: not api.refusal("ClusterService/FinishUpgrade"), "the upgrade can be finished")
+    for topic in (each["topic"] for each in api.call("TopicService/ListTopics")["topics"]):
+        for record in api.read(topic)[:20:3]:
+            if isinstance(record["key"], str):
+                api.send(f"/v1/topics/{topic}/records?partition={record['partition']}&key={urllib.parse.quote(record['key'])}", b"newer")
+        before = api.read(topic)
+        newest = {(record["partition"], json.dumps(record["key"])): record for record in before}
+        kept = [record for record in before if record["key"] is None or newest[record["partition"], json.dumps(record["key"])] is record]
+        api.call("TopicService/UpdateTopic",
+                 updateMask="config.compaction,config.compactionMinAgeMs,config.retentionGroup,config.retentionGroupMaxBytes",
+                 topic={"topic": topic, "config": {"compaction": "COMPACTION_ON", "compactionMinAgeMs": 0}})
+        for partition in {record["partition"] for record in before}:
+            place = {"topic": topic, "partition": partition}
+            api.call("TopicService/CompactPartition", **place)
+            wait_until(lambda: api.call("TopicService/VerifyPartition", **place).get("equal"), f"the replicas of {place} are equal")
+        demand(api.read(topic) == kept, f"{topic} has other records than the newest of each key")
+        removed += len(before) - len(kept)
+    demand(removed > 0, "compaction had nothing to remove")
+    return removed
+
+
 def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
     subprocess.run(["tar", "-C", str(directory), "-xJf", str(archive)], check=True)
     expected = json.loads((directory / "expected.json").read_text(encoding="utf-8"))
@@ -111,11 +136,15 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
         if level == 0:
             growth = cluster.api().refusal("TopicService/UpdateTopic", topic={"topic": "plain", "partitions": 50}, updateMask="partitions")
             demand(growth == "FEATURE_NOT_ENABLED", f"a growth at feature level 0: {growth or 'accepted'}")
+        cluster.stop()
+        demand(max(cluster.formats()) <= release.newest_format, f"the release cannot open the directories again: {cluster.formats()}")
+        cluster.launch()
+        removed = demand_compactable(cluster)
     finally:
         cluster.stop()
-    demand(max(cluster.formats()) <= release.newest_format, f"the release cannot open the directories again: {cluster.formats()}")
     count = sum(len(topic["records"]) for topic in expected["topics"].values())
-    return f"format {kind.format}: {count} records in {len(expected['topics'])} topics and {len(expected['groups'])} groups are as stored"
+    return (f"format {kind.format}: {count} records in {len(expected['topics'])} topics and {len(expected['groups'])} groups "
+            f"are as stored; compaction removed {removed}")
 
 
 def passes(archive: pathlib.Path, kind: Kind | None = None) -> bool:

@@ -2,7 +2,7 @@
 // Steps of the tour that change topics, groups and brokers.
 
 const assert = require('node:assert/strict');
-const { call, commit, createTopic, getTopic, shell, tellDemo, until } = require('./broker');
+const { call, commit, createTopic, getTopic, produce, shell, tellDemo, until } = require('./broker');
 
 /** @typedef {import('./user').Step} Step */
 
@@ -48,6 +48,30 @@ async function changesSettings(user) {
   await user.order({ Labels: '' }, 'removes 1');
   const { config, labels } = await getTopic('payments');
   assert.deepEqual([config.retentionTimeMs, config.retentionRecords, labels], ['172800000', '500', undefined]);
+}
+
+/** @type {Step} */
+async function compactsATopic(user) {
+  await createTopic('prices');
+  await produce(
+    'prices',
+    ['thirty', '<b>forty</b>'].map((value) => ({ key: btoa('apple'), value: btoa(value) })),
+  );
+  await user.open('topics/prices/settings');
+  await user.click('Change', user.row('Records then need a key'));
+  await user.order({ compaction: 'on', 'compaction.min.age': '0s' }, 'permanently removes all but the newest');
+  await user.open('topics/prices/partitions');
+  await user.click('Compact');
+  await user.order({}, 'Removes the superseded records');
+  await user.sees('Removed 1 record');
+  await user.open('topics/prices');
+  await user.fill({ 'Latest value of a key': 'pear' });
+  await user.sees('This key has no value');
+  await user.fill({ 'Latest value of a key': 'apple' });
+  await user.sees('<b>forty</b>', user.main.getByRole('status'));
+  await user.click('Record 0/1');
+  await user.inspect('latest-value');
+  await call('TopicService/DeleteTopic', { topic: 'prices' });
 }
 
 /** @type {Step} */
@@ -179,6 +203,7 @@ async function cancelsABlockedOperation(user) {
 module.exports = [
   createsAndFillsATopic,
   changesSettings,
+  compactsATopic,
   managesAPartition,
   deletesATopic,
   resetsAndDeletesAGroup,

@@ -47,6 +47,12 @@ class Almadia:
         # This waits for the leaders.
         self.cluster.call("ConsumerService/ResolveOffsets", {"topic": topic, "position": {"latest": {}}})
 
+    def roll(self, topic):
+        """Moves all records into segments. They have no keys, so compaction removes none."""
+        update = {"topic": {"topic": topic, "config": {"compaction": "COMPACTION_ON"}}, "updateMask": "config.compaction"}
+        self.cluster.call("TopicService/UpdateTopic", update)
+        self.cluster.compact(topic)
+
     def delete(self, topic):
         self.cluster.call("TopicService/DeleteTopic", {"topic": topic})
 

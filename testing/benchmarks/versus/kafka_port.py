@@ -14,6 +14,9 @@ class KafkaPort(KafkaClients):
     def create(self, topic: str, partitions: int, synced: bool) -> None:
         self.almadia.create(topic, partitions, synced)
 
+    def roll(self, topic: str) -> None:
+        self.almadia.roll(topic)
+
     def delete(self, topic: str) -> None:
         self.almadia.delete(topic)
 

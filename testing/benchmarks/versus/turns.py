@@ -40,6 +40,7 @@ LOADS: dict[str, Load] = {
     "tail-16p": {"kind": "follow", "record": KIB, "partitions": 16, "batch": BIG, "guess": 60_000},
     "cached-1p": {"kind": "cached", "record": KIB, "partitions": 1, "batch": BIG, "records": 1_000_000},
     "cached-16p": {"kind": "cached", "record": KIB, "partitions": 16, "batch": BIG, "records": 1_000_000},
+    "segments-16p": {"kind": "cached", "record": KIB, "partitions": 16, "batch": BIG, "records": 1_000_000, "rolled": True},
     "cached-1000p": {"kind": "cached", "record": KIB, "partitions": 1000, "batch": BIG, "records": 1_000_000},
     "cached-100B-16p": {"kind": "cached", "record": 100, "partitions": 16, "batch": BIG, "records": 5_000_000},
     "old-1p": {"kind": "read", "record": KIB, "partitions": 1, "batch": BIG, "records": 1_000_000},
@@ -99,6 +100,8 @@ class Turns:
         if "records" in load:
             self.page_cache.fill()
             system.produce(self.topics[who], load, load["records"])
+            if load.get("rolled") and who != "kafka":
+                system.roll(self.topics[who])
 
     def delete(self, who: str) -> None:
         """Waits until the disk is free again, because that work would slow the next run."""

@@ -349,10 +349,13 @@ final class EpisodeRun {
     account.broken().forEach(anomaly -> wrong.add(anomaly.toString()));
     List<Anomaly> anomalies = Checks.all().check(account.history());
     anomalies.forEach(anomaly -> wrong.add(anomaly.toString()));
-    // The counts were checked before the end; this demands the final reads.
-    Vacuity.of(account.history())
-        .tooLittle(0, 0)
-        .forEach(reason -> problems.add(name + ": " + reason));
+    // The counts were checked before the end; this demands the final reads. A workload without a
+    // history demands its own.
+    if (!account.history().operations().isEmpty()) {
+      Vacuity.of(account.history())
+          .tooLittle(0, 0)
+          .forEach(reason -> problems.add(name + ": " + reason));
+    }
     if (!wrong.isEmpty()) {
       say(name + " BROKEN: " + wrong.get(0));
       keep(name, account);

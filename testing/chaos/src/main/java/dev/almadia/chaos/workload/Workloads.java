@@ -63,6 +63,11 @@ public final class Workloads {
               List.of("memtable-bytes=4MiB"),
               LargeWorkload::new),
           new Kind(
+              "compaction",
+              "tables in a compacted topic, with tombstones, look-ups and reads from the start",
+              List.of(),
+              CompactionWorkload::new),
+          new Kind(
               "transactions",
               "a bank, an exactly-once pipeline and other transactions, some abandoned or fenced",
               // As in the simulator: abandoned transactions must expire within an episode.
