@@ -417,38 +417,6 @@ tests:
       - {alertname: AlmadiaTransactionRecordsLost, eval_time: 13m}
       - {alertname: AlmadiaTransactionRecordsLost, eval_time: 15m}
 
-  - name: one broker copies its segments, and another does not
-    interval: 1m
-    input_series:
-      - {series: 'almadia_segments_missing{instance="1"}', values: 100-2x45}
-      - {series: 'almadia_segments_missing{instance="2"}', values: 1x45}
-    alert_rule_test:
-      - {alertname: AlmadiaSegmentsMissing, eval_time: 20m}
-      - alertname: AlmadiaSegmentsMissing
-        eval_time: 40m
-        exp_alerts:
-          - exp_labels: {severity: warning, instance: "2"}
-            exp_annotations:
-              summary: "2 lacks segments, and does not get them"
-              explain: SEGMENT_LOST
-              runbook: docs/operations.md#segment_lost
-
-  - name: compaction is late, and then ends
-    interval: 1m
-    input_series:
-      - {series: 'almadia_compaction_late_seconds{instance="1"}', values: 3500+60x4 0}
-    alert_rule_test:
-      - {alertname: AlmadiaCompactionLate, eval_time: 1m}
-      - alertname: AlmadiaCompactionLate
-        eval_time: 3m
-        exp_alerts:
-          - exp_labels: {severity: warning, instance: "1"}
-            exp_annotations:
-              summary: "A partition that 1 leads has been due for compaction for over an hour"
-              explain: COMPACTION_LATE
-              runbook: docs/operations.md#compaction_late
-      - {alertname: AlmadiaCompactionLate, eval_time: 5m}
-
   - name: a certificate nears its end, and is renewed
     interval: 1m
     input_series:

@@ -186,24 +186,6 @@ groups:
           explain: TRANSACTIONS_EXPIRING
           runbook: docs/operations.md#transactions_expiring
 
-      - alert: AlmadiaSegmentsMissing
-        # A replica that is being moved lacks fewer and fewer.
-        expr: almadia_segments_missing > 0 and delta(almadia_segments_missing[10m]) >= 0
-        for: 30m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} lacks segments, and does not get them"
-          explain: SEGMENT_LOST
-          runbook: docs/operations.md#segment_lost
-
-      - alert: AlmadiaCompactionLate
-        expr: almadia_compaction_late_seconds > 3600
-        labels: {severity: warning}
-        annotations:
-          summary: "A partition that {{ $labels.instance }} leads has been due for compaction for over an hour"
-          explain: COMPACTION_LATE
-          runbook: docs/operations.md#compaction_late
-
       - alert: AlmadiaTransactionRecordsLost
         expr: increase(almadia_transaction_lost_records_total[10m]) > 0
         labels: {severity: critical}
