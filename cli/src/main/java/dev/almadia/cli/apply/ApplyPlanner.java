@@ -139,7 +139,10 @@ final class ApplyPlanner {
     if (wanted.getReplicationFactor() != 0) {
       after.setReplicationFactor(wanted.getReplicationFactor());
     }
-    TopicChange change = validated(new TopicChange(Action.UPDATE, current, after.build(), NO_LOSS));
+    TopicChange change =
+        validated(
+            new TopicChange(Action.UPDATE, current, after.build(), NO_LOSS),
+            declared.settings().contains(TopicConfigs.RETENTION_TIME));
     if (change.changesReplication()) {
       var unused =
           admin.changeReplicationFactor(change.replication().setValidateOnly(true).build());
@@ -150,8 +153,8 @@ final class ApplyPlanner {
   }
 
   /** Adds what only the brokers know: the loss, and the values that {@code default} stands for. */
-  private TopicChange validated(TopicChange draft) {
-    UpdateTopicRequest request = draft.update();
+  private TopicChange validated(TopicChange draft, boolean namesRetention) {
+    UpdateTopicRequest request = draft.update(namesRetention);
     if (request.getUpdateMask().getPathsCount() == 0) {
       return draft;
     }

@@ -8,6 +8,7 @@ import dev.almadia.v1.RetentionImpact;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.UpdateTopicRequest;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -56,10 +57,18 @@ record TopicChange(Action action, Topic before, Topic after, RetentionImpact los
 
   /** The update of settings and labels. Its mask is empty if they stay the same. */
   UpdateTopicRequest update() {
+    return update(true);
+  }
+
+  /** Unless the request names retention.time, brokers lift its default when compaction starts. */
+  UpdateTopicRequest update(boolean keepsRetention) {
     UpdateTopicRequest.Builder request =
         UpdateTopicRequest.newBuilder().setTopic(after).setEtag(before.getEtag());
-    changedSettings()
-        .forEach(key -> request.getUpdateMaskBuilder().addPaths(TopicConfigs.field(key)));
+    Set<String> keys = new LinkedHashSet<>(changedSettings());
+    if (startsCompaction() && keepsRetention) {
+      keys.add(TopicConfigs.RETENTION_TIME);
+    }
+    keys.forEach(key -> request.getUpdateMaskBuilder().addPaths(TopicConfigs.field(key)));
     if (!before.getLabelsMap().equals(after.getLabelsMap())) {
       request.getUpdateMaskBuilder().addPaths("labels");
     }

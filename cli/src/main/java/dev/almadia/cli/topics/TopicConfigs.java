@@ -24,7 +24,7 @@ public final class TopicConfigs {
   static final String MAX_BATCH_BYTES = "max.batch.bytes";
   static final String COMPRESSION = "compression";
   public static final String DEDUP_WINDOW = "dedup.window";
-  static final String RETENTION_TIME = "retention.time";
+  public static final String RETENTION_TIME = "retention.time";
   static final String RETENTION_BYTES = "retention.bytes";
   static final String RETENTION_RECORDS = "retention.records";
   static final String RETENTION_GROUP = "retention.group";

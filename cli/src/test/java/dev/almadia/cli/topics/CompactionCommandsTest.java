@@ -184,6 +184,19 @@ class CompactionCommandsTest {
   }
 
   @Test
+  void aFileThatStartsCompactionKeepsTheRetentionThatItNames() {
+    out("topics create named");
+    out("topics create unnamed");
+    String file =
+        "topics: {named: {config: {compaction: on, retention.time: 7d}}, unnamed: {config: {compaction: on}}}";
+
+    CLUSTER.run("apply -f - --yes", file).succeeds();
+
+    assertThat(out("topics describe named")).containsPattern("retention.time +7d");
+    assertThat(out("topics describe unnamed")).containsPattern("retention.time +forever");
+  }
+
+  @Test
   void wrongSettingsAreRefusedByName() {
     run("topics create x --config compaction=yes").refuses(ExitCode.USAGE, "'on' or 'off'");
     run("topics create x --config compaction.max.age=0")
