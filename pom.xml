@@ -54,6 +54,7 @@
     <!-- The Kafka port serves every stable version that this release knows, and uses classes that are not its public API. -->
     <kafka.version>4.4.0</kafka.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <re2j.version>1.8</re2j.version>
     <nimbus.version>10.10</nimbus.version>
     <opentelemetry.version>1.66.0</opentelemetry.version>
     <guava.version>33.6.0-jre</guava.version>
@@ -127,6 +128,11 @@
         <scope>import</scope>
       </dependency>
       <!-- grpc-services wants the -jre flavour and grpc-core the -android one: one of them for all. -->
+      <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>${re2j.version}</version>
+      </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>

@@ -56,6 +56,9 @@ initial-brokers: 1=127.0.0.1:9401
 # Shortest session timeout that a Kafka consumer may ask for.
 # kafka-session-timeout-min-ms: 6000
 
+# Longest transaction timeout that a Kafka producer may ask for.
+# kafka-transaction-timeout-max-ms: 3600000
+
 # Console and HTTP API: on, read (no changes) or off. auto is on if http-listen is a loopback address, and off otherwise.
 # http-api: auto
 

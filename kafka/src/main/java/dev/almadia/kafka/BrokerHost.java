@@ -55,6 +55,11 @@ final class BrokerHost implements PortHost, ClusterView.Source {
   }
 
   @Override
+  public int featureLevel() {
+    return image().featureLevel();
+  }
+
+  @Override
   public boolean hasTls() {
     return running.tls().isEnabled();
   }

@@ -1,18 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka;
 
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.metadata.core.access.ApiTokens;
+import dev.almadia.broker.metadata.core.access.Passwords;
 import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.auth.Authenticator;
 import dev.almadia.broker.security.quota.Quotas;
 import dev.almadia.broker.security.tls.CertificateNames;
 import dev.almadia.broker.server.RunningBroker;
+import dev.almadia.broker.server.gate.AccessGate;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.internal.v1.StoredPassword;
 import dev.almadia.kafka.port.Charge;
 import dev.almadia.kafka.port.Refusal;
 import dev.almadia.kafka.port.Session;
 import dev.almadia.v1.Permission;
+import dev.almadia.v1.ScramMechanism;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Grpc;
@@ -24,6 +31,7 @@ import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -36,6 +44,11 @@ import org.jspecify.annotations.Nullable;
 final class BrokerSession implements Session {
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** Stands for the header of a caller that has shown its password, which is not kept. */
+  private static final String BY_PASSWORD = "password";
+
+  private static final Pattern JWT = Pattern.compile("eyJ[^.]*+\\.[^.]++\\.[^.]*+");
 
   /** Clients convert the lifetime to nanoseconds, which must not overflow. */
   private static final long LIFETIME_MS_MAX = TimeUnit.DAYS.toMillis(365);
@@ -87,6 +100,11 @@ final class BrokerSession implements Session {
     return identity.isRefused() ? Caller.ANONYMOUS : identity.value();
   }
 
+  @Override
+  public boolean isSecurityOff() {
+    return access.isOff();
+  }
+
   /** Takes the client's certificate once the TLS handshake has succeeded. */
   private boolean isEncrypted() {
     if (credentials.tls == null && running.tls().isEnabled()) {
@@ -105,14 +123,48 @@ final class BrokerSession implements Session {
   }
 
   @Override
-  public CompletableFuture<Long> authenticate(String token) {
+  public CompletableFuture<Long> authenticate(String user, String secret) {
     if (access.isOff() && !isEncrypted()) {
       return CompletableFuture.completedFuture(0L);
     }
-    String authorization = "Bearer " + token;
+    boolean isToken =
+        user.isEmpty()
+            || ApiTokens.idOf(secret.strip()) != null
+            || JWT.matcher(secret).matches()
+            || running.image().access().passwordCount() == 0;
+    String authorization = isToken ? "Bearer " + secret : Authenticator.basic(user, secret);
     return access
         .identify(authorization, null, origin(ApiKeys.SASL_AUTHENTICATE))
-        .thenApplyAsync(identity -> adopt(authorization, identity), channel.eventLoop());
+        .thenApplyAsync(
+            identity -> adopt(isToken ? authorization : BY_PASSWORD, identity),
+            channel.eventLoop());
+  }
+
+  @Override
+  public StoredPassword password(String user, ScramMechanism mechanism) {
+    StoredPassword stored = running.image().access().password(user, mechanism);
+    return stored != null ? stored : Passwords.madeUp(user, mechanism, running.image().clusterId());
+  }
+
+  /** A wrong proof fails in every mode, because the client checks the broker's proof too. */
+  @Override
+  public CompletableFuture<Long> endScram(StoredPassword password, boolean isProved) {
+    if (isProved) {
+      boolean unused = isEncrypted();
+      return CompletableFuture.completedFuture(
+          adopt(BY_PASSWORD, Decision.accept(Passwords.callerOf(password))));
+    }
+    return access
+        .wrongPassword(origin(ApiKeys.SASL_AUTHENTICATE))
+        .thenApplyAsync(
+            error -> {
+              access
+                  .enforce(
+                      Decision.refuse(error), Caller.ANONYMOUS, origin(ApiKeys.SASL_AUTHENTICATE))
+                  .require();
+              throw new BrokerException(error);
+            },
+            channel.eventLoop());
   }
 
   private long adopt(String authorization, Decision<Caller> identity) {
@@ -183,7 +235,9 @@ final class BrokerSession implements Session {
       attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, shown.tls);
     }
     Metadata headers = new Metadata();
-    if (shown.authorization != null) {
+    if (BY_PASSWORD.equals(shown.authorization)) {
+      attributes.set(AccessGate.KNOWN_CALLER, caller());
+    } else if (shown.authorization != null) {
       headers.put(AUTHORIZATION, shown.authorization);
     }
     return calls.call(

@@ -3,8 +3,10 @@ package dev.almadia.kafka;
 
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.server.KafkaModule;
+import dev.almadia.kafka.access.AccessApis;
 import dev.almadia.kafka.admin.AdminApis;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
@@ -12,6 +14,7 @@ import dev.almadia.kafka.data.DataApis;
 import dev.almadia.kafka.group.GroupApis;
 import dev.almadia.kafka.port.KafkaPort;
 import dev.almadia.kafka.port.PortLimits;
+import dev.almadia.kafka.transaction.TransactionApis;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +48,15 @@ public final class KafkaGateway implements KafkaModule {
 
   private static List<Api> apis(ClusterView cluster, Parts parts) {
     List<Api> apis = new ArrayList<>();
-    apis.addAll(AdminApis.of(cluster, parts.config(), parts.services().kafkaAdmin()));
+    KafkaGroupCalls groups = parts.services().kafkaGroups(true);
+    apis.addAll(AdminApis.of(cluster, parts.config(), parts.services().kafkaAdmin(), groups));
+    apis.addAll(AccessApis.of(cluster));
+    apis.addAll(
+        TransactionApis.of(
+            cluster,
+            parts.services().kafkaData(),
+            parts.services().kafkaTransactions(),
+            parts.config().kafka().transactionTimeoutMsMax()));
     apis.addAll(DataApis.of(cluster, parts.services().kafkaData()));
     apis.addAll(
         GroupApis.of(

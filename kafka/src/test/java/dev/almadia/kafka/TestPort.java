@@ -4,7 +4,9 @@ package dev.almadia.kafka;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.metadata.core.access.Passwords;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.internal.v1.StoredPassword;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.port.Charge;
 import dev.almadia.kafka.port.KafkaPort;
@@ -13,6 +15,7 @@ import dev.almadia.kafka.port.PortLimits;
 import dev.almadia.kafka.port.Refusal;
 import dev.almadia.kafka.port.Session;
 import dev.almadia.v1.Permission;
+import dev.almadia.v1.ScramMechanism;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.netty.channel.Channel;
@@ -99,7 +102,22 @@ public final class TestPort implements PortHost {
     }
 
     @Override
-    public CompletableFuture<Long> authenticate(String token) {
+    public boolean isSecurityOff() {
+      return false;
+    }
+
+    @Override
+    public StoredPassword password(String user, ScramMechanism mechanism) {
+      return Passwords.madeUp(user, mechanism, "cluster");
+    }
+
+    @Override
+    public CompletableFuture<Long> endScram(StoredPassword password, boolean isProved) {
+      return authenticate("", "wrong");
+    }
+
+    @Override
+    public CompletableFuture<Long> authenticate(String user, String token) {
       return token.equals("secret")
           ? CompletableFuture.completedFuture(0L)
           : CompletableFuture.failedFuture(new SaslAuthenticationException("wrong"));
@@ -135,6 +153,11 @@ public final class TestPort implements PortHost {
     public void close() {
       context.cancel(null);
     }
+  }
+
+  @Override
+  public int featureLevel() {
+    return 2;
   }
 
   @Override

@@ -86,7 +86,11 @@ final class Partitions {
         answer
             .setTerm(Math.max(answer.getTerm(), report.getTerm()))
             .setLogStartOffset(Math.max(answer.getLogStartOffset(), report.getLogStartOffset()))
-            .setHighWatermark(Math.max(answer.getHighWatermark(), report.getHighWatermark()))
+            .setHighWatermark(
+                Math.max(
+                    answer.getHighWatermark(),
+                    report.getHighWatermark() - report.getUnstableOffsets()))
+            .setLogEndOffset(Math.max(answer.getLogEndOffset(), report.getHighWatermark()))
             .setCommitIndex(Math.max(answer.getCommitIndex(), report.getCommitIndex()));
       }
     }
@@ -100,7 +104,8 @@ final class Partitions {
           .setSegmentBytes(leader.getSegments().getBytes())
           .setCompactedBefore(leader.getSegments().getCompactedBefore())
           .setCompactionLateMs(leader.getSegments().getLateMs())
-          .setHighWatermark(leader.getHighWatermark())
+          .setHighWatermark(leader.getHighWatermark() - leader.getUnstableOffsets())
+          .setLogEndOffset(leader.getHighWatermark())
           .setCommitIndex(leader.getCommitIndex());
     }
     return answer.build();

@@ -252,6 +252,7 @@ final class ReplicaReports {
           .setCommitIndex(view.commitIndex())
           .setLogStartOffset(view.logStartOffset())
           .setHighWatermark(view.highWatermark())
+          .setUnstableOffsets(partitions.get(raftGroup).unstableOffsets(view))
           .setUnsentStateBytes(context.raft().unsentStateBytes(raftGroup));
       SegmentReport segments = partitions.get(raftGroup).segments().report();
       if (!segments.equals(SegmentReport.getDefaultInstance())) {

@@ -135,13 +135,16 @@ final class ConfigValues {
     int partitions = (int) number(Setting.KAFKA_AUTO_CREATE_PARTITIONS, 0, 1_000);
     int firstNodeId = (int) number(Setting.KAFKA_FIRST_NODE_ID, 0, 1);
     int sessionMs = (int) number(Setting.KAFKA_SESSION_TIMEOUT_MIN_MS, 0, 1_800_000);
+    int transactionMs =
+        (int) number(Setting.KAFKA_TRANSACTION_TIMEOUT_MAX_MS, 1_000, Integer.MAX_VALUE);
     if (required(Setting.KAFKA_LISTEN).equalsIgnoreCase("off")) {
       return KafkaConfig.OFF;
     }
     Endpoint listen = endpoint(Setting.KAFKA_LISTEN);
     Endpoint advertise = optionalEndpoint(Setting.KAFKA_ADVERTISE);
     demandAddress(Setting.KAFKA_LISTEN, listen, Setting.KAFKA_ADVERTISE, advertise);
-    return new KafkaConfig(listen, advertise, isProxy, partitions, firstNodeId, sessionMs);
+    return new KafkaConfig(
+        listen, advertise, isProxy, partitions, firstNodeId, sessionMs, transactionMs);
   }
 
   private HttpAccess httpAccess(Endpoint listen) throws ConfigException {

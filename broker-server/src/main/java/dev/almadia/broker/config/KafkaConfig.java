@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     0: none is
  * @param firstNodeId the id by which clients know broker 1
  * @param sessionTimeoutMsMin the shortest session timeout that a Kafka consumer may ask for
+ * @param transactionTimeoutMsMax the longest transaction timeout that a Kafka producer may ask for
  */
 public record KafkaConfig(
     @Nullable Endpoint listen,
@@ -21,9 +22,10 @@ public record KafkaConfig(
     boolean isProxy,
     int autoCreatePartitions,
     int firstNodeId,
-    int sessionTimeoutMsMin) {
+    int sessionTimeoutMsMin,
+    int transactionTimeoutMsMax) {
   /** No Kafka port. */
-  public static final KafkaConfig OFF = new KafkaConfig(null, null, false, 0, 1, 0);
+  public static final KafkaConfig OFF = new KafkaConfig(null, null, false, 0, 1, 0, 0);
 
   /** The address told to the clients of an open port. */
   public Endpoint advertised(int boundPort) {

@@ -51,6 +51,10 @@ public enum Setting {
       "kafka-session-timeout-min-ms",
       "6000",
       "shortest session timeout that a Kafka consumer may ask for"),
+  KAFKA_TRANSACTION_TIMEOUT_MAX_MS(
+      "kafka-transaction-timeout-max-ms",
+      "3600000",
+      "longest transaction timeout that a Kafka producer may ask for"),
   INITIAL_BROKERS(
       "initial-brokers",
       "",
@@ -194,7 +198,11 @@ public enum Setting {
       case JWT_SCOPE, JWT_GROUPS_CLAIM, JWT_CA -> true;
       case MAX_CLIENT_CONNECTIONS, MAX_CONNECTIONS_PER_ADDRESS -> true;
       case KAFKA_LISTEN, KAFKA_ADVERTISE, KAFKA_ROUTE, KAFKA_AUTO_CREATE_PARTITIONS -> true;
-      case KAFKA_FIRST_NODE_ID, KAFKA_SESSION_TIMEOUT_MIN_MS, SEGMENT_RATE -> true;
+      case KAFKA_FIRST_NODE_ID,
+          KAFKA_SESSION_TIMEOUT_MIN_MS,
+          KAFKA_TRANSACTION_TIMEOUT_MAX_MS,
+          SEGMENT_RATE ->
+          true;
       default -> false;
     };
   }

@@ -60,6 +60,9 @@ final class ActiveCoordinator {
   /** Whether a reconciliation was requested since the last turn. */
   private boolean isReconcileDue;
 
+  /** By group: completed when it has the assignment that it should have. */
+  private final Map<String, CompletableFuture<Boolean>> plans = new HashMap<>();
+
   private final LongSupplier clockMs;
   private @Nullable KafkaCoordinator kafka;
   private long wakeUpMs;
@@ -135,6 +138,9 @@ final class ActiveCoordinator {
   /** Answers the group's waiting watches. */
   void groupChanged(CoordinatorMachine machine, String group) {
     reconciler.groupChanged(group);
+    if (kafka != null) {
+      kafka.groupChanged(group);
+    }
     List<Watch> waiting = watches.remove(group);
     if (waiting != null) {
       for (Watch watch : waiting) {
@@ -161,7 +167,27 @@ final class ActiveCoordinator {
                     SafeText.of(group),
                     leftOut,
                     FrozenLimits.PARTITIONS_OF_GROUP_MAX));
+    plans
+        .entrySet()
+        .removeIf(
+            plan ->
+                (reconciler.isPlanned(machine, plan.getKey()) && plan.getValue().complete(true))
+                    || plan.getValue().isDone());
     return commands;
+  }
+
+  CompletableFuture<Boolean> awaitPlan(String group) {
+    return plans.compute(
+        group,
+        (name, known) -> known == null || known.isDone() ? new CompletableFuture<>() : known);
+  }
+
+  /** Renews the session of a Kafka member under the consumer protocol. */
+  void renewLease(String group, @Nullable MemberRecord member) {
+    if (member != null) {
+      reconciler.renewLease(
+          group, member.getJoin().getMemberId(), member.getMemberEpoch(), clockMs.getAsLong());
+    }
   }
 
   /** Renews a member's lease, stores its report, and returns its partitions. */

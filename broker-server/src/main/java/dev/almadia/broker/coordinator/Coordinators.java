@@ -218,7 +218,11 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
   @Override
   public CompletableFuture<KafkaGroupResponse> send(KafkaGroupRequest request) {
     return Async.ifAccepted(
-        Features.check(Feature.KAFKA, broker.image()),
+        Features.check(
+            request.hasConsumerHeartbeat() || request.hasConfigure()
+                ? Feature.KAFKA_CONSUMER_PROTOCOL
+                : Feature.KAFKA,
+            broker.image()),
         enabled -> ensureTopic().thenCompose(there -> sendKafka(request)));
   }
 

@@ -74,7 +74,7 @@ final class GroupLags {
     return GroupLag.newBuilder()
         .setLogStartOffset(start)
         .setHighWatermark(end)
-        .setRecords(Math.max(0, end - from))
+        .setRecords(Math.max(0, end - from - resolved.getHiddenOffsets()))
         .setBytes(resolved.getBytes())
         .setTimeMs(resolved.getAgeMs())
         .setLostRecords(partition.hasCommittedOffset() ? from - resolved.getOffset() : 0)

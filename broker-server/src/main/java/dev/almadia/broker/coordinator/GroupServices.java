@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.CoordinatorTopic;
+import dev.almadia.broker.partition.produce.KafkaConfirmations;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
@@ -37,6 +38,11 @@ public final class GroupServices {
     localCalls = new Coordinators(parts, local, lagWatch, topic, Hop.DIRECT);
     local.start();
     lagWatch.start();
+  }
+
+  /** Sets whom a coordinator asks before it holds the offsets of a Kafka transaction. */
+  public void confirmWith(KafkaConfirmations confirmations) {
+    local.confirmWith(confirmations);
   }
 
   public GroupCalls calls() {

@@ -38,7 +38,7 @@ final class KafkaDescriptions {
   static @Nullable GroupRecord current(
       String name, @Nullable GroupRecord stored, KafkaCoordinator kafka) {
     if (stored != null && hasSessions(stored)) {
-      return stored.toBuilder().clearKafka().build();
+      return stored.getKafka().getIsConsumer() ? stored : stored.toBuilder().clearKafka().build();
     }
     KafkaGroupRecord generation = kafka.describe(name);
     if (generation == null) {

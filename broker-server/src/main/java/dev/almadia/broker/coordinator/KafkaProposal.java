@@ -32,6 +32,9 @@ final class KafkaProposal implements Proposal {
   private @Nullable CoordinatorMachine machine;
   private KafkaCoordinator.@Nullable Step step;
 
+  /** Takes over if the group turns out to be under the consumer protocol. */
+  private @Nullable ConsumerProposal consumer;
+
   private KafkaProposal(
       BrokerContext broker, ActiveCoordinator coordinator, KafkaGroupRequest request) {
     this.broker = broker;
@@ -58,16 +61,22 @@ final class KafkaProposal implements Proposal {
       return null;
     }
     machine = (CoordinatorMachine) state;
+    if (ConsumerProposal.takes(request, machine)) {
+      consumer = new ConsumerProposal(broker, coordinator, withJoinTime(place.nowMs()), answer);
+      return consumer.draft(place, state);
+    }
     step = coordinator.kafka(machine).handle(withJoinTime(place.nowMs()), this::reply);
     KafkaGroupChange change = step.change();
-    if (change == null) {
-      return null;
-    }
+    return change == null ? null : entryOf(broker, request.getGroup(), change.toBuilder(), place);
+  }
+
+  static EntryDraft entryOf(
+      BrokerContext broker, String group, KafkaGroupChange.Builder change, Place place) {
     GroupCommand command =
         GroupCommand.newBuilder()
-            .setGroup(request.getGroup())
+            .setGroup(group)
             .setTimeMs(place.nowMs())
-            .setKafka(change.toBuilder().setMetadataRevision(broker.image().revision()))
+            .setKafka(change.setMetadataRevision(broker.image().revision()))
             .build();
     return new EntryDraft(
         EntryKind.CONTROL, place.nextOffset(), place.lastMaxTimestampMs(), command.toByteArray());
@@ -89,12 +98,20 @@ final class KafkaProposal implements Proposal {
 
   @Override
   public void onSettled() {
-    end(GroupCode.NONE.response());
+    if (consumer != null) {
+      consumer.onSettled();
+    } else {
+      end(GroupCode.NONE.response());
+    }
   }
 
   @Override
   public void onCommitted(long index, long term) {
-    end(Objects.requireNonNull(machine).resultOf(index).getKafka());
+    if (consumer != null) {
+      consumer.onCommitted(index, term);
+    } else {
+      end(Objects.requireNonNull(machine).resultOf(index).getKafka());
+    }
   }
 
   @Override

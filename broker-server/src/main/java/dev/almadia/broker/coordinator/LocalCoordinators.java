@@ -4,17 +4,23 @@ package dev.almadia.broker.coordinator;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.coordinator.core.GroupReconciler;
+import dev.almadia.broker.coordinator.core.TransactionTable;
+import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.partition.core.record.KafkaChecks;
+import dev.almadia.broker.partition.produce.KafkaConfirmations;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReplicatedCommands;
+import dev.almadia.broker.routing.Retryable;
 import dev.almadia.internal.v1.ChangeGroupRequest;
 import dev.almadia.internal.v1.ChangeGroupResponse;
+import dev.almadia.internal.v1.CloseTransactions;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.KafkaGroupRequest;
@@ -35,6 +41,7 @@ import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.v1.ErrorReason;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -71,6 +78,10 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   /** The coordinators with a confirmed leader on this broker, by Raft group. */
   private final Map<Long, ActiveCoordinator> active = new ConcurrentHashMap<>();
 
+  // Set once, before the broker serves. The transaction services are built after this class.
+  private KafkaConfirmations confirmations =
+      (sender, participant, index) -> Async.refused(noLeader(participant).error());
+
   LocalCoordinators(BrokerContext broker, CoordinatorMachines machines) {
     this.broker = broker;
     this.machines = machines;
@@ -81,6 +92,10 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   void start() {
     machines.listen(this);
     Async.schedule(broker, this::reconcileAll, RECONCILE_MS);
+  }
+
+  void confirmWith(KafkaConfirmations coordinators) {
+    confirmations = coordinators;
   }
 
   private void reconcileAll() {
@@ -167,9 +182,27 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
       var unused = append(coordinator.raftGroupId(), command);
     }
     expireKafkaMembers(coordinator, coordinator.kafka(machine));
+    expireKafkaTransactions(coordinator.raftGroupId(), machine.transactions(), now);
     GroupView view = broker.raft().view(coordinator.raftGroupId());
     if (view != null && view.appliedIndex() - view.firstIndex() > LOG_ENTRIES_MAX) {
       broker.raft().advanceLogStart(view.groupId(), view.appliedIndex() - LOG_ENTRIES_KEPT);
+    }
+  }
+
+  private void expireKafkaTransactions(
+      long coordinator, TransactionTable table, GroupReconciler.Now now) {
+    long deadlineMs = table.kafka().deadlineMs();
+    long timeMs =
+        deadlineMs == Long.MAX_VALUE
+            ? 0
+            : table.outcomes().leaderTimeMs(now.sinceEpochMs(), broker.nanoTime());
+    if (deadlineMs <= timeMs) {
+      var unused =
+          append(
+              coordinator,
+              GroupCommand.newBuilder()
+                  .setClose(CloseTransactions.newBuilder().setTimeMs(timeMs))
+                  .build());
     }
   }
 
@@ -242,7 +275,33 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
       // Members whose sessions have just expired must not keep the group.
       var unused = KafkaProposal.submit(broker, present, request.toBuilder().clearApi().build());
     }
-    return KafkaProposal.submit(broker, present, request);
+    return request.hasTransaction()
+        ? hold(present, request)
+        : KafkaProposal.submit(broker, present, request);
+  }
+
+  /** A TxnOffsetCommit counts only in a transaction that lists this coordinator. */
+  private CompletableFuture<KafkaGroupResponse> hold(
+      ActiveCoordinator present, KafkaGroupRequest request) {
+    GroupView view = broker.raft().view(present.raftGroupId());
+    return Async.decided(
+            confirmations.confirm(
+                request.getTransaction(),
+                present.raftGroupId(),
+                view == null ? 0 : view.commitIndex()))
+        .thenCompose(
+            answer -> {
+              if (!answer.isRefused()) {
+                return KafkaProposal.submit(
+                    broker, present, request.toBuilder().setTransaction(answer.value()).build());
+              }
+              GroupCode code =
+                  Retryable.is(answer.error())
+                      ? GroupCode.COORDINATOR_LOAD_IN_PROGRESS
+                      : GroupCode.valueOf(
+                          Objects.requireNonNull(answer.error().metadata().get(KafkaChecks.FAULT)));
+              return CompletableFuture.completedFuture(code.response());
+            });
   }
 
   private CompletableFuture<GroupResult> append(long coordinator, GroupCommand command) {

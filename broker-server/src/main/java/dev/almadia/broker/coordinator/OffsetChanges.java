@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.internal.v1.FoundPlace;
 import dev.almadia.v1.OffsetChange;
 import dev.almadia.v1.Position;
@@ -67,7 +68,7 @@ final class OffsetChanges {
       @Nullable Long committed,
       FoundPlace resolved) {
     long start = resolved.getLogStartOffset();
-    long end = resolved.getHighWatermark();
+    long end = PositionLookup.logEndOf(resolved);
     long to = resolved.getOffset();
     if (request.hasShift()) {
       to = Math.max(start, Math.min(end, to));

@@ -156,7 +156,7 @@ final class OffsetCommits {
         FoundPlace end = found.get(i);
         if (end.hasFailure()) {
           refused.put(known.get(i), Statuses.errorOf(end.getFailure()));
-        } else if (asked.getOffset() > end.getHighWatermark()) {
+        } else if (asked.getOffset() > PositionLookup.logEndOf(end)) {
           refused.put(
               known.get(i),
               Errors.offsetOutOfRange(
@@ -164,7 +164,7 @@ final class OffsetCommits {
                   asked.getSource().getPartition(),
                   asked.getOffset(),
                   end.getLogStartOffset(),
-                  end.getHighWatermark()));
+                  PositionLookup.logEndOf(end)));
         } else {
           committed.add(known.get(i));
           commit.addOffsets(

@@ -12,6 +12,7 @@ import dev.almadia.broker.partition.produce.BatchRouter;
 import dev.almadia.broker.partition.produce.ByteBudget;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.partition.produce.GrownTopics;
+import dev.almadia.broker.partition.produce.KafkaConfirmations;
 import dev.almadia.broker.partition.produce.OpenProducerHandler;
 import dev.almadia.broker.partition.produce.PartitionAppender;
 import dev.almadia.broker.partition.produce.ProduceHandler;
@@ -240,5 +241,10 @@ public final class DataServices implements AutoCloseable {
   public void checkHandlesWith(
       BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> check) {
     writer.checkHandlesWith(check);
+  }
+
+  /** Sets whom a partition asks before it opens a Kafka transaction. */
+  public void confirmWith(KafkaConfirmations confirmations) {
+    writer.confirmWith(confirmations);
   }
 }

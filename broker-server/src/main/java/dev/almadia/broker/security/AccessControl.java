@@ -133,6 +133,15 @@ public final class AccessControl {
         || (isReplayed() && rights().allows(caller, permission, resource));
   }
 
+  /** As {@link #holds}, but an ACL that is only for this RPC or Kafka API counts too. */
+  public boolean holdsFor(Caller caller, Permission permission, String resource, String method) {
+    return holds(caller, permission, resource)
+        || (isReplayed()
+            && rights()
+                .allowsCall(
+                    caller, permission, resource, method.substring(method.lastIndexOf('/') + 1)));
+  }
+
   /** Whether the caller has the permission on at least one name, in any mode. */
   public boolean holdsAny(Caller caller, Permission permission) {
     return isUnrestricted(caller) || (isReplayed() && rights().allowsAny(caller, permission));
@@ -155,7 +164,9 @@ public final class AccessControl {
   }
 
   public Decision<Ok> check(Caller caller, Permission permission, String resource, Origin origin) {
-    return isOff() ? Decision.ok() : enforce(verify(caller, permission, resource), caller, origin);
+    return isOff() || holdsFor(caller, permission, resource, origin.method())
+        ? Decision.ok()
+        : enforce(verify(caller, permission, resource), caller, origin);
   }
 
   /** Checks that the caller uses TLS and that its credentials are still valid. */
@@ -198,6 +209,11 @@ public final class AccessControl {
               }
               throw new CompletionException(thrown);
             });
+  }
+
+  /** The refusal of a password that SCRAM has found wrong. */
+  public CompletableFuture<BrokerError> wrongPassword(Origin origin) {
+    return authenticator.wrongPassword(origin.address());
   }
 
   /** Whether a caller's credentials are neither expired, deleted nor refused. */

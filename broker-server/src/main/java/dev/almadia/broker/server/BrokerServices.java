@@ -14,6 +14,7 @@ import dev.almadia.broker.coordinator.GroupServiceImpl;
 import dev.almadia.broker.coordinator.GroupServices;
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
+import dev.almadia.broker.coordinator.transaction.KafkaTransactionCalls;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
 import dev.almadia.broker.partition.DataServices;
@@ -43,6 +44,7 @@ public final class BrokerServices implements AutoCloseable {
   private final GroupServices groups;
   private final CatchUpCheck catchUp;
   private final KafkaAdminCalls kafkaAdmin;
+  private final KafkaTransactionCalls kafkaTransactions;
   private final AccessGate gate;
   private final List<ServerServiceDefinition> forClients;
   private final List<ServerServiceDefinition> forBrokers;
@@ -74,6 +76,8 @@ public final class BrokerServices implements AutoCloseable {
             running.coordinatorMachines(),
             coordinators,
             config.limits().transactionTimeoutMaxMs());
+    kafkaTransactions = transactions.kafka();
+    groups.confirmWith(kafkaTransactions);
     consuming = new ConsumeSessions(running, data.reads(), groups.calls(), transactions.calls());
     GroupHolds holds = new GroupHolds(name -> groups.calls().read(name, null), running::nanoTime);
     new RetentionLoop(running, running.partitions(), holds).start();
@@ -169,6 +173,11 @@ public final class BrokerServices implements AutoCloseable {
   /** The coordinators for the Kafka port. Only a proxy forwards its calls. */
   public KafkaGroupCalls kafkaGroups(boolean isProxy) {
     return groups.kafkaCalls(isProxy);
+  }
+
+  /** The coordinators of transactional ids, for the Kafka port. */
+  public KafkaTransactionCalls kafkaTransactions() {
+    return kafkaTransactions;
   }
 
   /** The services of the public port. */

@@ -112,8 +112,8 @@ class NewerVersionTest {
         partition, partitionState(105, new byte[0]), "the state of a partition in version 105");
     assertNewer(
         partition,
-        ByteBuffer.allocate(22).put((byte) 104).putLong(5).putLong(6).put((byte) 5).array(),
-        "the state of a partition with section 5");
+        ByteBuffer.allocate(22).put((byte) 104).putLong(5).putLong(6).put((byte) 99).array(),
+        "the state of a partition with section 99");
     assertNewer(partition, partitionState(101, new byte[] {5}), "producers in version 5");
     assertNewer(partition, partitionState(101, new byte[0], (byte) 2), "record ids in version 2");
     GroupRecord group = GroupRecord.newBuilder().setGroup("g").setUnknownFields(LATER).build();

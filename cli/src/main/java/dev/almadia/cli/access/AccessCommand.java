@@ -11,6 +11,7 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.client.AccessAdmin;
 import dev.almadia.v1.AccessRole;
+import dev.almadia.v1.Acl;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.ExplainAccessResponse;
 import dev.almadia.v1.GrantRoleResponse;
@@ -21,6 +22,7 @@ import dev.almadia.v1.WhoAmIResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -146,7 +148,7 @@ public final class AccessCommand {
 
   @Command(
       name = "list",
-      description = "List the granted roles.",
+      description = "List the granted roles, and Kafka's ACLs.",
       footer = {"  almadia access list", "  almadia access list key:reports -o json", ""})
   static final class ListBindings implements Runnable {
     @Mixin private AccessCall call;
@@ -157,9 +159,23 @@ public final class AccessCommand {
     @Override
     public void run() {
       List<Binding> found = call.make(access -> access.bindings(principal));
+      List<Acl> acls = call.make(access -> access.acls(principal));
+      Table table = table(found);
+      for (Acl acl : acls) {
+        String pattern = AccessCall.cell(acl.getResourceName() + (acl.getPrefixed() ? "*" : ""));
+        UnaryOperator<String> under = type -> acl.getResourceType().equals(type) ? pattern : "-";
+        table.row(
+            AccessCall.cell(acl.getPrincipal()),
+            "ACL " + acl.getOperation(),
+            under.apply("TOPIC"),
+            under.apply("GROUP"),
+            under.apply("TRANSACTIONAL_ID"));
+      }
       call.output()
           .list(
-              ListBindingsResponse.newBuilder().addAllBindings(found).build(), found, table(found));
+              ListBindingsResponse.newBuilder().addAllBindings(found).addAllAcls(acls).build(),
+              found,
+              table);
     }
   }
 

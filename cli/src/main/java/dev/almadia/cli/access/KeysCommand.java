@@ -15,12 +15,15 @@ import dev.almadia.v1.ApiKey;
 import dev.almadia.v1.CreateApiKeyResponse;
 import dev.almadia.v1.DeleteApiKeyResponse;
 import dev.almadia.v1.ListApiKeysResponse;
+import dev.almadia.v1.SetPasswordResponse;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,7 +33,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code keys} commands. */
 @Command(
     name = "keys",
-    description = "Create, list and delete API keys.",
+    description = "Create, list and delete API keys, and set passwords.",
     footer = {
       "  almadia keys create reports --file reports.token",
       "  almadia access grant key:reports reader --topic orders",
@@ -38,7 +41,12 @@ import picocli.CommandLine.Parameters;
       ""
     },
     commandListHeading = "%nCommands:%n",
-    subcommands = {KeysCommand.Create.class, KeysCommand.ListKeys.class, KeysCommand.Delete.class})
+    subcommands = {
+      KeysCommand.Create.class,
+      KeysCommand.ListKeys.class,
+      KeysCommand.Delete.class,
+      KeysCommand.Password.class
+    })
 @SuppressWarnings("unused") // Filled in by picocli.
 public final class KeysCommand {
   private static final long DAYS_MAX = 36_500;
@@ -144,7 +152,13 @@ public final class KeysCommand {
         table.row(
             key.getName(), key.getId(), time(key.getCreateTimeMs()), time(key.getExpireTimeMs()));
       }
-      call.output().list(ListApiKeysResponse.newBuilder().addAllKeys(keys).build(), keys, table);
+      List<String> users = call.make(AccessAdmin::passwordNames);
+      users.forEach(user -> table.row(AccessCall.cell(user), "(password)", "-", "never"));
+      call.output()
+          .list(
+              ListApiKeysResponse.newBuilder().addAllKeys(keys).addAllPasswordNames(users).build(),
+              keys,
+              table);
     }
   }
 
@@ -188,6 +202,74 @@ public final class KeysCommand {
           done,
           "deleted " + Units.count(done.getKeysCount(), "key") + " of " + name,
           done.getUnconfirmedBrokerIdsList());
+    }
+  }
+
+  @Command(
+      name = "password",
+      description = {
+        "Set a user's password for SCRAM, SASL/PLAIN and HTTP Basic. It is read from the first line of standard input.",
+        "Connections that used the old one end."
+      },
+      footer = {
+        "  almadia keys password alice < alice.password",
+        "  almadia keys password alice --remove",
+        ""
+      })
+  static final class Password implements Runnable {
+    private static final int BYTES_MAX = 1_024;
+
+    @Mixin private AccessCall call;
+
+    @Parameters(paramLabel = "NAME", description = "The user; its principal is key:NAME")
+    private String name;
+
+    @Option(names = "--remove", description = "Remove the password")
+    private boolean remove;
+
+    @Override
+    public void run() {
+      String password = remove ? "" : read();
+      SetPasswordResponse done =
+          call.make(
+              access ->
+                  remove
+                      ? access.removePassword(bare(name))
+                      : access.setPassword(bare(name), password));
+      if (!done.getChanged()) {
+        throw new CliException(
+            ExitCode.NOT_FOUND, "this user has no password; see: almadia keys list");
+      }
+      call.printChange(
+          done,
+          (remove ? "removed" : "set") + " the password of key:" + bare(name),
+          done.getUnconfirmedBrokerIdsList());
+    }
+
+    // Standard input is a terminal, so the JDK's console is real wherever there is one.
+    private String read() {
+      String line;
+      var terminal = call.console().inIsTerminal() ? System.console() : null;
+      try {
+        line =
+            terminal != null
+                ? new String(
+                    Objects.requireNonNullElse(terminal.readPassword("Password: "), new char[0]))
+                : new String(call.console().in().readNBytes(BYTES_MAX + 1), StandardCharsets.UTF_8)
+                    .replaceFirst("^\\uFEFF", "")
+                    .lines()
+                    .findFirst()
+                    .orElse("");
+      } catch (IOException e) {
+        throw CliException.usage("cannot read the password: " + Errors.why(e));
+      }
+      if (line.isEmpty()
+          || line.getBytes(StandardCharsets.UTF_8).length > BYTES_MAX
+          || line.indexOf('\uFFFD') >= 0) {
+        throw CliException.usage(
+            "standard input must have a password of 1 to " + BYTES_MAX + " bytes in UTF-8");
+      }
+      return line;
     }
   }
 

@@ -132,7 +132,11 @@ public final class PartitionsCommand {
         output()
             .tree(
                 Json.of(found),
-                columns -> table.render(columns) + segments(found) + transactions(client, columns));
+                columns ->
+                    table.render(columns)
+                        + segments(found)
+                        + unstable(found)
+                        + transactions(client, columns));
         return ExitCode.OK;
       }
     }
@@ -141,6 +145,16 @@ public final class PartitionsCommand {
       return replica.getProblem().isEmpty() && replica.getMissingSegments() > 0
           ? "lacks " + Units.count(replica.getMissingSegments(), "segment")
           : Errors.oneLine(replica.getProblem());
+    }
+
+    private static String unstable(Partition found) {
+      return found.getLogEndOffset() <= found.getHighWatermark()
+          ? ""
+          : "\nThe log ends at offset "
+              + found.getLogEndOffset()
+              + ". An open Kafka transaction holds readers at "
+              + found.getHighWatermark()
+              + ".\n";
     }
 
     private static String segments(Partition found) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.transactions;
 
+import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.PartitionName;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -53,7 +54,10 @@ public final class TransactionView {
     Map<TopicPartition, StagedRecords> staged = new HashMap<>();
     transaction.getStagedList().forEach(one -> staged.put(one.getSource(), one));
     Set<TopicPartition> partitions = partitions(transaction);
-    Table table = new Table("PARTITION", "STAGED", "SIZE", "RELEASE");
+    Table table =
+        transaction.getKafka()
+            ? new Table("PARTITION", "RECORDS", "SIZE", "MARKER")
+            : new Table("PARTITION", "STAGED", "SIZE", "RELEASE");
     for (TopicPartition partition : partitions) {
       StagedRecords one = staged.get(partition);
       table.row(
@@ -98,9 +102,10 @@ public final class TransactionView {
 
   /** Such as {@code 3 staged records in 2 partitions}. */
   public static String staged(TransactionInfo transaction) {
+    String noun = transaction.getKafka() ? "record" : "staged record";
     return transaction.getStagedCount() == 0
-        ? "no staged records"
-        : Units.count(records(transaction), "staged record")
+        ? "no " + noun + "s"
+        : Units.count(records(transaction), noun)
             + " in "
             + Units.count(transaction.getStagedCount(), "partition");
   }
@@ -126,7 +131,10 @@ public final class TransactionView {
     if (!transaction.getGroup().isEmpty()) {
       return "group " + transaction.getGroup();
     }
-    return transaction.getProducerId().isEmpty() ? "-" : "producer " + transaction.getProducerId();
+    return transaction.getProducerId().isEmpty()
+        ? "-"
+        : (transaction.getKafka() ? "Kafka producer " : "producer ")
+            + Errors.oneLine(transaction.getProducerId());
   }
 
   /** A pending partition without a leader cannot report what it has staged. */

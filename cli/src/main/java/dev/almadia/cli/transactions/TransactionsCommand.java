@@ -50,7 +50,7 @@ public final class TransactionsCommand {
   @Command(
       name = "list",
       description = {
-        "List the transactions that have staged records or wait for a partition.",
+        "List the transactions that are open, have staged records or wait for a partition.",
         "The earliest deadline comes first. Partitions without a leader are left out."
       },
       footer = {"  almadia transactions list", "  almadia transactions list orders -o jsonl", ""})
@@ -112,6 +112,12 @@ public final class TransactionsCommand {
     @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
+    @Option(
+        names = "--force",
+        description =
+            "For a Kafka transaction whose coordinator has no majority: abort it in its partitions. This can tear a committed one")
+    private boolean force;
+
     @Override
     public Integer call() {
       try (AlmadiaClient client = global.connect()) {
@@ -132,7 +138,11 @@ public final class TransactionsCommand {
                 id,
                 "aborting transaction " + id + " needs --yes");
           }
-          client.transactions().abort(id);
+          if (force) {
+            client.transactions().forceAbort(id);
+          } else {
+            client.transactions().abort(id);
+          }
           GetTransactionResponse.Builder aborted = found.toBuilder();
           aborted.getTransactionBuilder().setState(TransactionState.TRANSACTION_STATE_ABORTED);
           print(console, global, aborted.build());

@@ -2,6 +2,7 @@
 package dev.almadia.client;
 
 import dev.almadia.v1.AccessServiceGrpc;
+import dev.almadia.v1.Acl;
 import dev.almadia.v1.ApiKey;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.CreateApiKeyRequest;
@@ -18,6 +19,8 @@ import dev.almadia.v1.GetSecurityRequest;
 import dev.almadia.v1.GetSecurityResponse;
 import dev.almadia.v1.GrantRoleRequest;
 import dev.almadia.v1.GrantRoleResponse;
+import dev.almadia.v1.ListAclsRequest;
+import dev.almadia.v1.ListAclsResponse;
 import dev.almadia.v1.ListApiKeysRequest;
 import dev.almadia.v1.ListApiKeysResponse;
 import dev.almadia.v1.ListBindingsRequest;
@@ -30,7 +33,10 @@ import dev.almadia.v1.RefuseCertificateRequest;
 import dev.almadia.v1.RefuseCertificateResponse;
 import dev.almadia.v1.RevokeRoleRequest;
 import dev.almadia.v1.RevokeRoleResponse;
+import dev.almadia.v1.ScramMechanism;
 import dev.almadia.v1.SecurityMode;
+import dev.almadia.v1.SetPasswordRequest;
+import dev.almadia.v1.SetPasswordResponse;
 import dev.almadia.v1.SetQuotaRequest;
 import dev.almadia.v1.SetQuotaResponse;
 import dev.almadia.v1.SetSecurityModeRequest;
@@ -38,6 +44,7 @@ import dev.almadia.v1.SetSecurityModeResponse;
 import dev.almadia.v1.WhoAmIRequest;
 import dev.almadia.v1.WhoAmIResponse;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
 
@@ -113,6 +120,50 @@ public final class AccessAdmin {
     return write(
         AccessServiceGrpc.getDeleteApiKeyMethod(),
         DeleteApiKeyRequest.newBuilder().setName(name).setId(id).build());
+  }
+
+  /** Sets the password of a user, whose principal is {@code key:NAME}. */
+  public SetPasswordResponse setPassword(String name, String password) {
+    return write(
+        AccessServiceGrpc.getSetPasswordMethod(),
+        SetPasswordRequest.newBuilder().setName(name).setPassword(password).build());
+  }
+
+  /** Removes the password of a user. */
+  public SetPasswordResponse removePassword(String name) {
+    return write(
+        AccessServiceGrpc.getSetPasswordMethod(),
+        SetPasswordRequest.newBuilder()
+            .setName(name)
+            .addRemoved(ScramMechanism.SCRAM_MECHANISM_SHA_256)
+            .addRemoved(ScramMechanism.SCRAM_MECHANISM_SHA_512)
+            .build());
+  }
+
+  /** Lists the users that have a password. */
+  public List<String> passwordNames() {
+    return read(
+            AccessServiceGrpc.getListApiKeysMethod(),
+            ListApiKeysRequest.newBuilder().setPageSize(1).build())
+        .getPasswordNamesList();
+  }
+
+  /** Lists Kafka's ACLs of a principal, or all if it is empty. Brokers before 0.3.0 have none. */
+  public List<Acl> acls(String principal) {
+    try {
+      return Pages.readAll(
+          token ->
+              read(
+                  AccessServiceGrpc.getListAclsMethod(),
+                  ListAclsRequest.newBuilder().setPrincipal(principal).setPageToken(token).build()),
+          ListAclsResponse::getAclsList,
+          ListAclsResponse::getNextPageToken);
+    } catch (AlmadiaException e) {
+      if (e.code() == Status.Code.UNIMPLEMENTED) {
+        return List.of();
+      }
+      throw e;
+    }
   }
 
   /** Lists the API keys, without their secrets. */

@@ -81,8 +81,25 @@ public final class TransactionAdmin {
    * @throws AlmadiaException on failure; TRANSACTION_OVER if the transaction is committed
    */
   public void abort(String transactionId) {
-    AbortTransactionRequest request =
-        AbortTransactionRequest.newBuilder().setTransactionId(transactionId).build();
+    abort(AbortTransactionRequest.newBuilder().setTransactionId(transactionId).build());
+  }
+
+  /**
+   * Aborts a Kafka producer's transaction even if its coordinator has no majority. If it was
+   * committed, the partitions that have heard so keep their records.
+   *
+   * @throws AlmadiaException on failure; TRANSACTION_OVER if the transaction is known to be
+   *     committed
+   */
+  public void forceAbort(String transactionId) {
+    abort(
+        AbortTransactionRequest.newBuilder()
+            .setTransactionId(transactionId)
+            .setForce(true)
+            .build());
+  }
+
+  private void abort(AbortTransactionRequest request) {
     try {
       var unused =
           calls.writeOnce(

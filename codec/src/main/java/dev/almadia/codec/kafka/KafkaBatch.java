@@ -114,6 +114,26 @@ public final class KafkaBatch {
     return (attributes() & LOG_APPEND_TIME) != 0;
   }
 
+  /** Whether it is part of a transaction, or its marker. */
+  public boolean isTransactional() {
+    return (attributes() & TRANSACTIONAL) != 0;
+  }
+
+  /** Whether it is a marker. */
+  public boolean isControl() {
+    return (attributes() & CONTROL) != 0;
+  }
+
+  /** Makes it part of its producer's transaction. */
+  public void setTransactional() {
+    addAttributes(TRANSACTIONAL);
+  }
+
+  void addAttributes(int more) {
+    bytes.putShort(ATTRIBUTES_AT, (short) (attributes() | more));
+    renewCrc();
+  }
+
   /** The idempotent producer's id; negative for other producers. */
   public long producerId() {
     return bytes.getLong(PRODUCER_ID_AT);

@@ -118,11 +118,11 @@ public record KafkaBatchCheck(
     if ((attributes & KafkaBatch.COMPRESSION_MASK) != batch.compression().id()) {
       return invalid("The codec of the batch is unknown");
     }
-    if ((attributes & KafkaBatch.CONTROL) != 0) {
+    if (batch.isControl()) {
       return invalid("Clients may not write control batches");
     }
-    if ((attributes & KafkaBatch.TRANSACTIONAL) != 0) {
-      return invalid("Kafka's transactions are not supported");
+    if (batch.isTransactional() && batch.producerId() < 0) {
+      return invalid("A transactional batch needs a producer id");
     }
     if (batch.baseOffset() != 0
         || batch.count() < 1

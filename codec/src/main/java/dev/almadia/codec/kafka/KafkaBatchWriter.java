@@ -11,6 +11,7 @@ import dev.almadia.codec.Codecs;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
@@ -133,6 +134,22 @@ public final class KafkaBatchWriter {
         .putInt(KafkaBatch.BASE_SEQUENCE_AT, baseSequence)
         .putInt(KafkaBatch.COUNT_AT, count);
     batch.renewCrc();
+    return batch;
+  }
+
+  /** The control batch that ends a transaction. Its key and its value have version 0. */
+  public static KafkaBatch marker(
+      long producerId, int epoch, boolean isCommit, int coordinatorEpoch, long timeMs) {
+    ByteBuffer key = ByteBuffer.allocate(4).putShort(2, (short) (isCommit ? 1 : 0));
+    ByteBuffer value = ByteBuffer.allocate(6).putInt(2, coordinatorEpoch);
+    KafkaBatchWriter writer = new KafkaBatchWriter(timeMs, Long.MAX_VALUE);
+    writer.maybeAdd(
+        Record.newBuilder()
+            .setKey(ByteString.copyFrom(key))
+            .setValue(ByteString.copyFrom(value))
+            .build());
+    KafkaBatch batch = writer.finish(KafkaCompression.NONE, producerId, epoch, NONE);
+    batch.addAttributes(KafkaBatch.TRANSACTIONAL | KafkaBatch.CONTROL);
     return batch;
   }
 

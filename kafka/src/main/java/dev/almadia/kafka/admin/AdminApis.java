@@ -3,11 +3,14 @@ package dev.almadia.kafka.admin;
 
 import static dev.almadia.v1.Permission.PERMISSION_CLUSTER_DESCRIBE;
 import static dev.almadia.v1.Permission.PERMISSION_CLUSTER_OPERATE;
+import static dev.almadia.v1.Permission.PERMISSION_GROUP_DESCRIBE;
+import static dev.almadia.v1.Permission.PERMISSION_GROUP_MANAGE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_MANAGE;
 
 import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
@@ -35,8 +38,15 @@ import org.apache.kafka.common.message.UnregisterBrokerRequestData;
 public final class AdminApis {
   private AdminApis() {}
 
-  public static List<Api> of(ClusterView cluster, BrokerConfig settings, KafkaAdminCalls gate) {
-    List<Api> apis = new ArrayList<>(basic(cluster, settings, gate));
+  public static List<Api> of(
+      ClusterView cluster, BrokerConfig settings, KafkaAdminCalls gate, KafkaGroupCalls groups) {
+    List<Api> apis =
+        new ArrayList<>(
+            basic(
+                cluster,
+                settings,
+                gate,
+                new GroupConfigs(groups, settings.kafka().sessionTimeoutMsMin())));
     // The clients of a proxy know no real broker.
     if (!cluster.isProxy()) {
       apis.addAll(placement(cluster, gate));
@@ -60,7 +70,8 @@ public final class AdminApis {
         Api.of(UnregisterBrokerRequestData.class, members::unregister, PERMISSION_CLUSTER_OPERATE));
   }
 
-  private static List<Api> basic(ClusterView cluster, BrokerConfig settings, KafkaAdminCalls gate) {
+  private static List<Api> basic(
+      ClusterView cluster, BrokerConfig settings, KafkaAdminCalls gate, GroupConfigs groups) {
     var configs =
         new TopicConfigMapping(
             () ->
@@ -70,7 +81,7 @@ public final class AdminApis {
     var topics = new TopicHandlers(cluster, settings, gate, configs);
     var metadata = new MetadataHandler(cluster, topics);
     var brokers = new ClusterHandlers(cluster, settings, gate);
-    var editor = new ConfigHandlers(cluster, settings, gate, configs);
+    var editor = new ConfigHandlers(cluster, settings, gate, configs, groups);
     return List.of(
         Api.of(
             MetadataRequestData.class,
@@ -89,6 +100,7 @@ public final class AdminApis {
             DescribeConfigsRequestData.class,
             editor::describe,
             PERMISSION_TOPIC_DESCRIBE,
+            PERMISSION_GROUP_DESCRIBE,
             PERMISSION_CLUSTER_DESCRIBE),
         Api.of(ListConfigResourcesRequestData.class, editor::list, PERMISSION_CLUSTER_DESCRIBE),
         Api.of(
@@ -100,6 +112,7 @@ public final class AdminApis {
             IncrementalAlterConfigsRequestData.class,
             editor::edit,
             PERMISSION_TOPIC_MANAGE,
+            PERMISSION_GROUP_MANAGE,
             PERMISSION_CLUSTER_OPERATE));
   }
 }

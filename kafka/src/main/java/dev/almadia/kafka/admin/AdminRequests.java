@@ -26,14 +26,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 
 /** Steps that the admin handlers share. */
-final class AdminRequests {
+public final class AdminRequests {
   private AdminRequests() {}
 
   /**
    * Runs the parts of a request one after the other, so a large request has one call under way.
    * Each part fails alone.
    */
-  static <P, R> CompletableFuture<List<R>> eachPart(
+  public static <P, R> CompletableFuture<List<R>> eachPart(
       RequestContext context,
       Collection<P> parts,
       Function<P, CompletableFuture<R>> run,
@@ -69,7 +69,8 @@ final class AdminRequests {
    * The keys that more than one part has. Keys must be comparable, because a hash set is otherwise
    * quadratic for equal hash codes.
    */
-  static <P, K extends Comparable<K>> Set<K> duplicates(Collection<P> parts, Function<P, K> keyOf) {
+  public static <P, K extends Comparable<K>> Set<K> duplicates(
+      Collection<P> parts, Function<P, K> keyOf) {
     Set<K> seen = new HashSet<>();
     return parts.stream().map(keyOf).filter(key -> !seen.add(key)).collect(Collectors.toSet());
   }
@@ -86,7 +87,7 @@ final class AdminRequests {
     }
   }
 
-  static void requireClusterAccess(RequestContext context, Permission permission) {
+  public static void requireClusterAccess(RequestContext context, Permission permission) {
     if (!context.allows(permission, "")) {
       throw Errors.CLUSTER_AUTHORIZATION_FAILED.exception();
     }

@@ -10,7 +10,6 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.kafka.api.ClusterView;
-import dev.almadia.kafka.api.KafkaErrors;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Permission;
@@ -31,7 +30,6 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -53,7 +51,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 
 /**
  * Answers ListConfigResources, DescribeConfigs, AlterConfigs and IncrementalAlterConfigs. Only the
- * configs of topics can change.
+ * configs of topics and groups can change.
  */
 final class ConfigHandlers {
   /** Attempts of a change that races with other changes of its topic. */
@@ -65,6 +63,7 @@ final class ConfigHandlers {
   private final BrokerConfig settings;
   private final KafkaAdminCalls gate;
   private final TopicConfigMapping configs;
+  private final GroupConfigs groups;
 
   private record Resource(byte type, String name) implements Comparable<Resource> {
     @Override
@@ -83,14 +82,16 @@ final class ConfigHandlers {
       ClusterView cluster,
       BrokerConfig settings,
       KafkaAdminCalls gate,
-      TopicConfigMapping configs) {
+      TopicConfigMapping configs,
+      GroupConfigs groups) {
+    this.groups = groups;
     this.cluster = cluster;
     this.settings = settings;
     this.gate = gate;
     this.configs = configs;
   }
 
-  /** Only topics and brokers have configs. Version 0 asks for client metrics alone. */
+  /** It lists topics and brokers. Version 0 asks for client metrics alone. */
   CompletableFuture<ListConfigResourcesResponseData> list(
       RequestContext context, ListConfigResourcesRequestData request) {
     AdminRequests.requireClusterAccess(context, Permission.PERMISSION_CLUSTER_DESCRIBE);
@@ -118,28 +119,30 @@ final class ConfigHandlers {
   /** A repeated resource is described once, so the response is bounded by the number of topics. */
   CompletableFuture<DescribeConfigsResponseData> describe(
       RequestContext context, DescribeConfigsRequestData request) {
-    var response = new DescribeConfigsResponseData();
-    for (DescribeConfigsResource asked :
+    List<DescribeConfigsResource> distinct =
         AdminRequests.distinct(
-            request.resources(), one -> new Resource(one.resourceType(), one.resourceName()))) {
-      response.results().add(describeOne(context, asked, request));
-    }
-    return CompletableFuture.completedFuture(response);
+            request.resources(), one -> new Resource(one.resourceType(), one.resourceName()));
+    return AdminRequests.eachPart(
+            context,
+            distinct,
+            asked ->
+                (asked.resourceType() == ConfigResource.Type.GROUP.id()
+                        ? groups.describe(context, asked.resourceName())
+                        : CompletableFuture.completedFuture(rowsOf(context, asked)))
+                    .thenApply(rows -> describeOne(rows, asked, request)),
+            ConfigHandlers::resultOf)
+        .thenApply(new DescribeConfigsResponseData()::setResults);
   }
 
-  private DescribeConfigsResult describeOne(
-      RequestContext context, DescribeConfigsResource asked, DescribeConfigsRequestData request) {
+  private static DescribeConfigsResult describeOne(
+      List<ConfigRow> rows, DescribeConfigsResource asked, DescribeConfigsRequestData request) {
     List<String> keys = asked.configurationKeys();
-    try {
-      return resultOf(asked, ApiError.NONE)
-          .setConfigs(
-              rowsOf(context, asked).stream()
-                  .filter(row -> keys == null || keys.isEmpty() || keys.contains(row.name()))
-                  .map(row -> entryOf(row, asked, request))
-                  .toList());
-    } catch (ApiException e) {
-      return resultOf(asked, KafkaErrors.of(e));
-    }
+    return resultOf(asked, ApiError.NONE)
+        .setConfigs(
+            rows.stream()
+                .filter(row -> keys == null || keys.isEmpty() || keys.contains(row.name()))
+                .map(row -> entryOf(row, asked, request))
+                .toList());
   }
 
   private List<ConfigRow> rowsOf(RequestContext context, DescribeConfigsResource asked) {
@@ -156,7 +159,7 @@ final class ConfigHandlers {
 
   private void requireThisBroker(RequestContext context, Resource resource, Permission permission) {
     if (resource.type != ConfigResource.Type.BROKER.id()) {
-      throw new InvalidRequestException("Only topics and brokers have configs.");
+      throw new InvalidRequestException("Only topics, groups and brokers have configs.");
     }
     AdminRequests.requireClusterAccess(context, permission);
     if (!resource.name.isEmpty() && !resource.name.equals(Integer.toString(cluster.nodeId()))) {
@@ -189,7 +192,7 @@ final class ConfigHandlers {
             .setName(row.name())
             .setValue(row.value())
             .setConfigSource(row.source().id())
-            .setReadOnly(asked.resourceType() != ConfigResource.Type.TOPIC.id())
+            .setReadOnly(asked.resourceType() == ConfigResource.Type.BROKER.id())
             .setConfigType(ConfigType.valueOf(row.type().name()).id())
             .setDocumentation(request.includeDocumentation() ? row.documentation() : null);
     if (request.includeSynonyms()) {
@@ -269,6 +272,11 @@ final class ConfigHandlers {
             change -> {
               if (duplicates.contains(change.resource)) {
                 throw new InvalidRequestException("Each resource must appear at most once.");
+              }
+              if (change.resource.type == ConfigResource.Type.GROUP.id() && !change.replaces) {
+                return groups
+                    .change(context, change.resource.name, change.edits, validateOnly)
+                    .thenApply(changed -> resultOf.apply(change.resource, ApiError.NONE));
               }
               if (change.resource.type != ConfigResource.Type.TOPIC.id()) {
                 checkBrokerChange(context, change);

@@ -5,6 +5,8 @@ import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.routing.core.LeaderTable;
@@ -195,6 +197,15 @@ public final class ClusterView {
 
   public static Uuid uuidOf(long topicId) {
     return new Uuid(UUID_PREFIX, topicId);
+  }
+
+  /** The topic id in a UUID; 0 if it is none of ours. */
+  public static long topicIdOf(Uuid id) {
+    return id.getMostSignificantBits() == UUID_PREFIX ? id.getLeastSignificantBits() : 0;
+  }
+
+  public boolean uses(Feature feature) {
+    return Features.isUsed(feature, image());
   }
 
   /** The topics of clients, by name. Internal topics do not exist on this port. */

@@ -56,6 +56,7 @@ public final class KafkaErrors {
           ERROR_REASON_BROKER_DRAINING,
           ERROR_REASON_CONFIRMATION_NEEDED ->
           Errors.POLICY_VIOLATION;
+      case ERROR_REASON_ACCESS_CHANGE_REFUSED -> Errors.POLICY_VIOLATION;
       case ERROR_REASON_NOT_ENOUGH_BROKERS -> Errors.INVALID_REPLICATION_FACTOR;
       case ERROR_REASON_FEATURE_NOT_ENABLED -> Errors.UNSUPPORTED_VERSION;
       case ERROR_REASON_BROKER_NOT_FOUND -> Errors.BROKER_NOT_AVAILABLE;
@@ -94,6 +95,11 @@ public final class KafkaErrors {
     }
     LOG.error("a Kafka request failed unexpectedly", thrown);
     return new ApiError(Errors.UNKNOWN_SERVER_ERROR);
+  }
+
+  /** Every expected failure to reach a coordinator gets the given retriable error. */
+  public static Errors ofCoordinator(Throwable thrown, Errors retriable) {
+    return Statuses.errorOf(thrown) == null ? of(thrown).error() : retriable;
   }
 
   private static Errors denied(String permission) {

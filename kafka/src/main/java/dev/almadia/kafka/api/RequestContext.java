@@ -28,6 +28,8 @@ public interface RequestContext {
 
   Caller caller();
 
+  boolean isSecurityOff();
+
   /** Checks access to a resource that the request names. A refusal is audited. */
   boolean allows(Permission permission, String resource);
 

@@ -8,7 +8,6 @@ import dev.almadia.v1.Permission;
 import java.util.List;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -22,11 +21,11 @@ public final class DataApis {
     ProduceHandlers produce = new ProduceHandlers(cluster, data);
     OffsetHandlers offsets = new OffsetHandlers(cluster, data.offsets());
     return List.of(
-        Api.of(ProduceRequestData.class, produce::produce, Permission.PERMISSION_TOPIC_WRITE),
         Api.of(
-            InitProducerIdRequestData.class,
-            produce::initProducerId,
-            Permission.PERMISSION_TOPIC_WRITE),
+            ProduceRequestData.class,
+            produce::produce,
+            Permission.PERMISSION_TOPIC_WRITE,
+            Permission.PERMISSION_PRODUCER_USE),
         Api.of(
             FetchRequestData.class,
             new FetchApiHandler(cluster, data),

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -34,12 +35,7 @@ import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Answers Fetch. A request runs on its connection's event loop.
- *
- * <p>Records of a transaction get their offsets at the commit. So both isolation levels read the
- * same, and nothing is ever listed as aborted.
- */
+/** Answers Fetch. A request runs on its connection's event loop. */
 final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchResponseData> {
   private static final short STORAGE_ERROR_VERSION = 6;
   private static final short REDIRECT_VERSION = 16;
@@ -94,6 +90,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
     private final ResponseMemory.Account account;
     private final List<Part> parts = new ArrayList<>();
     private final FetchResponseData response = new FetchResponseData();
+    private boolean isCommitted;
 
     private Fetch(RequestContext context, FetchSession session) {
       this.context = context;
@@ -103,11 +100,14 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
     }
 
     private CompletableFuture<FetchResponseData> start(FetchRequestData request) {
+      isCommitted = request.isolationLevel() == IsolationLevel.READ_COMMITTED.id();
       // A follower gets the error that Kafka has for a client without a broker's rights.
       boolean claimsReplica = request.replicaId() >= 0 || request.replicaState().replicaId() >= 0;
       FetchKafkaRequest.Builder fetch =
           FetchKafkaRequest.newBuilder()
               .setMinBytes(request.minBytes())
+              .setReadCommitted(isCommitted)
+              .setRack(cluster.isProxy() ? "" : request.rackId())
               .setMaxBytes(Math.max(1, request.maxBytes()))
               .setMaxWaitMs(Math.max(0, Math.min(request.maxWaitMs(), WAIT_MS_MAX)));
       Map<FetchSession.TopicKey, RequestedTopic> topics = new HashMap<>();
@@ -151,7 +151,9 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
     private CompletableFuture<List<KafkaReadResult>> hold(List<KafkaReadResult> results) {
       if (!account.tryHold(KafkaFetches.bytesOf(results))) {
         List<KafkaReadResult> empty =
-            results.stream().map(result -> result.toBuilder().clearPieces().build()).toList();
+            results.stream()
+                .map(result -> result.toBuilder().clearPieces().clearAborted().build())
+                .toList();
         return Async.pause(data.broker(), EXHAUSTED_PAUSE_MS).thenApply(unused -> empty);
       }
 
@@ -199,9 +201,21 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
         ByteSlice bytes = ByteSlices.of(piece);
         pieces.add(ByteBuffer.wrap(bytes.array(), bytes.offset(), bytes.length()));
       }
+      List<FetchResponseData.AbortedTransaction> aborted = new ArrayList<>();
+      for (int at = 0; at < result.getAbortedCount(); at += 2) {
+        aborted.add(
+            new FetchResponseData.AbortedTransaction()
+                .setProducerId(result.getAborted(at))
+                .setFirstOffset(result.getAborted(at + 1)));
+      }
       return new PartitionData()
           .setHighWatermark(result.getHighWatermark())
-          .setLastStableOffset(result.getHighWatermark())
+          .setLastStableOffset(result.getHighWatermark() - result.getUnstableOffsets())
+          .setAbortedTransactions(isCommitted ? aborted : null)
+          .setPreferredReadReplica(
+              result.getPreferredBrokerId() == 0
+                  ? ClusterView.UNKNOWN
+                  : cluster.nodeIdOf(result.getPreferredBrokerId()))
           .setLogStartOffset(result.getLogStartOffset())
           .setRecords(new SharedRecords(pieces));
     }

@@ -37,7 +37,7 @@ final class FetchSession {
   /** The client's last request for a partition. */
   record Wanted(long offset, int bytesMax, int leaderEpoch) {}
 
-  private record Told(long logStartOffset, long highWatermark) {}
+  private record Told(long logStartOffset, long stableEnd, long highWatermark) {}
 
   /** Partitions that all sessions of the broker may still hold. */
   private final Semaphore room;
@@ -125,9 +125,10 @@ final class FetchSession {
     if (hasRecords) {
       partitions.put(key, partitions.remove(key));
     }
-    Told now = new Told(answer.logStartOffset(), answer.highWatermark());
+    Told now = new Told(answer.logStartOffset(), answer.lastStableOffset(), answer.highWatermark());
     return !now.equals(told.put(key, now))
         || hasRecords
+        || answer.preferredReadReplica() >= 0
         || answer.errorCode() != Errors.NONE.code();
   }
 

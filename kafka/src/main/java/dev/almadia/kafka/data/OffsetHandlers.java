@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
@@ -72,7 +73,7 @@ final class OffsetHandlers {
   CompletableFuture<ListOffsetsResponseData> listOffsets(
       RequestContext context, ListOffsetsRequestData request) {
     var response = new ListOffsetsResponseData();
-    Queries queries = new Queries();
+    Queries queries = new Queries(request.isolationLevel() == IsolationLevel.READ_COMMITTED.id());
     for (ListOffsetsTopic sent : request.topics()) {
       var topic =
           RequestedTopic.byName(
@@ -123,7 +124,7 @@ final class OffsetHandlers {
   CompletableFuture<OffsetForLeaderEpochResponseData> offsetForLeaderEpoch(
       RequestContext context, OffsetForLeaderEpochRequestData request) {
     var response = new OffsetForLeaderEpochResponseData();
-    Queries queries = new Queries();
+    Queries queries = new Queries(false);
     List<OffsetForLeaderTopicResult> topics = new ArrayList<>();
     for (OffsetForLeaderTopic sent : request.topics()) {
       var topic =
@@ -160,7 +161,7 @@ final class OffsetHandlers {
   CompletableFuture<DeleteRecordsResponseData> deleteRecords(
       RequestContext context, DeleteRecordsRequestData request) {
     var response = new DeleteRecordsResponseData();
-    Queries queries = new Queries();
+    Queries queries = new Queries(false);
     List<DeleteRecordsTopicResult> topics = new ArrayList<>();
     for (DeleteRecordsTopic sent : request.topics()) {
       var topic =
@@ -215,11 +216,18 @@ final class OffsetHandlers {
   /** The queries of one request. Event loop only. */
   private final class Queries {
     private final Map<Long, Query> byPartition = new LinkedHashMap<>();
+    private final boolean readsCommitted;
+
+    private Queries(boolean readsCommitted) {
+      this.readsCommitted = readsCommitted;
+    }
 
     /** Refuses a partition's second query, which bounds the work of a request. */
     private void add(
         KafkaOffsetQuery.Builder query, Consumer<Short> failed, Consumer<KafkaOffsetResult> found) {
-      if (byPartition.putIfAbsent(query.getGroupId(), new Query(query.build(), failed, found))
+      if (byPartition.putIfAbsent(
+              query.getGroupId(),
+              new Query(query.setReadCommitted(readsCommitted).build(), failed, found))
           != null) {
         failed.accept(Errors.INVALID_REQUEST.code());
       }

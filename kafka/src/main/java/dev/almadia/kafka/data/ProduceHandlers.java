@@ -3,6 +3,7 @@ package dev.almadia.kafka.data;
 
 import com.google.common.base.Splitter;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.partition.kafka.KafkaProduceSession;
@@ -18,9 +19,8 @@ import dev.almadia.v1.Permission;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.message.InitProducerIdRequestData;
-import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -30,14 +30,13 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Answers Produce and InitProducerId. Every value of acks waits for the topic's durability. Event
- * loop only.
- */
+/** Answers Produce. Every value of acks waits for the topic's durability. Event loop only. */
 final class ProduceHandlers {
   private static final short STORAGE_ERROR_VERSION = 4;
   private static final short ZSTD_VERSION = 7;
   private static final short REDIRECT_VERSION = 10;
+  private static final short ABORTABLE_VERSION = 11;
+  private static final short ADDS_PARTITION_VERSION = 12;
   private static final short TOPIC_ID_VERSION = 13;
 
   private final ClusterView cluster;
@@ -48,30 +47,28 @@ final class ProduceHandlers {
     this.data = data;
   }
 
-  /** A transactional id gets the one error at which all clients stop instead of retrying. */
-  CompletableFuture<InitProducerIdResponseData> initProducerId(
-      RequestContext context, InitProducerIdRequestData request) {
-    if (request.transactionalId() != null) {
-      throw Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.exception();
-    }
-    if (!context.allowsAny(Permission.PERMISSION_TOPIC_WRITE)) {
-      throw Errors.CLUSTER_AUTHORIZATION_FAILED.exception();
-    }
-    if ((request.producerId() == -1) != (request.producerEpoch() == -1)) {
-      throw Errors.INVALID_REQUEST.exception();
-    }
-    return CompletableFuture.completedFuture(
-        new InitProducerIdResponseData().setProducerId(data.appends().newProducerId()));
-  }
-
   CompletableFuture<ProduceResponseData> produce(
       RequestContext context, ProduceRequestData request) {
-    return new Produce(context).start(request);
+    String name = Objects.requireNonNullElse(request.transactionalId(), "");
+    boolean isAllowed =
+        !name.isEmpty()
+            && cluster.uses(Feature.KAFKA_TRANSACTIONS)
+            && context.allows(Permission.PERMISSION_PRODUCER_USE, name);
+    return new Produce(
+            context,
+            isAllowed
+                ? new KafkaProduceSession.Transactional(
+                    name, context.version() >= ADDS_PARTITION_VERSION)
+                : KafkaProduceSession.Transactional.NONE)
+        .start(request);
   }
 
   private static Errors errorOf(BrokerError error, short version) {
     String fault = error.metadata().get(KafkaChecks.FAULT);
     Errors code = fault == null ? KafkaErrors.of(error) : Errors.valueOf(fault);
+    if (code == Errors.TRANSACTION_ABORTABLE && version < ABORTABLE_VERSION) {
+      return Errors.INVALID_TXN_STATE;
+    }
     return code == Errors.KAFKA_STORAGE_ERROR && version < STORAGE_ERROR_VERSION
         ? Errors.NOT_LEADER_OR_FOLLOWER
         : code;
@@ -80,10 +77,12 @@ final class ProduceHandlers {
   private final class Produce {
     private final RequestContext context;
     private final KafkaProduceSession session;
+    private final KafkaProduceSession.Transactional transactional;
     private final ProduceResponseData response = new ProduceResponseData();
     private final List<CompletableFuture<?>> writes = new ArrayList<>();
 
-    private Produce(RequestContext context) {
+    private Produce(RequestContext context, KafkaProduceSession.Transactional transactional) {
+      this.transactional = transactional;
       this.context = context;
       this.session =
           context.connectionState(
@@ -128,7 +127,7 @@ final class ProduceHandlers {
       }
       writes.add(
           session
-              .append(topic.image(), sent.index(), batch, context.call())
+              .append(topic.image(), sent.index(), batch, transactional, context.call())
               .thenAccept(
                   result -> {
                     GroupView view = data.broker().raft().view(topic.groupId(answer.index()));

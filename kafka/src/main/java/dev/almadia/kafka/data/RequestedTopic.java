@@ -13,7 +13,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** A topic that a request names, after the check of the caller's permission. Immutable. */
-final class RequestedTopic {
+public final class RequestedTopic {
   private final ClusterView cluster;
   private final @Nullable TopicImage topic;
 
@@ -26,7 +26,7 @@ final class RequestedTopic {
   }
 
   /** A caller without the permission does not learn whether the name exists. */
-  static RequestedTopic byName(
+  public static RequestedTopic byName(
       ClusterView cluster, RequestContext context, Permission permission, String name) {
     return context.allows(permission, name)
         ? new RequestedTopic(cluster, cluster.topic(name), Errors.UNKNOWN_TOPIC_OR_PARTITION)
@@ -42,7 +42,7 @@ final class RequestedTopic {
   }
 
   /** NONE if the caller may use this partition. The methods below {@code check} require that. */
-  Errors check(int partition) {
+  public Errors check(int partition) {
     if (topic == null) {
       return refusal;
     }
@@ -71,7 +71,7 @@ final class RequestedTopic {
     return Objects.requireNonNull(topic);
   }
 
-  long groupId(int partition) {
+  public long groupId(int partition) {
     return image().partitions().get(partition).raftGroupId();
   }
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.group;
 
+import dev.almadia.internal.v1.KafkaAssignment;
 import dev.almadia.internal.v1.KafkaPartitions;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,14 +35,43 @@ final class ConsumerBytes {
     return read(subscription, ConsumerBytes::readString);
   }
 
+  /**
+   * From version 1 on, a subscription has the owned partitions after its topics and its user data.
+   */
+  List<KafkaPartitions> ownedOf(byte[] subscription) {
+    try {
+      var in = new ByteBufferAccessor(ByteBuffer.wrap(subscription));
+      short version = in.readShort();
+      List<String> unused = readArray(in, ConsumerBytes::readString);
+      int userDataBytes = Math.max(0, in.readInt());
+      in.buffer().position(in.buffer().position() + userDataBytes);
+      return version == 0 ? List.of() : readArray(in, this::readPartitions);
+    } catch (RuntimeException unreadable) {
+      return List.of();
+    }
+  }
+
   List<KafkaPartitions> partitionsOf(byte[] assignment) {
-    return read(
-        assignment,
-        in ->
-            KafkaPartitions.newBuilder()
-                .setTopic(readString(in))
-                .addAllPartitions(readArray(in, ByteBufferAccessor::readInt))
-                .build());
+    return read(assignment, this::readPartitions);
+  }
+
+  private KafkaPartitions readPartitions(ByteBufferAccessor in) {
+    return KafkaPartitions.newBuilder()
+        .setTopic(readString(in))
+        .addAllPartitions(readArray(in, ByteBufferAccessor::readInt))
+        .build();
+  }
+
+  /** The bytes of an assignment, also of one that the coordinator has made. */
+  static byte[] dataOf(KafkaAssignment assignment) {
+    if (!assignment.getData().isEmpty()) {
+      return assignment.getData().toByteArray();
+    }
+    Map<String, List<Integer>> partitions = new LinkedHashMap<>();
+    assignment
+        .getTopicsList()
+        .forEach(topic -> partitions.put(topic.getTopic(), topic.getPartitionsList()));
+    return assignment(partitions);
   }
 
   private <T> List<T> read(byte[] bytes, Function<ByteBufferAccessor, T> item) {

@@ -4,19 +4,25 @@ package dev.almadia.kafka.group;
 import static dev.almadia.v1.Permission.PERMISSION_GROUP_DESCRIBE;
 import static dev.almadia.v1.Permission.PERMISSION_GROUP_MANAGE;
 import static dev.almadia.v1.Permission.PERMISSION_GROUP_USE;
+import static dev.almadia.v1.Permission.PERMISSION_PRODUCER_DESCRIBE;
+import static dev.almadia.v1.Permission.PERMISSION_PRODUCER_USE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
+import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.KafkaErrors;
 import dev.almadia.kafka.api.KeyedRows;
 import dev.almadia.kafka.api.RequestContext;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
@@ -36,6 +42,7 @@ import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The table of the group APIs, and the handlers that only pass a request to the coordinator. */
@@ -43,6 +50,7 @@ public final class GroupApis {
   private static final int FIND_HAS_KEYS = 4;
   private static final int FIND_OF_LIBRDKAFKA = 2;
   private static final byte KEY_IS_GROUP = 0;
+  private static final byte KEY_IS_TRANSACTION = 1;
 
   private final ClusterView cluster;
   private final KafkaGroupCalls calls;
@@ -61,10 +69,32 @@ public final class GroupApis {
     GroupApis groups = new GroupApis(cluster, calls, sessionTimeoutMsMin);
     GroupQueries queries = new GroupQueries(calls, groups.gate);
     OffsetWrites writes = new OffsetWrites(cluster, groups.gate);
+    ConsumerHandlers consumers = new ConsumerHandlers(groups.gate);
     OffsetReads reads = new OffsetReads(cluster, groups.gate);
     return List.of(
         Api.of(
-            FindCoordinatorRequestData.class, groups::findCoordinator, PERMISSION_GROUP_DESCRIBE),
+            FindCoordinatorRequestData.class,
+            groups::findCoordinator,
+            PERMISSION_GROUP_DESCRIBE,
+            PERMISSION_PRODUCER_DESCRIBE),
+        Api.of(
+                ConsumerGroupHeartbeatRequestData.class,
+                consumers::heartbeat,
+                PERMISSION_GROUP_USE,
+                PERMISSION_TOPIC_DESCRIBE)
+            .needing(Feature.KAFKA_CONSUMER_PROTOCOL),
+        Api.of(
+                ConsumerGroupDescribeRequestData.class,
+                consumers::describe,
+                PERMISSION_GROUP_DESCRIBE)
+            .needing(Feature.KAFKA_CONSUMER_PROTOCOL),
+        Api.of(
+                TxnOffsetCommitRequestData.class,
+                writes::hold,
+                PERMISSION_PRODUCER_USE,
+                PERMISSION_GROUP_USE,
+                PERMISSION_TOPIC_READ)
+            .needing(Feature.KAFKA_TRANSACTIONS),
         Api.of(JoinGroupRequestData.class, groups::join, PERMISSION_GROUP_USE),
         Api.of(SyncGroupRequestData.class, groups::sync, PERMISSION_GROUP_USE),
         Api.of(HeartbeatRequestData.class, groups::heartbeat, PERMISSION_GROUP_USE),
@@ -115,7 +145,9 @@ public final class GroupApis {
   }
 
   private CompletableFuture<Coordinator> find(RequestContext context, byte keyType, String key) {
-    if (keyType != KEY_IS_GROUP) {
+    boolean isTransaction =
+        keyType == KEY_IS_TRANSACTION && cluster.uses(Feature.KAFKA_TRANSACTIONS);
+    if (keyType != KEY_IS_GROUP && !isTransaction) {
       // librdkafka retries UNSUPPORTED_VERSION for ever. Java's client shows its message.
       Errors error =
           context.version() <= FIND_OF_LIBRDKAFKA
@@ -124,10 +156,18 @@ public final class GroupApis {
       return CompletableFuture.completedFuture(
           none(key, error)
               .setErrorMessage(
-                  "Almadia's Kafka port supports neither transactions nor share groups"));
+                  keyType == KEY_IS_TRANSACTION
+                      ? "Transactions need a finished upgrade: run 'almadia cluster upgrade finish'"
+                      : "Almadia's Kafka port has no share groups"));
     }
-    if (!context.allows(PERMISSION_GROUP_DESCRIBE, key)) {
-      return CompletableFuture.completedFuture(none(key, Errors.GROUP_AUTHORIZATION_FAILED));
+    if (!context.allows(
+        isTransaction ? PERMISSION_PRODUCER_DESCRIBE : PERMISSION_GROUP_DESCRIBE, key)) {
+      return CompletableFuture.completedFuture(
+          none(
+              key,
+              isTransaction
+                  ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+                  : Errors.GROUP_AUTHORIZATION_FAILED));
     }
     return calls
         .findCoordinator(key)
@@ -141,7 +181,8 @@ public final class GroupApis {
                   : at(key, node);
             })
         .exceptionally(
-            thrown -> none(key, GroupGate.errorOf(thrown, Errors.COORDINATOR_NOT_AVAILABLE)));
+            thrown ->
+                none(key, KafkaErrors.ofCoordinator(thrown, Errors.COORDINATOR_NOT_AVAILABLE)));
   }
 
   private static Coordinator at(String key, Node node) {

@@ -8,7 +8,6 @@ import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.routing.Async;
-import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
@@ -26,7 +25,7 @@ import org.apache.kafka.common.protocol.Errors;
  * Passes requests to coordinators after checking the caller's right to the group. Failures become
  * Kafka's error codes. Any thread.
  */
-final class GroupGate {
+public final class GroupGate {
   /** Most groups that one request may name: all that a cluster can hold. */
   static final int GROUPS_MAX = 160_000;
 
@@ -64,7 +63,8 @@ final class GroupGate {
     return error == Errors.NONE
         ? calls
             .send(request)
-            .exceptionally(thrown -> refusal(errorOf(thrown, Errors.NOT_COORDINATOR)))
+            .exceptionally(
+                thrown -> refusal(KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR)))
         : CompletableFuture.completedFuture(refusal(error));
   }
 
@@ -97,16 +97,12 @@ final class GroupGate {
                 found
                     .map(record -> new Found(Errors.NONE, record))
                     .orElseGet(() -> new Found(Errors.GROUP_ID_NOT_FOUND)))
-        .exceptionally(thrown -> new Found(errorOf(thrown, Errors.NOT_COORDINATOR)));
-  }
-
-  /** Every expected failure to reach a coordinator gets the given retriable error. */
-  static Errors errorOf(Throwable thrown, Errors retriable) {
-    return Statuses.errorOf(thrown) == null ? KafkaErrors.of(thrown).error() : retriable;
+        .exceptionally(
+            thrown -> new Found(KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR)));
   }
 
   /** Answers for each distinct group of a request, in order. Stops when the connection closes. */
-  static <R> CompletableFuture<List<R>> forEach(
+  public static <R> CompletableFuture<List<R>> forEach(
       RequestContext context,
       Collection<String> groups,
       Function<String, CompletableFuture<R>> answer) {

@@ -17,6 +17,7 @@ import dev.almadia.internal.v1.KafkaGroupState;
 import dev.almadia.internal.v1.KafkaMemberRecord;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.kafka.api.KafkaErrors;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
 import java.util.ArrayList;
@@ -44,7 +45,6 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class GroupQueries {
   private static final int DESCRIBE_REPORTS_NOT_FOUND = 6;
-  private static final String TYPE = "classic";
 
   private static final Map<Permission, AclOperation> OPERATIONS =
       Map.of(
@@ -66,17 +66,16 @@ final class GroupQueries {
   CompletableFuture<ListGroupsResponseData> list(
       RequestContext context, ListGroupsRequestData request) {
     Predicate<String> states = filter(request.statesFilter());
-    boolean wantsType = filter(request.typesFilter()).test(TYPE);
+    Predicate<String> types = filter(request.typesFilter());
     return calls
         .list()
         .thenApplyAsync(
             groups ->
                 groups.stream()
-                    .filter(
-                        group ->
-                            wantsType && context.shows(PERMISSION_GROUP_DESCRIBE, group.getGroup()))
+                    .filter(group -> context.shows(PERMISSION_GROUP_DESCRIBE, group.getGroup()))
                     .map(GroupQueries::listed)
-                    .filter(group -> states.test(group.groupState()))
+                    .filter(
+                        group -> states.test(group.groupState()) && types.test(group.groupType()))
                     .toList(),
             context.executor())
         .thenApply(new ListGroupsResponseData()::setGroups)
@@ -84,7 +83,8 @@ final class GroupQueries {
             thrown ->
                 new ListGroupsResponseData()
                     .setErrorCode(
-                        GroupGate.errorOf(thrown, Errors.COORDINATOR_NOT_AVAILABLE).code()));
+                        KafkaErrors.ofCoordinator(thrown, Errors.COORDINATOR_NOT_AVAILABLE)
+                            .code()));
   }
 
   private static Predicate<String> filter(List<String> wanted) {
@@ -94,10 +94,20 @@ final class GroupQueries {
   }
 
   private static ListedGroup listed(GroupRecord group) {
+    if (group.getKafka().getIsConsumer()) {
+      return new ListedGroup()
+          .setGroupId(group.getGroup())
+          .setGroupType("consumer")
+          .setProtocolType(KafkaGroup.CONSUMER)
+          .setGroupState(
+              group.getMemberCount() == 0
+                  ? "Empty"
+                  : group.getBalancing() ? "Reconciling" : "Stable");
+    }
     boolean hasSessions = group.getMemberCount() > 0 && !group.hasKafka();
     return new ListedGroup()
         .setGroupId(group.getGroup())
-        .setGroupType(TYPE)
+        .setGroupType("classic")
         .setProtocolType(hasSessions ? KafkaGroup.CONSUMER : group.getKafka().getProtocolType())
         .setGroupState(
             nameOf(
@@ -133,7 +143,7 @@ final class GroupQueries {
         .thenApply(new DescribeGroupsResponseData()::setGroups);
   }
 
-  private static int operations(RequestContext context, String group) {
+  static int operations(RequestContext context, String group) {
     return OPERATIONS.entrySet().stream()
         .filter(one -> context.shows(one.getKey(), group))
         .mapToInt(one -> 1 << one.getValue().code())

@@ -99,6 +99,11 @@ final class MemberMessages {
             KafkaJoin.newBuilder()
                 .setProtocolType(request.protocolType())
                 .setMember(member)
+                .addAllOwned(
+                    isConsumer && member.getProtocolsCount() > 0
+                        ? new ConsumerBytes()
+                            .ownedOf(member.getProtocols(0).getMetadata().toByteArray())
+                        : List.of())
                 .setCanRejoinWithId(version >= JOIN_REQUIRES_ID)
                 .setCanSkipAssignment(version >= JOIN_SKIPS_ASSIGNMENT))
         .build();
@@ -167,7 +172,10 @@ final class MemberMessages {
     var data =
         new SyncGroupResponseData()
             .setErrorCode((short) response.getError())
-            .setAssignment(response.getAssignment().getData().toByteArray());
+            .setAssignment(
+                response.getGroup().getIsConsumer()
+                    ? ConsumerBytes.dataOf(response.getAssignment())
+                    : response.getAssignment().getData().toByteArray());
     return response.hasGroup()
         ? data.setProtocolType(response.getGroup().getProtocolType())
             .setProtocolName(response.getGroup().getProtocol())

@@ -6,6 +6,7 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupSource;
+import dev.almadia.internal.v1.HeldOffset;
 import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.RequestContext;
@@ -15,10 +16,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
@@ -59,19 +62,27 @@ final class OffsetReads {
                               .setName(topic.name())
                               .setPartitionIndexes(topic.partitionIndexes()))
                   .toList();
-      return fetch(context, request.groupId(), topics)
+      return fetch(
+              context,
+              new OffsetFetchRequestGroup().setGroupId(request.groupId()).setTopics(topics),
+              request.requireStable())
           .thenApply(group -> single(group, context.version()));
     }
-    Map<String, @Nullable List<OffsetFetchRequestTopics>> wanted = new LinkedHashMap<>();
-    request.groups().forEach(group -> wanted.put(group.groupId(), group.topics()));
+    Map<String, OffsetFetchRequestGroup> wanted = new LinkedHashMap<>();
+    request.groups().forEach(group -> wanted.put(group.groupId(), group));
     return GroupGate.forEach(
-            context, wanted.keySet(), group -> fetch(context, group, wanted.get(group)))
+            context,
+            wanted.keySet(),
+            group ->
+                fetch(context, Objects.requireNonNull(wanted.get(group)), request.requireStable()))
         .thenApply(new OffsetFetchResponseData()::setGroups);
   }
 
-  /** Null asks for all topics that the caller may see. */
+  /** A request without topics asks for all topics that the caller may see. */
   private CompletableFuture<OffsetFetchResponseGroup> fetch(
-      RequestContext context, String group, @Nullable List<OffsetFetchRequestTopics> topics) {
+      RequestContext context, OffsetFetchRequestGroup wanted, boolean needsStable) {
+    String group = wanted.groupId();
+    List<OffsetFetchRequestTopics> topics = wanted.topics();
     return gate.read(context, group)
         .thenApplyAsync(
             found -> {
@@ -79,11 +90,33 @@ final class OffsetReads {
               if (found.error() != Errors.NONE && found.error() != Errors.GROUP_ID_NOT_FOUND) {
                 return response.setErrorCode(found.error().code());
               }
-              Committed committed = new Committed(context, found.group());
+              Errors error = checkMember(wanted, found.group());
+              if (error != Errors.NONE) {
+                return response.setErrorCode(error.code());
+              }
+              Committed committed = new Committed(context, found.group(), needsStable);
               return response.setTopics(
                   topics == null ? committed.all() : topics.stream().map(committed::of).toList());
             },
             context.executor());
+  }
+
+  /** A member under the consumer protocol must have its current epoch. */
+  private static Errors checkMember(OffsetFetchRequestGroup wanted, GroupRecord group) {
+    if (wanted.memberEpoch() < 0 || !group.getKafka().getIsConsumer()) {
+      return Errors.NONE;
+    }
+    return group.getMembersList().stream()
+        .filter(
+            member ->
+                member.getJoin().getKafka().getIdentity().getMemberId().equals(wanted.memberId()))
+        .findAny()
+        .map(
+            member ->
+                member.getKafkaEpoch() == wanted.memberEpoch()
+                    ? Errors.NONE
+                    : Errors.STALE_MEMBER_EPOCH)
+        .orElse(Errors.UNKNOWN_MEMBER_ID);
   }
 
   /** The offsets of one group, for one response. */
@@ -96,7 +129,7 @@ final class OffsetReads {
      */
     private final Set<GroupSource> sent = new HashSet<>();
 
-    Committed(RequestContext context, GroupRecord group) {
+    Committed(RequestContext context, GroupRecord group, boolean needsStable) {
       this.context = context;
       for (PartitionRecord one : group.getPartitionsList()) {
         if (one.hasCommittedOffset()) {
@@ -104,6 +137,13 @@ final class OffsetReads {
               .computeIfAbsent(one.getSource().getTopic(), name -> new TreeMap<>())
               .put(one.getSource().getPartition(), one);
         }
+      }
+      // A record without an offset stands for one that an open transaction may change.
+      for (HeldOffset held : needsStable ? group.getHeldList() : List.<HeldOffset>of()) {
+        GroupSource source = held.getOffset().getSource();
+        byTopic
+            .computeIfAbsent(source.getTopic(), name -> new TreeMap<>())
+            .put(source.getPartition(), PartitionRecord.newBuilder().setSource(source).build());
       }
     }
 
@@ -164,7 +204,9 @@ final class OffsetReads {
   private static OffsetFetchResponsePartitions present(PartitionRecord offset) {
     return new OffsetFetchResponsePartitions()
         .setPartitionIndex(offset.getSource().getPartition())
-        .setCommittedOffset(offset.getCommittedOffset())
+        .setCommittedOffset(offset.hasCommittedOffset() ? offset.getCommittedOffset() : ABSENT)
+        .setErrorCode(
+            (offset.hasCommittedOffset() ? Errors.NONE : Errors.UNSTABLE_OFFSET_COMMIT).code())
         .setCommittedLeaderEpoch(offset.hasLeaderEpoch() ? offset.getLeaderEpoch() : ABSENT)
         .setMetadata(offset.getNote());
   }

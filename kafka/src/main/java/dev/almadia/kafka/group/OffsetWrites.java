@@ -3,6 +3,7 @@ package dev.almadia.kafka.group;
 
 import static dev.almadia.v1.Permission.PERMISSION_GROUP_MANAGE;
 import static dev.almadia.v1.Permission.PERMISSION_GROUP_USE;
+import static dev.almadia.v1.Permission.PERMISSION_PRODUCER_USE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -21,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
-import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
@@ -31,13 +31,18 @@ import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteReque
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Handles OffsetCommit and OffsetDelete. Each partition has its own result. */
+/** Handles OffsetCommit, TxnOffsetCommit and OffsetDelete. Each partition has its own result. */
 final class OffsetWrites {
   private static final int COMMIT_REPORTS_NOT_FOUND = 9;
   private static final int COMMIT_HAS_TOPIC_IDS = 10;
+  private static final int HOLD_KNOWS_ABORTABLE = 4;
+  private static final int HOLD_ADDS_GROUP = 5;
+  private static final int HOLD_HAS_TOPIC_IDS = 6;
 
   /** Kafka's default of offset.metadata.max.bytes, which counts characters. */
   private static final int NOTE_CHARS_MAX = 4_096;
@@ -97,7 +102,14 @@ final class OffsetWrites {
         var result =
             new OffsetCommitResponsePartition().setPartitionIndex(partition.partitionIndex());
         results.partitions().add(result);
-        batch.add(target, offsetOf(partition), result::setErrorCode);
+        batch.add(
+            target,
+            offsetOf(
+                partition.partitionIndex(),
+                partition.committedOffset(),
+                partition.committedLeaderEpoch(),
+                partition.committedMetadata()),
+            result::setErrorCode);
       }
     }
     if (batch.results.isEmpty()) {
@@ -113,10 +125,79 @@ final class OffsetWrites {
         .add(commit.setCommit(batch.offsets).build())
         .thenApply(
             error -> {
-              boolean isUnknownCode =
-                  error == Errors.GROUP_ID_NOT_FOUND
-                      && context.version() < COMMIT_REPORTS_NOT_FOUND;
-              short code = (isUnknownCode ? Errors.ILLEGAL_GENERATION : error).code();
+              short code = known(error, context.version() < COMMIT_REPORTS_NOT_FOUND).code();
+              batch.results.forEach(result -> result.accept(code));
+              return response;
+            });
+  }
+
+  private static Errors known(Errors error, boolean isOldVersion) {
+    return isOldVersion
+            && (error == Errors.GROUP_ID_NOT_FOUND || error == Errors.STALE_MEMBER_EPOCH)
+        ? Errors.ILLEGAL_GENERATION
+        : error;
+  }
+
+  CompletableFuture<TxnOffsetCommitResponseData> hold(
+      RequestContext context, TxnOffsetCommitRequestData request) {
+    if (!context.allows(PERMISSION_PRODUCER_USE, request.transactionalId())) {
+      throw Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.exception();
+    }
+    require(context, PERMISSION_GROUP_USE, request.groupId());
+    var response = new TxnOffsetCommitResponseData();
+    Batch batch = new Batch();
+    for (var topic : request.topics()) {
+      Target target =
+          context.version() >= HOLD_HAS_TOPIC_IDS
+              ? target(context, topic.topicId())
+              : target(context, topic.name());
+      var results =
+          new TxnOffsetCommitResponseData.TxnOffsetCommitResponseTopic()
+              .setName(topic.name())
+              .setTopicId(topic.topicId());
+      response.topics().add(results);
+      for (var one : topic.partitions()) {
+        var result =
+            new TxnOffsetCommitResponseData.TxnOffsetCommitResponsePartition()
+                .setPartitionIndex(one.partitionIndex());
+        results.partitions().add(result);
+        batch.add(
+            target,
+            offsetOf(
+                one.partitionIndex(),
+                one.committedOffset(),
+                one.committedLeaderEpoch(),
+                one.committedMetadata()),
+            result::setErrorCode);
+      }
+    }
+    if (batch.results.isEmpty()) {
+      return CompletableFuture.completedFuture(response);
+    }
+    var hold =
+        MemberMessages.from(
+                request.groupId(),
+                request.generationIdOrMemberEpoch(),
+                request.memberId(),
+                request.groupInstanceId())
+            .setCommit(batch.offsets);
+    hold.getTransactionBuilder()
+        .setName(request.transactionalId())
+        .setProducerId(request.producerId())
+        .setEpoch(request.producerEpoch())
+        .setAdds(context.version() >= HOLD_ADDS_GROUP);
+    return gate.sendAllowed(hold.build())
+        .thenApply(
+            answer -> {
+              Errors error =
+                  known(
+                      Errors.forCode((short) answer.getError()),
+                      context.version() < HOLD_HAS_TOPIC_IDS);
+              short code =
+                  (error == Errors.TRANSACTION_ABORTABLE && context.version() < HOLD_KNOWS_ABORTABLE
+                          ? Errors.INVALID_TXN_STATE
+                          : error)
+                      .code();
               batch.results.forEach(result -> result.accept(code));
               return response;
             });
@@ -130,15 +211,14 @@ final class OffsetWrites {
                 gate::sendAllowed, context.executor(), context.call().context()::isCancelled));
   }
 
-  private static KafkaOffset.Builder offsetOf(OffsetCommitRequestPartition partition) {
+  private static KafkaOffset.Builder offsetOf(
+      int partition, long committed, int leaderEpoch, @Nullable String note) {
     KafkaOffset.Builder offset =
         KafkaOffset.newBuilder()
-            .setPartition(partition.partitionIndex())
-            .setOffset(partition.committedOffset())
-            .setNote(Objects.requireNonNullElse(partition.committedMetadata(), ""));
-    return partition.committedLeaderEpoch() < 0
-        ? offset
-        : offset.setLeaderEpoch(partition.committedLeaderEpoch());
+            .setPartition(partition)
+            .setOffset(committed)
+            .setNote(Objects.requireNonNullElse(note, ""));
+    return leaderEpoch < 0 ? offset : offset.setLeaderEpoch(leaderEpoch);
   }
 
   CompletableFuture<OffsetDeleteResponseData> delete(

@@ -2,6 +2,7 @@
 package dev.almadia.kafka.port;
 
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.kafka.api.Api;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -29,6 +30,15 @@ final class ApiTable {
 
   private static final int LOGGED_CLIENTS_MAX = 100;
 
+  /** Kafka's features, as of its release 4.0. Consoles derive the version from the first. */
+  private static final List<KafkaFeature> FEATURES =
+      List.of(
+          new KafkaFeature("metadata.version", 25, Feature.KAFKA_CONSUMER_PROTOCOL),
+          new KafkaFeature("group.version", 1, Feature.KAFKA_CONSUMER_PROTOCOL),
+          new KafkaFeature("transaction.version", 2, Feature.KAFKA_TRANSACTIONS));
+
+  private record KafkaFeature(String name, int level, Feature needed) {}
+
   private final Map<ApiKeys, Api> apis = new EnumMap<>(ApiKeys.class);
   private final Set<String> loggedClients = ConcurrentHashMap.newKeySet();
   private final PortHost host;
@@ -36,7 +46,7 @@ final class ApiTable {
   ApiTable(List<Api> rows, PortHost host) {
     this.host = host;
     for (Api api : rows) {
-      if (isServed(api.key())) {
+      if (apis.containsKey(api.key()) || HANDSHAKE.contains(api.key())) {
         throw new IllegalArgumentException(api.key() + " has two handlers");
       }
       apis.put(api.key(), api);
@@ -44,7 +54,14 @@ final class ApiTable {
   }
 
   boolean isServed(ApiKeys key) {
-    return apis.containsKey(key) || HANDSHAKE.contains(key);
+    Api api = apis.get(key);
+    return api == null
+        ? HANDSHAKE.contains(key)
+        : api.feature() == Feature.KAFKA || isUsed(api.feature());
+  }
+
+  private boolean isUsed(Feature feature) {
+    return feature.level() <= host.featureLevel();
   }
 
   /** The row of a served API; null for those of the handshake. */
@@ -76,6 +93,26 @@ final class ApiTable {
                     .setApiKey(key.id)
                     .setMinVersion(oldest)
                     .setMaxVersion(key.latestVersion(false)));
+      }
+    }
+    for (KafkaFeature feature : FEATURES) {
+      if (isUsed(feature.needed())) {
+        short level = (short) feature.level();
+        response.setFinalizedFeaturesEpoch(host.featureLevel());
+        response
+            .supportedFeatures()
+            .add(
+                new ApiVersionsResponseData.SupportedFeatureKey()
+                    .setName(feature.name())
+                    .setMinVersion(level)
+                    .setMaxVersion(level));
+        response
+            .finalizedFeatures()
+            .add(
+                new ApiVersionsResponseData.FinalizedFeatureKey()
+                    .setName(feature.name())
+                    .setMinVersionLevel(level)
+                    .setMaxVersionLevel(level));
       }
     }
     return response;

@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -363,6 +364,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     if (isClosed) {
       return;
     }
+    if (thrown instanceof Refusal refusal) {
+      throw refusal;
+    }
     ApiKeys api = exchange.api();
     ApiMessage body = thrown == null ? result : exchange.responseTo(thrown);
     Errors error = body == null ? Errors.UNKNOWN_SERVER_ERROR : Responses.errorOf(body);
@@ -378,8 +382,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
       throw new Refusal(Refusal.Reason.NOT_SERVING, "credentials cannot be checked now");
     }
     if (api == ApiKeys.SASL_AUTHENTICATE && sasl.isBare()) {
-      if (error == Errors.NONE) {
-        exchange.setEmptyResponse();
+      if (error == Errors.NONE && body instanceof SaslAuthenticateResponseData reply) {
+        exchange.setBareResponse(reply.authBytes());
       }
     } else if (body != null && exchange.expectsResponse()) {
       long before = exchange.heldBytes();

@@ -110,8 +110,8 @@ final class Exchange implements RequestContext {
     }
   }
 
-  void setEmptyResponse() {
-    response = ResponseFrame.empty();
+  void setBareResponse(byte[] token) {
+    response = ResponseFrame.bare(token);
   }
 
   void markAnswered() {
@@ -153,6 +153,11 @@ final class Exchange implements RequestContext {
   @Override
   public String clientHost() {
     return connection.clientHost();
+  }
+
+  @Override
+  public boolean isSecurityOff() {
+    return session.isSecurityOff();
   }
 
   @Override

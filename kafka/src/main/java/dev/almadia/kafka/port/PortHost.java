@@ -17,6 +17,9 @@ public interface PortHost {
 
   boolean hasTls();
 
+  /** The cluster's feature level. */
+  int featureLevel();
+
   /** Checks that the broker may serve Kafka's clients now. */
   Decision<Ok> checkServing();
 

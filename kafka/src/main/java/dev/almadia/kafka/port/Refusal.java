@@ -13,7 +13,8 @@ public final class Refusal extends RuntimeException {
     NOT_SERVING,
     CONNECTIONS,
     MEMORY,
-    STALLED
+    STALLED,
+    OVERTAKEN
   }
 
   private final Reason reason;

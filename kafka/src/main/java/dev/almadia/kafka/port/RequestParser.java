@@ -14,11 +14,13 @@ import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -71,7 +73,9 @@ final class RequestParser extends ByteBufferAccessor {
           ApiKeys.ALTER_CONFIGS,
           ApiKeys.INCREMENTAL_ALTER_CONFIGS,
           ApiKeys.DESCRIBE_LOG_DIRS,
-          ApiKeys.ELECT_LEADERS);
+          ApiKeys.ELECT_LEADERS,
+          ApiKeys.ADD_PARTITIONS_TO_TXN,
+          ApiKeys.DESCRIBE_PRODUCERS);
 
   /** Read at the first check, so that small requests read no clock. */
   private long startNanos;
@@ -215,6 +219,10 @@ final class RequestParser extends ByteBufferAccessor {
       describe.topics().forEach(one -> one.setTopic(real(one.topic())));
     } else if (request instanceof ElectLeadersRequestData elect) {
       elect.topicPartitions().forEach(one -> one.setTopic(real(one.topic())));
+    } else if (request instanceof AddPartitionsToTxnRequestData add) {
+      add.v3AndBelowTopics().forEach(one -> one.setName(real(one.name())));
+    } else if (request instanceof DescribeProducersRequestData describe) {
+      describe.topics().forEach(one -> one.setName(real(one.name())));
     }
   }
 

@@ -31,8 +31,9 @@ final class ResponseFrame extends ByteBufferAccessor {
     unsentBytes = Integer.BYTES + contentBytes;
   }
 
-  static ResponseFrame empty() {
-    var frame = new ResponseFrame(0, 0);
+  static ResponseFrame bare(byte[] token) {
+    var frame = new ResponseFrame(token.length, token.length);
+    frame.writeByteArray(token);
     frame.endPiece();
     return frame;
   }

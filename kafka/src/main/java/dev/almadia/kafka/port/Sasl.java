@@ -20,16 +20,19 @@ import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The SASL exchange of one connection: PLAIN (RFC 4616) and OAUTHBEARER (RFC 7628). Either carries
- * an API key or a JWT. A client may repeat it to renew its credentials (KIP-368). Event loop only.
+ * The SASL exchange of one connection: SCRAM, PLAIN (RFC 4616) or OAUTHBEARER (RFC 7628). The last
+ * two carry an API key or a JWT, and PLAIN also a password. A client may repeat it to renew its
+ * credentials (KIP-368). Event loop only.
  */
 final class Sasl {
   private static final String PLAIN = "PLAIN";
-  private static final List<String> MECHANISMS = List.of(PLAIN, "OAUTHBEARER");
+  private static final List<String> MECHANISMS =
+      List.of(PLAIN, "OAUTHBEARER", "SCRAM-SHA-256", "SCRAM-SHA-512");
 
-  /** The user name is free text. An authorization id must repeat it. */
+  /** An authorization id must repeat the user name. */
   private static final Pattern PLAIN_MESSAGE =
-      Pattern.compile("(?:\\x00[^\\x00]++|([^\\x00]++)\\x00\\1)\\x00(?<token>[^\\x00]++)");
+      Pattern.compile(
+          "(?=\\x00|([^\\x00]++)\\x00\\1\\x00)[^\\x00]*+\\x00(?<user>[^\\x00]++)\\x00(?<token>[^\\x00]++)");
 
   private static final Pattern BEARER_MESSAGE =
       Pattern.compile("n,[^,]*+,.*?\\x01auth=(?i:bearer) ++(?<token>[^\\x01]++)\\x01.*");
@@ -42,6 +45,7 @@ final class Sasl {
   /** Set between a handshake and its token. */
   private @Nullable String mechanism;
 
+  private @Nullable Scram scram;
   private boolean isBare;
 
   Sasl(Session session) {
@@ -75,6 +79,7 @@ final class Sasl {
     }
     mechanism = request.mechanism();
     isBare = version == 0;
+    scram = Scram.MECHANISMS.containsKey(mechanism) ? new Scram(session, mechanism) : null;
     return response;
   }
 
@@ -85,6 +90,12 @@ final class Sasl {
     if (chosen == null) {
       throw new IllegalSaslStateException("SaslAuthenticate must follow SaslHandshake");
     }
+    if (scram != null && request.authBytes().length <= MESSAGE_BYTES_MAX) {
+      boolean isLast = scram.awaitsProof();
+      CompletableFuture<SaslAuthenticateResponseData> response = scram.answer(request.authBytes());
+      mechanism = isLast ? null : chosen;
+      return response;
+    }
     Matcher message =
         (chosen.equals(PLAIN) ? PLAIN_MESSAGE : BEARER_MESSAGE)
             .matcher(new String(request.authBytes(), StandardCharsets.UTF_8));
@@ -93,7 +104,7 @@ final class Sasl {
           "Authentication failed: invalid SASL/" + chosen + " message");
     }
     return session
-        .authenticate(message.group("token"))
+        .authenticate(chosen.equals(PLAIN) ? message.group("user") : "", message.group("token"))
         .thenApply(
             lifetimeMs ->
                 new SaslAuthenticateResponseData()

@@ -3,7 +3,9 @@ package dev.almadia.kafka.port;
 
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.internal.v1.StoredPassword;
 import dev.almadia.v1.Permission;
+import dev.almadia.v1.ScramMechanism;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -19,15 +21,24 @@ public interface Session {
 
   Caller caller();
 
+  boolean isSecurityOff();
+
   /** Whether the cluster demands credentials that the connection has not shown yet. */
   boolean needsCredentials();
 
   /**
-   * Takes the identity of an API key or JWT.
+   * Takes the identity of an API key, a JWT or a password.
    *
+   * @param user empty if the mechanism has none
    * @return milliseconds until it expires, 0 for never; completes on the event loop
    */
-  CompletableFuture<Long> authenticate(String token);
+  CompletableFuture<Long> authenticate(String user, String secret);
+
+  /** A user's password for SCRAM; a made-up one if there is none. */
+  StoredPassword password(String user, ScramMechanism mechanism);
+
+  /** Takes the identity of a password that the client has proved, or fails after a wrong proof. */
+  CompletableFuture<Long> endScram(StoredPassword password, boolean isProved);
 
   /**
    * Checks encryption and, unless the API is part of the handshake, the current validity of the

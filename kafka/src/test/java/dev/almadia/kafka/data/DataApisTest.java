@@ -239,9 +239,6 @@ class DataApisTest {
     var init = new InitProducerIdRequestData().setTransactionalId(null).setTransactionTimeoutMs(1);
     long id = client.<InitProducerIdResponseData>call(init).producerId();
     assertThat(client.<InitProducerIdResponseData>call(init).producerId()).isGreaterThan(id);
-    assertError(
-        client.<InitProducerIdResponseData>call(init.setTransactionalId("t")).errorCode(),
-        Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
 
     assertError(
         topic.write(client, numbered(id, 0, 2, 2)).errorCode(),

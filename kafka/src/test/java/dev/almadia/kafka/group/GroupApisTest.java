@@ -232,12 +232,12 @@ class GroupApisTest {
     assertErrors(owner, wordy, 9, Errors.OFFSET_METADATA_TOO_LARGE);
     assertErrors(
         owner,
-        new FindCoordinatorRequestData().setKeyType((byte) 1),
+        new FindCoordinatorRequestData().setKeyType((byte) 2),
         3,
         Errors.UNSUPPORTED_VERSION);
     assertErrors(
         owner,
-        new FindCoordinatorRequestData().setKeyType((byte) 1),
+        new FindCoordinatorRequestData().setKeyType((byte) 2),
         2,
         Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
     assertErrors(

@@ -449,7 +449,7 @@ class KafkaPortTest {
     start();
     assertThat(
             Responses.errorOf(
-                connect().call(new SaslHandshakeRequestData().setMechanism("SCRAM-SHA-256"))))
+                connect().call(new SaslHandshakeRequestData().setMechanism("GSSAPI"))))
         .isEqualTo(Errors.UNSUPPORTED_SASL_MECHANISM);
     assertThat(Responses.errorOf(connect().call(new SaslAuthenticateRequestData())))
         .isEqualTo(Errors.ILLEGAL_SASL_STATE);

@@ -376,7 +376,7 @@ final class LeaderStep {
   private boolean hasDisksFor(List<EntryDraft> drafts) {
     boolean isRoomy = !state.isFull && state.quorum.isQuorum(hasRoom);
     for (int i = 0; i < drafts.size() && !isRoomy; i++) {
-      if (drafts.get(i).kind().hasRecords()) {
+      if (drafts.get(i).needsRoom()) {
         return false;
       }
     }

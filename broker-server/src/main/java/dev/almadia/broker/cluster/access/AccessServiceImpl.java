@@ -9,9 +9,12 @@ import dev.almadia.broker.cluster.core.access.AccessPlanner;
 import dev.almadia.broker.cluster.core.access.AccessQueries;
 import dev.almadia.broker.cluster.core.access.Administrators;
 import dev.almadia.broker.cluster.core.access.BindingPlanner;
+import dev.almadia.broker.cluster.core.access.KafkaAccessPlanner;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.access.AccessImage;
+import dev.almadia.broker.metadata.core.access.Acls;
 import dev.almadia.broker.metadata.core.access.ApiTokens;
+import dev.almadia.broker.metadata.core.access.Passwords;
 import dev.almadia.broker.metadata.core.access.Principals;
 import dev.almadia.broker.metadata.core.access.StoredKey;
 import dev.almadia.broker.metadata.core.topics.Page;
@@ -22,10 +25,14 @@ import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.PageBytes;
+import dev.almadia.internal.v1.StoredPassword;
 import dev.almadia.v1.AccessServiceGrpc;
+import dev.almadia.v1.Acl;
 import dev.almadia.v1.ApiKey;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.BrokerCertificate;
+import dev.almadia.v1.ChangeAclsRequest;
+import dev.almadia.v1.ChangeAclsResponse;
 import dev.almadia.v1.CreateApiKeyRequest;
 import dev.almadia.v1.CreateApiKeyResponse;
 import dev.almadia.v1.DeleteApiKeyRequest;
@@ -40,6 +47,8 @@ import dev.almadia.v1.GetSecurityRequest;
 import dev.almadia.v1.GetSecurityResponse;
 import dev.almadia.v1.GrantRoleRequest;
 import dev.almadia.v1.GrantRoleResponse;
+import dev.almadia.v1.ListAclsRequest;
+import dev.almadia.v1.ListAclsResponse;
 import dev.almadia.v1.ListApiKeysRequest;
 import dev.almadia.v1.ListApiKeysResponse;
 import dev.almadia.v1.ListBindingsRequest;
@@ -51,6 +60,9 @@ import dev.almadia.v1.RefuseCertificateRequest;
 import dev.almadia.v1.RefuseCertificateResponse;
 import dev.almadia.v1.RevokeRoleRequest;
 import dev.almadia.v1.RevokeRoleResponse;
+import dev.almadia.v1.ScramMechanism;
+import dev.almadia.v1.SetPasswordRequest;
+import dev.almadia.v1.SetPasswordResponse;
 import dev.almadia.v1.SetQuotaRequest;
 import dev.almadia.v1.SetQuotaResponse;
 import dev.almadia.v1.SetSecurityModeRequest;
@@ -61,6 +73,7 @@ import io.grpc.BindableService;
 import io.grpc.stub.StreamObserver;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -202,6 +215,71 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
         out,
         ListApiKeysResponse.newBuilder()
             .addAllKeys(page.items())
+            .addAllPasswordNames(
+                request.getPageToken().isEmpty()
+                    ? access().passwords().stream().map(StoredPassword::getName).distinct().toList()
+                    : List.of())
+            .setNextPageToken(page.nextPageToken())
+            .build());
+  }
+
+  @Override
+  public void setPassword(SetPasswordRequest request, StreamObserver<SetPasswordResponse> out) {
+    String id = HexFormat.of().formatHex(context.secureRandom(Long.BYTES));
+    proposer.serve(
+        AccessServiceGrpc.getSetPasswordMethod(),
+        request,
+        out,
+        image ->
+            context
+                .readPool()
+                .supply(() -> KafkaAccessPlanner.setPassword(image, salted(request), id)),
+        done ->
+            SetPasswordResponse.newBuilder()
+                .setChanged(done.isChanged())
+                .addAllUnconfirmedBrokerIds(done.unconfirmed())
+                .build());
+  }
+
+  private SetPasswordRequest salted(SetPasswordRequest request) {
+    SetPasswordRequest.Builder salted = request.toBuilder();
+    for (ScramMechanism mechanism :
+        request.getPassword().isEmpty() ? List.<ScramMechanism>of() : Passwords.MECHANISMS) {
+      salted.addSalted(
+          Passwords.salt(
+              request.getPassword(),
+              mechanism,
+              Passwords.saltOf(context.secureRandom(Passwords.SALT_BYTES)),
+              Passwords.ITERATIONS_MIN));
+    }
+    return salted.build();
+  }
+
+  @Override
+  public void changeAcls(ChangeAclsRequest request, StreamObserver<ChangeAclsResponse> out) {
+    proposer.serve(
+        AccessServiceGrpc.getChangeAclsMethod(),
+        request,
+        out,
+        image -> CompletableFuture.completedFuture(KafkaAccessPlanner.changeAcls(image, request)),
+        done ->
+            ChangeAclsResponse.newBuilder()
+                .setChanged(done.isChanged())
+                .addAllUnconfirmedBrokerIds(done.unconfirmed())
+                .build());
+  }
+
+  @Override
+  public void listAcls(ListAclsRequest request, StreamObserver<ListAclsResponse> out) {
+    List<Acl> all =
+        request.getPrincipal().isEmpty()
+            ? access().acls()
+            : access().aclsOf(Principals.parse("principal", request.getPrincipal()).value());
+    Page<Acl> page = page(all, Acls::keyOf, request.getPageSize(), request.getPageToken());
+    Answers.send(
+        out,
+        ListAclsResponse.newBuilder()
+            .addAllAcls(page.items())
             .setNextPageToken(page.nextPageToken())
             .build());
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.coordinator.core.kafka.ConsumerConfigs;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
@@ -10,6 +11,7 @@ import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.internal.v1.TopicTargets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -29,8 +31,8 @@ final class AssignmentPlan {
   private final List<MemberRecord> members;
   private final Map<String, Integer> memberIndexes = new HashMap<>();
 
-  /** Indexes of the connected members, one list per distinct subscription. */
-  private final List<List<Integer>> readersBySubscription = new ArrayList<>();
+  /** Indexes of the members, one list per distinct subscription. */
+  private final List<List<Integer>> membersBySubscription = new ArrayList<>();
 
   /** Topics that somebody reads, by id. */
   private final Map<Long, ReadTopic> topics = new TreeMap<>();
@@ -62,7 +64,11 @@ final class AssignmentPlan {
   static AssignmentPlan of(ConsumerGroup group, MetadataImage image) {
     AssignmentPlan plan = new AssignmentPlan(group, image);
     plan.findReaders();
-    plan.chooseMembers();
+    if (ConsumerConfigs.assignorOf(plan.members).equals(ConsumerConfigs.RANGE)) {
+      plan.chooseRanges();
+    } else {
+      plan.chooseMembers();
+    }
     return plan;
   }
 
@@ -83,14 +89,12 @@ final class AssignmentPlan {
       memberIndexes.put(member.getJoin().getMemberId(), position);
       List<Integer> those =
           readers.computeIfAbsent(Subscription.of(member.getJoin()), unused -> new ArrayList<>());
-      if (!member.getAway()) {
-        those.add(position);
-      }
+      those.add(position);
     }
     readers.forEach(
         (subscription, those) -> {
-          int number = readersBySubscription.size();
-          readersBySubscription.add(those);
+          int number = membersBySubscription.size();
+          membersBySubscription.add(those);
           subscription.among(image).forEach(topic -> addTopic(topic, number));
         });
     keepWithinLimit();
@@ -115,6 +119,28 @@ final class AssignmentPlan {
                 read.topic(),
                 read.subscriptions(),
                 new int[allowance.counts().getOrDefault(id, 0)]));
+  }
+
+  /**
+   * Kafka's assignor "range". Topics with the same readers and partition counts are divided alike,
+   * so a member can join them. A static member that is away keeps its place.
+   */
+  private void chooseRanges() {
+    for (ReadTopic read : topics.values()) {
+      List<Integer> readers =
+          read.subscriptions().stream()
+              .flatMap(number -> membersBySubscription.get(number).stream())
+              .sorted()
+              .toList();
+      int next = 0;
+      for (int place = 0; place < readers.size(); place++) {
+        int share =
+            read.targets().length / readers.size()
+                + (place < read.targets().length % readers.size() ? 1 : 0);
+        Arrays.fill(read.targets(), next, next + share, readers.get(place));
+        next += share;
+      }
+    }
   }
 
   private void chooseMembers() {
@@ -149,7 +175,8 @@ final class AssignmentPlan {
 
   private Assignor.Pool poolOf(PoolKey key, List<Open> open) {
     TreeSet<Integer> readers = new TreeSet<>();
-    key.subscriptions().forEach(number -> readers.addAll(readersBySubscription.get(number)));
+    key.subscriptions().forEach(number -> readers.addAll(membersBySubscription.get(number)));
+    readers.removeIf(this::isAway);
     return new Assignor.Pool(
         List.copyOf(readers),
         readers.stream()

@@ -31,6 +31,9 @@ final class CheckpointBytes {
   /** The session id and the reason of an owned partition, and the tags of its member ids. */
   private static final int OWNER_BYTES = 15;
 
+  /** A field of the consumer protocol with its tag. */
+  private static final int EPOCH_BYTES = 6;
+
   private CheckpointBytes() {}
 
   /** A group without members and partitions. */
@@ -49,7 +52,10 @@ final class CheckpointBytes {
   static long ofOwner(@Nullable PartitionRecord partition) {
     return partition == null || partition.getMemberId().isEmpty()
         ? 0
-        : OWNER_BYTES + ofText(partition.getMemberId()) + ofText(partition.getNextMemberId());
+        : OWNER_BYTES
+            + ofText(partition.getMemberId())
+            + ofText(partition.getNextMemberId())
+            + (partition.getToldEpoch() == 0 ? 0 : EPOCH_BYTES);
   }
 
   /** The longest member id counts as the leader's, so a new leader needs no room. */
@@ -61,7 +67,7 @@ final class CheckpointBytes {
       bytes += ofRecord(member);
       leaderIdBytes = Math.max(leaderIdBytes, ofText(member.getIdentity().getMemberId()));
     }
-    return bytes + leaderIdBytes;
+    return bytes + leaderIdBytes + (generation.getIsConsumer() ? EPOCH_BYTES : 0);
   }
 
   /** Any other record of a group; 0 for one that is not stored. */

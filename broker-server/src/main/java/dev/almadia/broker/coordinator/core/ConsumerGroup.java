@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.coordinator.core.kafka.ConsumerConfigs;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.internal.v1.ConsumerGroupConfig;
 import dev.almadia.internal.v1.DoneReset;
+import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.KafkaGroupRecord;
+import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.PartitionRecord;
 import java.util.ArrayDeque;
@@ -14,13 +18,15 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * The replicated state of one consumer group. It keeps the state of both protocols, because
+ * The replicated state of one consumer group. It keeps the state of all protocols, because
  * generations and departed members must be remembered. Shard thread only.
  */
 final class ConsumerGroup {
   private final String name;
   private final GroupOffsets offsets = new GroupOffsets();
+  private final HeldOffsets held = new HeldOffsets();
   private final NativeProtocol nativeProtocol;
+  private ConsumerGroupConfig config = ConsumerGroupConfig.getDefaultInstance();
   private ClassicProtocol classic = ClassicProtocol.of(KafkaGroupRecord.getDefaultInstance());
 
   /** Request ids of recent resets, oldest first; bounded by count and age. */
@@ -68,6 +74,8 @@ final class ConsumerGroup {
     pausedUntilMs = kept.getPausedUntilMs();
     classic = ClassicProtocol.of(kept.getKafka());
     resets.addAll(kept.getResetsList());
+    held.restore(kept.getHeldList());
+    config = kept.getConfig();
     kept.getPartitionsList()
         .forEach(
             partition ->
@@ -95,11 +103,14 @@ final class ConsumerGroup {
   }
 
   boolean isEmpty() {
-    return memberCount() == 0 && offsets.size() == 0;
+    return memberCount() == 0 && offsets.size() == 0 && held.isEmpty() && !isConfigured();
   }
 
   /** The protocol of the present members; the native one if there are none. */
   GroupProtocol protocol() {
+    if (nativeProtocol.hasConsumers()) {
+      return new ConsumerProtocol(this);
+    }
     return classic.memberCount() > 0 ? classic : nativeProtocol;
   }
 
@@ -113,6 +124,40 @@ final class ConsumerGroup {
 
   GroupOffsets offsets() {
     return offsets;
+  }
+
+  private boolean isConfigured() {
+    return config.getSerializedSize() > 0;
+  }
+
+  ConsumerGroupConfig config() {
+    return config;
+  }
+
+  void configure(ConsumerGroupConfig next, long index) {
+    config = next;
+    revision = index;
+  }
+
+  int heartbeatIntervalMs() {
+    return ConsumerConfigs.heartbeatIntervalMs(config);
+  }
+
+  /** How long a Kafka member may be silent. */
+  int sessionTimeoutMs(MemberRecord member) {
+    return ConsumerProtocol.isClassic(member)
+        ? member.getJoin().getKafka().getClassic().getSessionTimeoutMs()
+        : ConsumerConfigs.sessionTimeoutMs(config);
+  }
+
+  HeldOffsets held() {
+    return held;
+  }
+
+  /** Whether a command of a gRPC client or an operator may change the group. */
+  boolean admits(GroupCommand command) {
+    return protocol().admits(command)
+        && (held.isEmpty() || !(command.hasJoin() || command.hasCommit() || command.hasReset()));
   }
 
   int memberCount() {
@@ -133,14 +178,17 @@ final class ConsumerGroup {
   long bytes() {
     return CheckpointBytes.ofGroup(name)
         + offsets.bytes()
+        + held.bytes()
+        + CheckpointBytes.ofRecord(isConfigured() ? config : null)
         + nativeProtocol.bytes()
         + classic.bytes()
         + resets.stream().mapToLong(CheckpointBytes::ofRecord).sum();
   }
 
-  /** Replaces the offset of a free partition. A record without an offset deletes it. */
+  /** Replaces an offset. A record without an offset deletes it. */
   void replaceOffset(PartitionRecord partition, long index) {
-    if (partition.hasCommittedOffset()) {
+    if (partition.hasCommittedOffset()
+        || nativeProtocol.owner(PartitionKey.of(partition.getSource())) != null) {
       offsets.put(partition);
     } else {
       offsets.remove(PartitionKey.of(partition.getSource()));
@@ -199,7 +247,8 @@ final class ConsumerGroup {
 
   /** The complete state, as stored in a checkpoint. */
   GroupRecord record() {
-    GroupRecord.Builder group = nativeProtocol.addTo(head()).addAllResets(resets);
+    GroupRecord.Builder group =
+        nativeProtocol.addTo(head()).addAllResets(resets).addAllHeld(held.all());
     for (PartitionRecord offset : offsets.all()) {
       PartitionRecord owner = nativeProtocol.owner(PartitionKey.of(offset.getSource()));
       group.addPartitions(owner == null ? offset : NativeProtocol.withOwner(offset, owner));
@@ -211,6 +260,9 @@ final class ConsumerGroup {
     GroupRecord.Builder head = GroupRecord.newBuilder();
     if (classic.generation().getGeneration() > 0) {
       head.setKafka(classic.generation());
+    }
+    if (isConfigured()) {
+      head.setConfig(config);
     }
     return head.setGroup(name)
         .setRevision(revision)

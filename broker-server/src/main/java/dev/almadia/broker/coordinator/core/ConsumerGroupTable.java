@@ -7,7 +7,9 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.broker.partition.core.transaction.RecentMarkers;
 import dev.almadia.internal.v1.CommitGroupOffsets;
+import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupResult;
@@ -17,17 +19,22 @@ import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.OffsetResult;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.internal.v1.RecentMarkersState;
 import dev.almadia.internal.v1.ReleasePartitions;
 import dev.almadia.internal.v1.RemoveGroupMember;
 import dev.almadia.internal.v1.ResetGroupOffsets;
 import dev.almadia.internal.v1.TopicTargets;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,13 +56,22 @@ final class ConsumerGroupTable {
   /** The sum of {@link ClassicProtocol#memberBytes}. */
   private long kafkaMemberBytes;
 
-  ConsumerGroupTable() {}
+  private final RecentMarkers markers;
+
+  /** The groups that were given offsets to hold, by transaction. */
+  private final Map<String, Set<String>> holders = new HashMap<>();
+
+  ConsumerGroupTable() {
+    this(GroupsState.getDefaultInstance());
+  }
 
   /** Restores a table from a checkpoint. */
   ConsumerGroupTable(GroupsState state) {
     lastSessionId = state.getLastSessionId();
+    markers = new RecentMarkers(state.getMarkers());
     for (GroupRecord kept : state.getGroupsList()) {
       groups.put(kept.getGroup(), new ConsumerGroup(kept, this::nextSessionId));
+      kept.getHeldList().forEach(held -> noteHolder(held.getTransactionId(), kept.getGroup()));
     }
     bytes = groups.values().stream().mapToLong(ConsumerGroup::bytes).sum();
     kafkaMemberBytes =
@@ -66,6 +82,10 @@ final class ConsumerGroupTable {
   GroupsState state() {
     GroupsState.Builder state = GroupsState.newBuilder().setLastSessionId(lastSessionId);
     groups.values().forEach(group -> state.addGroups(group.record()));
+    RecentMarkersState recent = markers.state();
+    if (recent.getMarkersCount() > 0) {
+      state.setMarkers(recent);
+    }
     return state.build();
   }
 
@@ -119,7 +139,48 @@ final class ConsumerGroupTable {
 
   /** Applies the command of this index. */
   GroupResult change(long index, GroupCommand command) {
-    return counting(command.getGroup(), () -> dispatch(index, command));
+    return counting(
+        command.getGroup(),
+        () -> {
+          ConsumerGroup group = groups.get(command.getGroup());
+          boolean hadConsumers = group != null && group.nativeProtocol().hasConsumers();
+          GroupResult result = dispatch(index, command);
+          if (group != null && hadConsumers && group.revision() == index && !command.hasKafka()) {
+            new ConsumerProtocol(group).raiseEpoch(index);
+          }
+          return result;
+        });
+  }
+
+  /** Sets or drops the offsets that are held for a transaction. */
+  void end(long index, DecisionPart part) {
+    markers.add(part.getMarker().getProducerId(), index);
+    for (String name : Objects.requireNonNullElse(holders.remove(part.getId()), Set.<String>of())) {
+      ConsumerGroup group = groups.get(name);
+      if (group != null) {
+        counting(
+            name,
+            () -> {
+              group
+                  .held()
+                  .end(part.getId(), part.getMarker().getCommit())
+                  .forEach(offset -> group.replaceOffset(offset, index));
+              return Ok.OK;
+            });
+      }
+    }
+  }
+
+  void noteHolder(String transactionId, String group) {
+    holders.computeIfAbsent(transactionId, id -> new TreeSet<>()).add(group);
+  }
+
+  boolean hasHolders() {
+    return !holders.isEmpty();
+  }
+
+  RecentMarkers markers() {
+    return markers;
   }
 
   /** Runs a change that may create, alter or delete this one group, and updates the sums. */
@@ -149,7 +210,7 @@ final class ConsumerGroupTable {
     }
     ConsumerGroup group = groups.get(name);
     // A commit is checked later, because a fenced member must hear why it is fenced.
-    if (group != null && !command.hasCommit() && !group.protocol().admits(command)) {
+    if (group != null && !command.hasCommit() && !group.admits(command)) {
       return refused(GroupErrors.groupKind(name));
     }
     return switch (command.getCommandCase()) {
@@ -171,7 +232,13 @@ final class ConsumerGroupTable {
           group == null
               ? GroupResult.getDefaultInstance()
               : applyUnlessStale(group, index, command);
-      case COMMAND_NOT_SET, COMMIT_TRANSACTION, CLOSE, DELIVERED, TAKE_OVER ->
+      case COMMAND_NOT_SET,
+          COMMIT_TRANSACTION,
+          CLOSE,
+          DELIVERED,
+          TAKE_OVER,
+          KAFKA_TRANSACTION,
+          MARKERS ->
           refused(Errors.invalid("command", "", "must be one that this version knows"));
     };
   }
@@ -223,6 +290,9 @@ final class ConsumerGroupTable {
       return refused(GroupErrors.limit(group.name(), "members", FrozenLimits.MEMBERS_OF_GROUP_MAX));
     }
     group.nativeProtocol().join(join, index, command.getTimeMs());
+    if (group.classic().generation().getIsConsumer()) {
+      group.store(group.classic().generation().toBuilder().clearIsConsumer().build(), index);
+    }
     groups.put(group.name(), group);
     return GroupResult.newBuilder()
         .setMemberEpoch(index)
@@ -285,7 +355,7 @@ final class ConsumerGroupTable {
       }
     }
     ConsumerGroup group = findOrCreate(index, command, commit.getMetadataRevision());
-    if (group != null && !group.protocol().admits(command)) {
+    if (group != null && !group.admits(command)) {
       return Decision.refuse(GroupErrors.groupKind(group.name()));
     }
     return group == null

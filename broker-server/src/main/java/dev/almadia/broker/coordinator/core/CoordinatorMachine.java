@@ -14,7 +14,12 @@ import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.GroupsState;
 import dev.almadia.internal.v1.KafkaGroupChange;
 import dev.almadia.internal.v1.KafkaGroupRecord;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.internal.v1.KafkaGroupResponse;
+import dev.almadia.internal.v1.KafkaPartitions;
 import dev.almadia.internal.v1.MemberPartition;
+import dev.almadia.internal.v1.MemberRecord;
+import dev.almadia.internal.v1.OpenKafkaTransaction;
 import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.internal.v1.TransactionsState;
 import dev.almadia.internal.v1.WatchMemberResponse;
@@ -65,6 +70,9 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
   private ConsumerGroupTable table = new ConsumerGroupTable();
 
   private TransactionTable transactions;
+
+  // Written by the shard thread, read by the sweeper.
+  private volatile boolean isHolding;
 
   public CoordinatorMachine(CoordinatorListener listener) {
     this.listener = listener;
@@ -179,6 +187,48 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
     return table.bytes();
   }
 
+  /** The Kafka transactions for which groups hold offsets, with only their ids and producers. */
+  public List<OpenKafkaTransaction> holding() {
+    return table.all().stream()
+        .flatMap(group -> group.held().all().stream())
+        .map(
+            held ->
+                OpenKafkaTransaction.newBuilder()
+                    .setId(held.getTransactionId())
+                    .setProducerId(held.getProducerId())
+                    .build())
+        .distinct()
+        .toList();
+  }
+
+  /** Whether some group may hold offsets of a Kafka transaction. Any thread. */
+  public boolean isHolding() {
+    return isHolding;
+  }
+
+  /** Whether the group's members are under the consumer protocol. */
+  @Override
+  public boolean hasConsumers(String group) {
+    ConsumerGroup known = table.find(group);
+    return known != null && known.nativeProtocol().hasConsumers();
+  }
+
+  /** The response to a request under the consumer protocol; null if it must go through the log. */
+  public @Nullable KafkaGroupResponse answerIfIdle(KafkaGroupRequest request) {
+    ConsumerGroup known = table.find(request.getGroup());
+    return known != null && known.nativeProtocol().hasConsumers()
+        ? new ConsumerRequest(known, request).answerIfIdle()
+        : null;
+  }
+
+  /**
+   * The member under the consumer protocol that has this Kafka member id; null if there is none.
+   */
+  public @Nullable MemberRecord consumer(String group, String memberId) {
+    ConsumerGroup known = table.find(group);
+    return known == null ? null : new ConsumerProtocol(known).find(memberId);
+  }
+
   public int groupCount() {
     return table.size();
   }
@@ -207,6 +257,11 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
           entry.index(),
           ConsumerGroupTable.refused(
               Errors.invalid("command", "", "must be a serialized GroupCommand")));
+      return;
+    }
+    if (command.hasMarkers()) {
+      command.getMarkers().getPartsList().forEach(part -> table.end(entry.index(), part));
+      keep(entry.index(), GroupResult.getDefaultInstance());
       return;
     }
     String group =
@@ -256,8 +311,12 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
   }
 
   private static int offsetsIn(GroupResult result) {
+    int assigned =
+        result.getKafka().getAssignment().getTopicsList().stream()
+            .mapToInt(KafkaPartitions::getPartitionsCount)
+            .sum();
     return result.getOffsetsCount()
-        + result.getKafka().getItemErrorsCount() / KAFKA_CODES_PER_OFFSET;
+        + (result.getKafka().getItemErrorsCount() + assigned) / KAFKA_CODES_PER_OFFSET;
   }
 
   @Override
@@ -298,6 +357,7 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
 
   @Override
   public void viewChanged(GroupView view) {
+    isHolding = table.hasHolders();
     listener.viewChanged(view);
     listener.transactionsAt(view, transactions);
   }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * protocol at a time. Its committed offsets are in {@link GroupOffsets}, and outlive all members.
  * Shard thread only.
  */
-sealed interface GroupProtocol permits NativeProtocol, ClassicProtocol {
+sealed interface GroupProtocol permits NativeProtocol, ClassicProtocol, ConsumerProtocol {
   int memberCount();
 
   /** Whether a command of a gRPC client or an operator may change a group with these members. */

@@ -95,6 +95,13 @@ public final class GroupReconciler {
     }
   }
 
+  /** Whether the last turn found that the group has the assignment that it should have. */
+  public boolean isPlanned(CoordinatorMachine machine, String name) {
+    ConsumerGroup group = machine.find(name);
+    GroupTimers timers = timersByGroup.get(name);
+    return group == null || (timers != null && timers.isPlanned(group, topicsVersion));
+  }
+
   /** Marks a changed or deleted group for the next turn. */
   public void groupChanged(String group) {
     changed.add(group);

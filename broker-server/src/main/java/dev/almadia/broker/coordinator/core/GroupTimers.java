@@ -156,8 +156,10 @@ final class GroupTimers {
       }
       long timeoutMs =
           member.getAway() ? member.getJoin().getResumeWindowMs() : GroupReconciler.MEMBER_LEASE_MS;
-      if (isOver(presence.sinceMs() + timeoutMs, nowMs)) {
-        wanted.add(member.getAway() ? expire(group, member) : away(group, member));
+      boolean isKafka = member.getJoin().hasKafka();
+      if (isOver(
+          presence.sinceMs() + (isKafka ? group.sessionTimeoutMs(member) : timeoutMs), nowMs)) {
+        wanted.add(member.getAway() || isKafka ? expire(group, member) : away(group, member));
       }
     }
   }
@@ -191,7 +193,16 @@ final class GroupTimers {
       long timeoutMs =
           GroupReconciler.REVOKE_MARGIN_MS
               + (member == null ? 0 : member.getJoin().getRevokeTimeoutMs());
-      if (isOver(sinceMs.get(sessionId) + timeoutMs, nowMs)) {
+      if (member != null && member.getJoin().hasKafka()) {
+        // It hears of the revocation with its next heartbeat.
+        if (isOver(
+            sinceMs.get(sessionId)
+                + member.getJoin().getRevokeTimeoutMs()
+                + group.heartbeatIntervalMs(),
+            nowMs)) {
+          wanted.add(expire(group, member));
+        }
+      } else if (isOver(sinceMs.get(sessionId) + timeoutMs, nowMs)) {
         late.computeIfAbsent(
                 partition.getMemberId(), id -> ReleasePartitions.newBuilder().setMemberId(id))
             .addPartitionSessionIds(sessionId);

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongConsumer;
@@ -34,8 +35,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a consumer group that use gRPC, and the partitions that they own. Shard thread
- * only.
+ * The members of a consumer group that its coordinator assigns partitions to, and those partitions.
+ * They use gRPC, or {@link ConsumerProtocol} speaks for them. Shard thread only.
  *
  * <p>A partition is in one of three states. Only {@link #put} stores one.
  *
@@ -117,6 +118,7 @@ final class NativeProtocol implements GroupProtocol {
         .setNextMemberId(owner.getNextMemberId())
         .setPartitionSessionId(owner.getPartitionSessionId())
         .setReasonValue(owner.getReasonValue())
+        .setToldEpoch(owner.getToldEpoch())
         .build();
   }
 
@@ -243,13 +245,44 @@ final class NativeProtocol implements GroupProtocol {
     if (before == null || !Subscription.of(before.getJoin()).equals(Subscription.of(join))) {
       membersRevision = index;
     }
-    putMember(
-        MemberRecord.newBuilder()
-            .setJoin(join)
-            .setMemberEpoch(index)
-            .setJoinTimeMs(timeMs)
-            .build());
+    MemberRecord.Builder member =
+        before == null ? MemberRecord.newBuilder() : before.toBuilder().clearAway();
+    putMember(member.setJoin(join).setMemberEpoch(index).setJoinTimeMs(timeMs).build());
     changed.accept(index);
+  }
+
+  /** Whether the members are Kafka's. */
+  boolean hasConsumers() {
+    return !members.isEmpty() && members.firstEntry().getValue().getJoin().hasKafka();
+  }
+
+  /** Moves a Kafka member to an epoch, in which it is told of its new partitions. */
+  void tell(String memberId, int epoch) {
+    MemberRecord member = Objects.requireNonNull(members.get(memberId));
+    if (member.getKafkaEpoch() != epoch) {
+      putMember(
+          member.toBuilder()
+              .setPreviousKafkaEpoch(member.getKafkaEpoch())
+              .setKafkaEpoch(epoch)
+              .build());
+    }
+    partitionsOf(memberId).stream()
+        .filter(partition -> partition.getToldEpoch() == 0)
+        .forEach(partition -> put(partition.toBuilder().setToldEpoch(epoch).build()));
+  }
+
+  /**
+   * Notes that a Kafka member has stopped reading. It keeps the partitions that are not to move.
+   */
+  void untell(String memberId) {
+    partitionsOf(memberId).forEach(partition -> give(partition, partition.getNextMemberId()));
+  }
+
+  /** Gives a free partition to a member. */
+  void grant(GroupSource source, String memberId) {
+    if (!owned.containsKey(PartitionKey.of(source))) {
+      give(ownerOf(source), memberId);
+    }
   }
 
   private void putMember(MemberRecord member) {
@@ -346,6 +379,10 @@ final class NativeProtocol implements GroupProtocol {
     if (ownerId.isEmpty()) {
       return !nextId.isEmpty() && give(partition, nextId);
     }
+    if (hasConsumers() && partition.getToldEpoch() == 0 && !ownerId.equals(nextId)) {
+      // Its owner does not know of it, and so would never release it.
+      return give(partition, nextId);
+    }
     RevokeReason reason =
         ownerId.equals(nextId)
             ? RevokeReason.REVOKE_REASON_UNSPECIFIED
@@ -373,7 +410,7 @@ final class NativeProtocol implements GroupProtocol {
 
   /** Gives a partition to a member under a new session id; it is free if that member is gone. */
   private boolean give(PartitionRecord partition, String memberId) {
-    PartitionRecord.Builder given = partition.toBuilder().clearReason();
+    PartitionRecord.Builder given = partition.toBuilder().clearReason().clearToldEpoch();
     if (members.containsKey(memberId)) {
       given
           .setMemberId(memberId)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.coordinator.core.kafka.Regexes;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The topics that a member reads, by name or by pattern. Never includes internal topics, whose
@@ -20,13 +22,15 @@ import java.util.TreeSet;
  *
  * @param topics names; must not be modified
  * @param glob pattern, empty for none: * matches any characters, ? matches one
+ * @param regex of a Kafka consumer, empty for none
  * @param principals if there are any, the pattern matches only topics that one of them may read
  */
-record Subscription(SortedSet<String> topics, String glob, List<String> principals) {
+record Subscription(SortedSet<String> topics, String glob, String regex, List<String> principals) {
   static Subscription of(JoinGroup join) {
     return new Subscription(
         new TreeSet<>(join.getTopicsList()),
         join.getTopicGlob(),
+        join.getKafka().getRegex(),
         List.copyOf(join.getPrincipalsList()));
   }
 
@@ -34,7 +38,7 @@ record Subscription(SortedSet<String> topics, String glob, List<String> principa
   List<TopicImage> among(MetadataImage image) {
     Map<String, TopicImage> all = image.topics();
     List<TopicImage> read = new ArrayList<>();
-    if (glob.isEmpty()) {
+    if (glob.isEmpty() && regex.isEmpty()) {
       for (String name : topics) {
         TopicImage topic = all.get(name);
         if (topic != null && !isInternal(name)) {
@@ -43,9 +47,11 @@ record Subscription(SortedSet<String> topics, String glob, List<String> principa
       }
       return read;
     }
+    Predicate<String> matches =
+        regex.isEmpty() ? name -> NamePattern.matches(glob, name) : Regexes.compile(regex).value();
     for (TopicImage topic : all.values()) {
       if (!isInternal(topic.name())
-          && (topics.contains(topic.name()) || NamePattern.matches(glob, topic.name()))
+          && (topics.contains(topic.name()) || matches.test(topic.name()))
           && mayRead(image.access(), topic.name())) {
         read.add(topic);
       }
@@ -58,9 +64,7 @@ record Subscription(SortedSet<String> topics, String glob, List<String> principa
         || access.mode() != SecurityMode.SECURITY_MODE_ENFORCED
         || principals.stream()
             .anyMatch(
-                principal ->
-                    access.bindingThatAllows(principal, Permission.PERMISSION_TOPIC_READ, topic)
-                        != null);
+                principal -> access.allows(principal, Permission.PERMISSION_TOPIC_READ, topic));
   }
 
   private static boolean isInternal(String topic) {

@@ -11,9 +11,11 @@ import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.GroupsState;
+import dev.almadia.internal.v1.KafkaTransactionResponse;
 import dev.almadia.internal.v1.TransactionCommit;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.internal.v1.TransactionStatus;
+import dev.almadia.internal.v1.TransactionalIdsState;
 import dev.almadia.internal.v1.TransactionalProducer;
 import dev.almadia.internal.v1.TransactionsState;
 import dev.almadia.raft.core.Entry;
@@ -37,6 +39,7 @@ public final class TransactionTable {
   private final UndeliveredDecisions undelivered = new UndeliveredDecisions();
   private final Map<String, TransactionalProducer> producers = new TreeMap<>();
   private final Consumer<List<DecisionPart>> decided;
+  private final KafkaTransactions kafka;
   private long forgottenEpoch;
 
   /**
@@ -50,17 +53,21 @@ public final class TransactionTable {
     state.getUndeliveredList().forEach(undelivered::add);
     state.getProducersList().forEach(producer -> producers.put(producer.getProducerId(), producer));
     forgottenEpoch = state.getForgottenEpoch();
+    kafka = new KafkaTransactions(state.getKafka(), undelivered);
   }
 
   /** Adds this table to a checkpoint, unless it is unused: older versions can then read that. */
   GroupsState addTo(GroupsState groups) {
-    TransactionsState state =
+    TransactionsState.Builder state =
         TransactionsState.newBuilder()
             .setOutcomes(outcomes.state())
             .addAllUndelivered(undelivered.all())
             .addAllProducers(producers.values())
-            .setForgottenEpoch(forgottenEpoch)
-            .build();
+            .setForgottenEpoch(forgottenEpoch);
+    TransactionalIdsState ids = kafka.state();
+    if (ids.getIdsCount() + ids.getOutcomesCount() > 0) {
+      state.setKafka(ids);
+    }
     return state.getOutcomes().getClosedUntilMs() == 0
         ? groups
         : groups.toBuilder().setTransactions(state).build();
@@ -70,15 +77,30 @@ public final class TransactionTable {
     return command.hasCommitTransaction()
         || command.hasClose()
         || command.hasDelivered()
-        || command.hasTakeOver();
+        || command.hasTakeOver()
+        || command.hasKafkaTransaction();
   }
 
   /** Applies the command of an entry. */
   GroupResult apply(Entry entry, GroupCommand command, ConsumerGroupTable groups) {
+    if (command.hasKafkaTransaction()) {
+      outcomes.advance(command.getKafkaTransaction().getTimeMs());
+      kafka.expire(entry, outcomes.closedUntilMs());
+      KafkaTransactionResponse response =
+          kafka.apply(command.getKafkaTransaction(), entry, outcomes.closedUntilMs());
+      announceMarkers();
+      return GroupResult.newBuilder().setKafkaTransaction(response).build();
+    }
     if (command.hasDelivered()) {
       command.getDelivered().getUpToList().forEach(undelivered::confirm);
     } else if (command.hasClose()) {
       outcomes.close(command.getClose());
+      kafka.expire(entry, outcomes.closedUntilMs());
+      command
+          .getClose()
+          .getAbortIdsList()
+          .forEach(id -> kafka.fence(TransactionId.of(id), entry, outcomes.closedUntilMs()));
+      announceMarkers();
     } else if (command.hasTakeOver()) {
       outcomes.advance(command.getTimeMs());
       return takeOver(command.getTakeOver(), command.getTimeMs());
@@ -89,6 +111,13 @@ public final class TransactionTable {
       }
     }
     return GroupResult.getDefaultInstance();
+  }
+
+  private void announceMarkers() {
+    List<DecisionPart> markers = kafka.takeDecided();
+    if (!markers.isEmpty()) {
+      decided.accept(markers);
+    }
   }
 
   private Decision<Decision.Ok> commit(
@@ -205,6 +234,10 @@ public final class TransactionTable {
     return producers.getOrDefault(name, TransactionalProducer.getDefaultInstance());
   }
 
+  public KafkaTransactions kafka() {
+    return kafka;
+  }
+
   public Outcomes outcomes() {
     return outcomes;
   }
@@ -217,12 +250,14 @@ public final class TransactionTable {
   /** The state of a transaction. A decision counts as undelivered until an entry says otherwise. */
   public TransactionStatus statusOf(String id) {
     Set<Long> pending = undelivered.pending(id);
-    return TransactionStatus.newBuilder()
-        .setState(
-            pending.isEmpty()
-                ? outcomes.stateOf(TransactionId.of(id))
-                : TransactionState.TRANSACTION_STATE_COMMITTED)
-        .addAllPending(pending)
-        .build();
+    TransactionId parsed = TransactionId.of(id);
+    TransactionState state = parsed.isKafka() ? kafka.stateOf(parsed) : outcomes.stateOf(parsed);
+    if (!pending.isEmpty()) {
+      state =
+          undelivered.isAborted(id)
+              ? TransactionState.TRANSACTION_STATE_ABORTED
+              : TransactionState.TRANSACTION_STATE_COMMITTED;
+    }
+    return TransactionStatus.newBuilder().setState(state).addAllPending(pending).build();
   }
 }

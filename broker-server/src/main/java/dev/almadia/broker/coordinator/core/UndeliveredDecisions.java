@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,19 +17,29 @@ import java.util.TreeSet;
 
 /** The decisions of one coordinator that participants have not confirmed. One thread at a time. */
 public final class UndeliveredDecisions {
+  private static final int MARKERS_AT_ONCE = 1_000;
+
   /** By participant, in the order of the decisions; no queue is empty. */
   private final Map<Long, Deque<DecisionPart>> queues = new TreeMap<>();
 
   /** The participants of each transaction that have not confirmed; no set is empty. */
   private final Map<String, Set<Long>> pending = new HashMap<>();
 
+  /** The Kafka transactions among them that were aborted. */
+  private final Set<String> aborted = new HashSet<>();
+
   private int ranges;
+  private int markers;
 
   /** Adds a part after all earlier decisions. */
   public void add(DecisionPart part) {
     queues.computeIfAbsent(part.getParticipant(), unused -> new ArrayDeque<>()).addLast(part);
     pending.computeIfAbsent(part.getId(), unused -> new TreeSet<>()).add(part.getParticipant());
     ranges += part.getRangesCount();
+    markers += part.hasMarker() ? 1 : 0;
+    if (part.hasMarker() && !part.getMarker().getCommit()) {
+      aborted.add(part.getId());
+    }
   }
 
   /** Removes the participant's parts up to and including this one. */
@@ -38,15 +49,19 @@ public final class UndeliveredDecisions {
     while (!queue.isEmpty() && DecisionParts.ORDER.compare(queue.getFirst(), upTo) <= 0) {
       DecisionPart part = queue.removeFirst();
       ranges -= part.getRangesCount();
+      markers -= part.hasMarker() ? 1 : 0;
       pending.computeIfPresent(
           part.getId(), (id, left) -> left.remove(participant) && left.isEmpty() ? null : left);
+      if (!pending.containsKey(part.getId())) {
+        aborted.remove(part.getId());
+      }
     }
     if (queue.isEmpty()) {
       queues.remove(participant);
     }
   }
 
-  /** The participant's oldest parts, as many as fit into one release. */
+  /** The participant's oldest parts, as many as fit into one entry. */
   public List<DecisionPart> next(long participant) {
     List<DecisionPart> next = new ArrayList<>();
     int nextRanges = 0;
@@ -54,8 +69,15 @@ public final class UndeliveredDecisions {
     for (DecisionPart part : queues.getOrDefault(participant, new ArrayDeque<>())) {
       nextRanges += part.getRangesCount();
       nextRecords += DecisionParts.recordCount(part);
+      // One entry may decide many Kafka transactions, and is confirmed as a whole.
+      boolean hasEnough =
+          next.size() >= MARKERS_AT_ONCE
+              && DecisionParts.ORDER.compare(part, next.get(next.size() - 1)) > 0;
       if (!next.isEmpty()
-          && (nextRanges > DecisionParts.RECEIPTS_MAX || nextRecords > DecisionParts.RECORDS_MAX)) {
+          && ((part.hasMarker() && hasEnough)
+              || nextRanges > DecisionParts.RECEIPTS_MAX
+              || nextRecords > DecisionParts.RECORDS_MAX
+              || part.hasMarker() != next.get(0).hasMarker())) {
         break;
       }
       next.add(part);
@@ -71,6 +93,14 @@ public final class UndeliveredDecisions {
   /** The number of transactions that some participant has not confirmed. */
   public int transactions() {
     return pending.size();
+  }
+
+  boolean isAborted(String id) {
+    return aborted.contains(id);
+  }
+
+  int markers() {
+    return markers;
   }
 
   int ranges() {

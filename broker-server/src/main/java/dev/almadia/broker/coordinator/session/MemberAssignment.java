@@ -217,7 +217,7 @@ final class MemberAssignment {
     }
     long raftGroupId = topic.partitions().get(source.getPartition()).raftGroupId();
     GroupView view = broker.raft().view(raftGroupId);
-    return view == null ? 0 : view.highWatermark();
+    return view == null ? 0 : context.reads().partitions().get(view.groupId()).stableEnd(view);
   }
 
   private void revoke(OwnedPartition partition, RevokeReason reason) {

@@ -5,7 +5,6 @@ import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.TransactionTable;
 import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.partition.log.PartitionTransactions;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
@@ -21,6 +20,8 @@ import dev.almadia.internal.v1.DeliverResponse;
 import dev.almadia.internal.v1.DeliveredDecisions;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.KafkaTransactionRequest;
+import dev.almadia.internal.v1.KafkaTransactionResponse;
 import dev.almadia.internal.v1.TransactionCommit;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.internal.v1.TransactionalProducer;
@@ -42,16 +43,16 @@ final class DecidingCoordinators
   private final Leaders leaders;
   private final BrokerContext broker;
   private final CoordinatorMachines machines;
-  private final PartitionTransactions partitions;
+  private final LocalParticipants participants;
   private final ReplicatedCommands<CoordinatorMachine, GroupResult> commands;
   private final Map<Long, ReleaseCourier> couriers = new ConcurrentHashMap<>();
 
   DecidingCoordinators(
-      Leaders leaders, CoordinatorMachines machines, PartitionTransactions partitions) {
+      Leaders leaders, CoordinatorMachines machines, LocalParticipants participants) {
     this.machines = machines;
     this.leaders = leaders;
     this.broker = leaders.broker();
-    this.partitions = partitions;
+    this.participants = participants;
     this.commands = CoordinatorMachines.commands(broker);
   }
 
@@ -181,13 +182,24 @@ final class DecidingCoordinators
   /** Waits for the releases of a committed transaction. A deposed leader might not know it. */
   CompletableFuture<DecideResponse> await(long log, String id, long waitMs) {
     return LeaderReads.read(broker, log, view -> view)
-        .thenCompose(
-            view -> {
-              ReleaseCourier courier = couriers.get(log);
-              return courier == null
-                  ? Async.refused(LeaderReads.noLeader(broker, log))
-                  : courier.await(id, waitMs);
-            });
+        .thenCompose(view -> awaitApplied(log, id, waitMs));
+  }
+
+  /** Waits for the deliveries of a decision that this broker has applied as the leader. */
+  CompletableFuture<DecideResponse> awaitApplied(long log, String id, long waitMs) {
+    ReleaseCourier courier = couriers.get(log);
+    return courier == null
+        ? Async.refused(LeaderReads.noLeader(broker, log))
+        : courier.await(id, waitMs);
+  }
+
+  CompletableFuture<KafkaTransactionResponse> append(long log, KafkaTransactionRequest command) {
+    return append(
+            log,
+            command.getSerializedSize(),
+            nowMs ->
+                GroupCommand.newBuilder().setKafkaTransaction(command.toBuilder().setTimeMs(nowMs)))
+        .thenApply(applied -> applied.result().getKafkaTransaction());
   }
 
   @Override
@@ -241,7 +253,7 @@ final class DecidingCoordinators
       return CompletableFuture.completedFuture(DeliverResponse.getDefaultInstance());
     }
     return brokerId == broker.brokerId()
-        ? partitions.release(request)
+        ? participants.deliver(request)
         : leaders
             .forwarder()
             .unary(

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Calls the leaders of deciding logs, here or on another broker. A call is repeated after a lost
- * answer too, because only a takeover does anything a second time. Any thread; nothing blocks.
+ * answer too, unless it could act a second time. Any thread; nothing blocks.
  */
 public final class DecisionCalls {
   /** How long a commit waits for its releases. */
@@ -184,6 +184,18 @@ public final class DecisionCalls {
             + " ms; begin a new transaction");
   }
 
+  CompletableFuture<Long> coordinatorOf(String name) {
+    return coordinators().thenApply(topic -> coordinatorOf(topic, name));
+  }
+
+  private static long coordinatorOf(TopicImage topic, String name) {
+    byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
+    return topic
+        .partitions()
+        .get(Murmur2.partition(bytes, 0, bytes.length, topic.partitions().size()))
+        .raftGroupId();
+  }
+
   private CompletableFuture<TopicImage> coordinators() {
     TopicImage known = broker.image().topic(TopicNames.GROUPS);
     if (known != null) {
@@ -201,11 +213,11 @@ public final class DecisionCalls {
   }
 
   private long coordinatorFor(TopicImage topic, TransactionHandle like) {
-    byte[] name = (like.getGroup() + like.getProducerId()).getBytes(StandardCharsets.UTF_8);
-    List<PartitionImage> all = topic.partitions();
-    if (name.length > 0) {
-      return all.get(Murmur2.partition(name, 0, name.length, all.size())).raftGroupId();
+    String name = like.getGroup() + like.getProducerId();
+    if (!name.isEmpty()) {
+      return coordinatorOf(topic, name);
     }
+    List<PartitionImage> all = topic.partitions();
     // One that this broker leads saves a hop at each commit.
     List<PartitionImage> near =
         all.stream()
@@ -378,7 +390,10 @@ public final class DecisionCalls {
               .anyMatch(part -> part.getParticipant() >= image.nextRaftGroupId());
       return log == null || isBehind
           ? new Route.NoLeader(TransactionErrors.unknownLog())
-          : leaders.route(log.topic(), log.partition().partition(), Hop.PROXY);
+          : leaders.route(
+              log.topic(),
+              log.partition().partition(),
+              request.hasKafka() ? call.hop() : Hop.PROXY);
     }
 
     @Override
@@ -390,12 +405,15 @@ public final class DecisionCalls {
     public boolean isRetryable(BrokerError error, boolean wasForwarded) {
       // An abort appends and then reads, and either step may have failed.
       inDoubt |= request.hasAbort() || !Failures.isNotApplied(error);
-      return isTakeover() ? Retryable.is(error) : Retryable.isForRepeatable(error);
+      return isUnrepeatable() ? Retryable.is(error) : Retryable.isForRepeatable(error);
     }
 
-    private boolean isTakeover() {
-      return !request.getBegin().getProducerId().isEmpty()
-          && request.getBegin().getProducerEpoch() == 0;
+    /** A late copy of these could fence a producer, or end its next transaction. */
+    private boolean isUnrepeatable() {
+      return request.getKafka().hasInit()
+          || request.getKafka().hasEnd()
+          || (!request.getBegin().getProducerId().isEmpty()
+              && request.getBegin().getProducerEpoch() == 0);
     }
 
     private DecideRequest next() {
@@ -410,7 +428,7 @@ public final class DecisionCalls {
     @Override
     public CompletableFuture<DecideResponse> forward(int brokerId) {
       Forwarder.Effect effect =
-          isTakeover() || request.hasCommit() ? Forwarder.Effect.WRITE : Forwarder.Effect.READ;
+          isUnrepeatable() || request.hasCommit() ? Forwarder.Effect.WRITE : Forwarder.Effect.READ;
       Deadline deadline = call.deadline();
       return leaders
           .forwarder()

@@ -5,7 +5,6 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -13,8 +12,10 @@ import dev.almadia.broker.routing.Retryable;
 import dev.almadia.internal.v1.DecideRequest;
 import dev.almadia.internal.v1.DecideResponse;
 import dev.almadia.internal.v1.Inquiry;
+import dev.almadia.v1.TransactionState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /** Answers Decide for the deciding logs that this broker leads. Any thread; nothing blocks. */
 final class LocalDecider {
@@ -22,6 +23,7 @@ final class LocalDecider {
   private final DecidingCoordinators coordinators;
   private final DecidingPartitions partitions;
   private final CommitOrder order;
+  private final KafkaDecider kafka;
 
   LocalDecider(
       BrokerContext broker, DecidingCoordinators coordinators, DecidingPartitions partitions) {
@@ -29,6 +31,7 @@ final class LocalDecider {
     this.coordinators = coordinators;
     this.partitions = partitions;
     this.order = new CommitOrder(broker);
+    this.kafka = new KafkaDecider(broker, coordinators);
   }
 
   CompletableFuture<DecideResponse> decide(DecideRequest request) {
@@ -45,6 +48,10 @@ final class LocalDecider {
       case AWAIT -> coordinators.await(log, request.getAwait(), request.getWaitMs());
       case ABORT -> inquire(logs, log, abortOf(request.getAbort()));
       case INQUIRY -> inquire(logs, log, request.getInquiry());
+      case KAFKA ->
+          kafka
+              .decide(log, request.getKafka(), request.getWaitMs())
+              .thenApply(response -> DecideResponse.newBuilder().setKafka(response).build());
       case QUESTION_NOT_SET ->
           Async.refused(Errors.invalid("question", "", "must be one that this version knows"));
     };
@@ -65,8 +72,7 @@ final class LocalDecider {
   private CompletableFuture<DecideResponse> inquire(DecidingLog logs, long log, Inquiry inquiry) {
     List<String> ids = inquiry.getIdsList();
     record Seen(boolean isCloseDue, DecideResponse answer) {}
-    return logs.read(
-            log, state -> new Seen(isCloseDue(state.outcomes(), inquiry), tell(state, ids)))
+    return logs.read(log, state -> new Seen(isCloseDue(state, inquiry), tell(state, ids)))
         .thenCompose(
             seen ->
                 seen.isCloseDue()
@@ -79,12 +85,13 @@ final class LocalDecider {
     return Inquiry.newBuilder().addIds(id).addOverdueIds(id).build();
   }
 
-  private boolean isCloseDue(Outcomes outcomes, Inquiry inquiry) {
-    long nowMs = DecidingLog.nowMs(broker, outcomes);
-    return inquiry.getOverdueIdsList().stream().map(TransactionId::of).anyMatch(outcomes::isOpen)
+  private boolean isCloseDue(DecidingLog.State state, Inquiry inquiry) {
+    long nowMs = DecidingLog.nowMs(broker, state.outcomes());
+    Predicate<String> isOpen =
+        id -> state.statuses().apply(id).getState() == TransactionState.TRANSACTION_STATE_OPEN;
+    return inquiry.getOverdueIdsList().stream().anyMatch(isOpen)
         || inquiry.getIdsList().stream()
-            .map(TransactionId::of)
-            .anyMatch(id -> id.deadlineMs() <= nowMs && outcomes.isOpen(id));
+            .anyMatch(id -> TransactionId.of(id).deadlineMs() <= nowMs && isOpen.test(id));
   }
 
   private static CompletableFuture<DecideResponse> closeAndTell(

@@ -5,9 +5,12 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.AccessRefusals;
 import dev.almadia.broker.security.Visibility;
@@ -106,6 +109,9 @@ record TransactionAccess(
   CompletableFuture<AbortTransactionResponse> abort(
       AbortTransactionRequest request, CallContext call) {
     Caller caller = call.caller();
+    if (request.getForce()) {
+      return force(request, call);
+    }
     if (!request.getTransaction().isEmpty()
         || access.isOff()
         || access.holds(caller, Permission.PERMISSION_TOPIC_MANAGE, "")) {
@@ -121,25 +127,48 @@ record TransactionAccess(
                 BrokerError denied =
                     AccessRefusals.denied(
                         caller, Permission.PERMISSION_PRODUCER_MANAGE, "transactions/" + id);
-                var origin =
-                    new AccessControl.Origin(
-                        call.connection() instanceof SocketAddress address ? address : null,
-                        TransactionServiceGrpc.getAbortTransactionMethod().getFullMethodName());
-                access.enforce(Decision.refuse(denied), caller, origin).require();
+                access.enforce(Decision.refuse(denied), caller, originOf(call)).require();
               }
               return handler.abort(request, call);
             });
   }
 
+  private static AccessControl.Origin originOf(CallContext call) {
+    return new AccessControl.Origin(
+        call.connection() instanceof SocketAddress address ? address : null,
+        TransactionServiceGrpc.getAbortTransactionMethod().getFullMethodName());
+  }
+
+  /** The coordinator is asked first, and its answer stands. */
+  private CompletableFuture<AbortTransactionResponse> force(
+      AbortTransactionRequest request, CallContext call) {
+    access
+        .check(call.caller(), Permission.PERMISSION_CLUSTER_ADMINISTER, "", originOf(call))
+        .require();
+    TransactionId id = TransactionId.parse("transaction_id", request.getTransactionId()).value();
+    if (!id.isKafka()) {
+      return Async.refused(
+          Errors.invalid("force", "true", "is only for the transactions of Kafka producers"));
+    }
+    return handler
+        .abort(request, call)
+        .exceptionallyCompose(
+            thrown ->
+                Retryable.isForRepeatable(Async.errorOf(thrown))
+                    ? queries.forceAbort(id.toString())
+                    : CompletableFuture.failedFuture(thrown));
+  }
+
   private boolean mayAbort(Caller caller, GetTransactionResponse found) {
     TransactionInfo info = found.getTransaction();
-    if (info.getStagedCount() == 0) {
+    if (info.getStagedCount() == 0 && info.getProducerId().isEmpty()) {
       // Its names are unknown. A repeated abort passes, because it changes nothing.
       return info.getState() != TransactionState.TRANSACTION_STATE_OPEN;
     }
     return manages(caller, Permission.PERMISSION_PRODUCER_MANAGE, info.getProducerId())
         || manages(caller, Permission.PERMISSION_GROUP_MANAGE, info.getGroup())
         || (found.getUnreachableBrokerIdsCount() == 0
+            && info.getStagedCount() > 0
             && info.getStagedList().stream()
                 .allMatch(
                     staged ->

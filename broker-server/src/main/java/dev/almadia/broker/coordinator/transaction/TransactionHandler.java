@@ -185,7 +185,7 @@ final class TransactionHandler {
         throw new BrokerException(
             Errors.noLeader(offset.getSource().getTopic(), offset.getSource().getPartition()));
       }
-      if (offset.getOffset() > end.getHighWatermark()) {
+      if (offset.getOffset() > PositionLookup.logEndOf(end)) {
         commit.setRefusal(
             Failures.of(
                 Errors.offsetOutOfRange(
@@ -193,7 +193,7 @@ final class TransactionHandler {
                     offset.getSource().getPartition(),
                     offset.getOffset(),
                     end.getLogStartOffset(),
-                    end.getHighWatermark())));
+                    PositionLookup.logEndOf(end))));
       }
     }
     return commit.build();

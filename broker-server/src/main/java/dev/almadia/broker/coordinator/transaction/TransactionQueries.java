@@ -17,11 +17,14 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.DecideRequest;
 import dev.almadia.internal.v1.DecisionServiceGrpc;
+import dev.almadia.internal.v1.DeliverRequest;
 import dev.almadia.internal.v1.Inquiry;
 import dev.almadia.internal.v1.ListUnfinishedRequest;
 import dev.almadia.internal.v1.ListUnfinishedResponse;
+import dev.almadia.internal.v1.OpenKafkaTransaction;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.internal.v1.TransactionStatus;
+import dev.almadia.v1.AbortTransactionResponse;
 import dev.almadia.v1.GetTransactionRequest;
 import dev.almadia.v1.GetTransactionResponse;
 import dev.almadia.v1.ListTransactionsRequest;
@@ -209,6 +212,17 @@ final class TransactionQueries {
     return Async.all(asked).thenApply(all -> listing);
   }
 
+  /** Has every reachable broker abort a Kafka transaction in the participants that it leads. */
+  CompletableFuture<AbortTransactionResponse> forceAbort(String id) {
+    DeliverRequest request = DeliverRequest.newBuilder().setForcedAbortId(id).build();
+    return Async.all(
+            broker.image().brokers().keySet().stream()
+                .filter(broker::isReachable)
+                .map(brokerId -> coordinators.deliver(brokerId, request))
+                .toList())
+        .thenApply(all -> AbortTransactionResponse.getDefaultInstance());
+  }
+
   /** Lists what the Raft groups hold that this broker leads. */
   CompletableFuture<ListUnfinishedResponse> listHere(ListUnfinishedRequest request) {
     Listing listing = new Listing(request);
@@ -220,10 +234,25 @@ final class TransactionQueries {
             coordinators.readTable(
                 raftGroupId,
                 table ->
-                    listing.addAll(
-                        table.undelivered().stream()
-                            .filter(part -> wanted(request, part.getParticipant()) != null)
-                            .map(part -> infoOf(part.getId()).build()))));
+                    listing
+                        .addAll(
+                            table.undelivered().stream()
+                                .filter(part -> wanted(request, part.getParticipant()) != null)
+                                .map(part -> infoOf(part.getId()).build()))
+                        .addAll(
+                            table.kafka().open().stream()
+                                .filter(
+                                    id ->
+                                        id.getParticipantsList().stream()
+                                            .anyMatch(one -> wanted(request, one) != null))
+                                .map(
+                                    id ->
+                                        infoOf(
+                                                id.getTransactionId(),
+                                                id.getName(),
+                                                id.getEpoch(),
+                                                id.getTimeoutMs())
+                                            .build()))));
       } else if (source != null && partitions.summary(raftGroupId).entries() > 0) {
         reads.add(
             partitions.read(
@@ -231,6 +260,12 @@ final class TransactionQueries {
                 table ->
                     listing.addAll(
                         table.transactions().stream().map(staged -> infoOf(source, staged)))));
+      }
+      if (source != null && partitions.hasOpenKafka(raftGroupId)) {
+        reads.add(
+            partitions
+                .openKafka(raftGroupId)
+                .thenApply(all -> listing.addAll(all.stream().map(open -> infoOf(source, open)))));
       }
     }
     // A Raft group that has just lost its leader is left out, as one that has none.
@@ -249,16 +284,37 @@ final class TransactionQueries {
   private static TransactionInfo.Builder infoOf(String id) {
     return TransactionInfo.newBuilder()
         .setTransactionId(id)
-        .setDeadlineMs(TransactionId.of(id).deadlineMs());
+        .setDeadlineMs(TransactionId.of(id).deadlineMs())
+        .setKafka(TransactionId.of(id).isKafka());
+  }
+
+  private static TransactionInfo.Builder infoOf(
+      String id, String producer, long epoch, int timeoutMs) {
+    TransactionInfo.Builder info = infoOf(id);
+    return info.setBeginTimeMs(info.getDeadlineMs() - timeoutMs)
+        .setProducerId(producer)
+        .setProducerEpoch(epoch);
+  }
+
+  private static TransactionInfo infoOf(TopicPartition source, OpenKafkaTransaction open) {
+    return infoOf(open.getId(), open.getName(), open.getEpoch(), open.getTimeoutMs())
+        .addStaged(
+            StagedRecords.newBuilder()
+                .setSource(source)
+                .setRecords(open.getRecords())
+                .setBytes(open.getBytes())
+                .setFirstOffset(open.getFirstOffset()))
+        .build();
   }
 
   private static TransactionInfo infoOf(TopicPartition source, StagedTransaction staged) {
     TransactionHandle handle = staged.handle();
-    TransactionInfo.Builder info = infoOf(handle.getId());
-    return info.setBeginTimeMs(info.getDeadlineMs() - handle.getTimeoutMs())
+    return infoOf(
+            handle.getId(),
+            handle.getProducerId(),
+            handle.getProducerEpoch(),
+            handle.getTimeoutMs())
         .setGroup(handle.getGroup())
-        .setProducerId(handle.getProducerId())
-        .setProducerEpoch(handle.getProducerEpoch())
         .addStaged(
             StagedRecords.newBuilder()
                 .setSource(source)

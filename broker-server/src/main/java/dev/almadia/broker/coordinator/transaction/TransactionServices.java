@@ -21,6 +21,8 @@ import java.util.function.ToDoubleFunction;
 /** The part of a broker that is about transactions. Made once, before the broker starts. */
 public final class TransactionServices {
   private final PartitionTransactions partitions;
+  private final LocalParticipants participants;
+  private final KafkaTransactionCalls kafka;
   private final LocalDecider decider;
   private final DecisionCalls calls;
   private final TransactionHandler handler;
@@ -37,17 +39,21 @@ public final class TransactionServices {
       int timeoutMsMax) {
     BrokerContext broker = leaders.broker();
     partitions = data.partitions().transactions();
-    DecidingCoordinators coordinators = new DecidingCoordinators(leaders, machines, partitions);
+    participants = new LocalParticipants(broker, partitions, machines);
+    DecidingCoordinators coordinators = new DecidingCoordinators(leaders, machines, participants);
     machines.listenToDecisions(coordinators);
     decider = new LocalDecider(broker, coordinators, new DecidingPartitions(broker, partitions));
     calls = new DecisionCalls(leaders, decider, topic, timeoutMsMax);
     data.checkHandlesWith(calls::checkHandle);
+    kafka = new KafkaTransactionCalls(broker, calls);
+    data.confirmWith(kafka);
     handler = new TransactionHandler(broker, calls, data.offsetLookup());
     atomic = new AtomicProduceHandler(broker, data.produceHandler(), handler);
     queries = new TransactionQueries(leaders, partitions, coordinators, calls);
     checked = new TransactionAccess(broker, broker.access(), queries, handler);
     StagedSweeper sweeper = new StagedSweeper(broker, partitions, calls);
     sweeper.start();
+    new MarkerSweeper(broker, participants, calls).start();
     Metric.TRANSACTION_UNDELIVERED.read(
         broker.meters(), coordinators, DecidingCoordinators::undeliveredCount);
     Metric.TRANSACTION_PENDING_TIME.read(
@@ -69,6 +75,11 @@ public final class TransactionServices {
   /** The way to deciding logs, for the sessions of consumer groups. */
   public DecisionCalls calls() {
     return calls;
+  }
+
+  /** The way to the coordinators of transactional ids. */
+  public KafkaTransactionCalls kafka() {
+    return kafka;
   }
 
   public TransactionLister lister() {
@@ -97,7 +108,7 @@ public final class TransactionServices {
             Answers.unary((request, call) -> decider.decide(request)))
         .addMethod(
             DecisionServiceGrpc.getDeliverMethod(),
-            Answers.unary((request, call) -> partitions.release(request)))
+            Answers.unary((request, call) -> participants.deliver(request)))
         .addMethod(
             DecisionServiceGrpc.getListUnfinishedMethod(),
             Answers.unary((request, call) -> queries.listHere(request)))

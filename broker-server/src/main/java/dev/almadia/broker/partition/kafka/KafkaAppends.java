@@ -22,10 +22,12 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.internal.v1.AppendKafkaRequest;
 import dev.almadia.internal.v1.AppendKafkaResponse;
+import dev.almadia.internal.v1.KafkaTransactionSender;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Appends checked Kafka batches for this broker's connections and for proxies, and issues producer
@@ -71,6 +73,17 @@ public final class KafkaAppends {
     return producerId >> (COUNT_BITS + BROKER_BITS);
   }
 
+  static AppendConditions conditionsOf(
+      List<KafkaBatch> batches,
+      KafkaProducers.Order order,
+      @Nullable KafkaTransactionSender sender) {
+    boolean isRestarted =
+        order == KafkaProducers.Order.UNKNOWN && sender != null && sender.getAdds();
+    return AppendConditions.ofKafka(
+        KafkaProducers.writeOf(batches, isRestarted ? KafkaProducers.Order.RESTARTED : order),
+        sender);
+  }
+
   /** Starts a write. Older brokers cannot apply it, so it needs the feature. */
   void write(PartitionAppend part) {
     if (Features.isUsed(Feature.KAFKA, broker.image())) {
@@ -100,11 +113,10 @@ public final class KafkaAppends {
     }
     ProducedBatch joined = KafkaBatches.join(batches, request.getSomeWithoutTimestamp());
     var conditions =
-        new AppendConditions(
-            KafkaProducers.writeOf(
-                batches,
-                request.getOldest() ? KafkaProducers.Order.OLDEST : KafkaProducers.Order.UNKNOWN),
-            AppendConditions.ANY);
+        conditionsOf(
+            batches,
+            request.getOldest() ? KafkaProducers.Order.OLDEST : KafkaProducers.Order.UNKNOWN,
+            request.hasTransaction() ? request.getTransaction() : null);
     int bytes = request.getBatches().size();
     if (!budget.tryTake(CallContext.BROKERS, bytes)) {
       return Async.refused(Errors.throttled("produce buffer", budget.bytesMax()));

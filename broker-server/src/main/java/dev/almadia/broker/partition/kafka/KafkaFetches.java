@@ -58,7 +58,20 @@ public final class KafkaFetches {
    */
   public CompletableFuture<List<KafkaReadResult>> fetch(
       FetchKafkaRequest request, FetchMemory memory, CallContext call, Executor executor) {
-    var parts = new LocalKafkaFetch.Parts(reads, cursors, executor);
+    if (!request.getRack().isEmpty()) {
+      return new RackReads(reads)
+          .plan(request)
+          .thenComposeAsync(
+              plan ->
+                  new LocalKafkaFetch(
+                          new LocalKafkaFetch.Parts(reads, cursors, executor, plan),
+                          request,
+                          memory,
+                          call.context())
+                      .start(),
+              executor);
+    }
+    var parts = new LocalKafkaFetch.Parts(reads, cursors, executor, RackReads.Plan.NONE);
     return call.hop() == Hop.PROXY && request.getReadsCount() > 0
         ? new ProxiedFetch(request, memory, parts).start(call.context())
         : new LocalKafkaFetch(parts, request, memory, call.context()).start();
@@ -130,7 +143,8 @@ public final class KafkaFetches {
                   return CompletableFuture.completedFuture(all);
                 }
                 // A waiting fetch holds no records, so those that were too few are read again.
-                results.replaceAll(result -> result.toBuilder().clearPieces().build());
+                results.replaceAll(
+                    result -> result.toBuilder().clearPieces().clearAborted().build());
                 return bytes == 0
                     ? awaitFirst(context)
                     : awaitFirst(context).thenCompose(unused -> askAllNow(context));
@@ -175,6 +189,7 @@ public final class KafkaFetches {
                     .setMinBytes(-Math.floorDiv(-request.getMinBytes(), byLeader.size()))
                     .setMaxBytes(Math.min(FORWARDED_BYTES_MAX, bytesMax / byLeader.size()))
                     .setMaxWaitMs(waitMs)
+                    .setReadCommitted(request.getReadCommitted())
                     .build();
             answers.add(
                 ask(leader, part, context)

@@ -5,7 +5,6 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
-import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.partition.produce.AppendResult;
 import dev.almadia.broker.partition.produce.AppliedParts;
 import dev.almadia.broker.partition.produce.PartitionAppend;
@@ -58,7 +57,9 @@ final class KafkaLane {
     private @Nullable AppendResult result;
 
     private boolean isContinuedBy(Checked next) {
-      return KafkaProducers.continues(parts.get(parts.size() - 1).batch(), next.batch());
+      Checked last = parts.get(parts.size() - 1);
+      return KafkaProducers.continues(last.batch(), next.batch())
+          && last.request().transactional().equals(next.request().transactional());
     }
   }
 
@@ -130,10 +131,10 @@ final class KafkaLane {
             first.topic(),
             first.partition(),
             KafkaBatches.join(batches, someWithoutTimestamp),
-            new AppendConditions(
-                KafkaProducers.writeOf(
-                    batches, overlaps ? KafkaProducers.Order.FOLLOWS : restarts.orderOf(first)),
-                AppendConditions.ANY),
+            KafkaAppends.conditionsOf(
+                batches,
+                overlaps ? KafkaProducers.Order.FOLLOWS : restarts.orderOf(first),
+                first.sender()),
             first.call(),
             true,
             result -> executor.execute(() -> ended(write, result))));

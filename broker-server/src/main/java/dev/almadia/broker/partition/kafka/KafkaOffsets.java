@@ -105,6 +105,14 @@ public final class KafkaOffsets {
       return trim(known, leader, query.getTrimBefore())
           .thenApply(start -> result.setOffset(start).build());
     }
+    if (query.hasProducers()) {
+      return reads
+          .partitions()
+          .transactions()
+          .kafkaProducers(view.groupId())
+          .thenApply(all -> result.addAllProducers(all).build());
+    }
+    long end = query.getReadCommitted() ? partition.stableEnd(view) : view.highWatermark();
     long timeMs = query.getTimestampMs();
     long endedTerm = KafkaBatches.termOf(topic.topicId(), query.getEndOfEpoch());
     if (query.getEndOfEpoch() > 0 && endedTerm < view.term()) {
@@ -112,7 +120,7 @@ public final class KafkaOffsets {
           true, () -> result.setOffset(partition.endOfTerm(view, endedTerm)).build());
     }
     if (timeMs == LATEST || timeMs == EARLIEST) {
-      long offset = timeMs == LATEST ? view.highWatermark() : view.logStartOffset();
+      long offset = timeMs == LATEST ? end : view.logStartOffset();
       if (offset < view.highWatermark()) {
         // The first record's epoch would cost a read of the store, and clients do without it.
         result.setLeaderEpoch(KafkaTimeLookup.NONE.getLeaderEpoch());
@@ -122,7 +130,12 @@ public final class KafkaOffsets {
     KafkaTimeLookup lookup =
         new KafkaTimeLookup(partition, view, new KafkaSink(reads.conversions(), topic.topicId()));
     return leader.compute(
-        true, () -> timeMs == MAX_TIMESTAMP ? lookup.newest() : lookup.firstAtOrAfter(timeMs));
+        true,
+        () -> {
+          KafkaOffsetResult found =
+              timeMs == MAX_TIMESTAMP ? lookup.newest() : lookup.firstAtOrAfter(timeMs);
+          return found.getOffset() < end ? found : KafkaTimeLookup.NONE;
+        });
   }
 
   /**

@@ -4,12 +4,14 @@ package dev.almadia.broker.partition.kafka;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
+import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaBatchCheck;
 import dev.almadia.codec.kafka.KafkaCompression;
+import dev.almadia.internal.v1.KafkaTransactionSender;
 import dev.almadia.v1.PartitionResult;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,15 +35,38 @@ public final class KafkaProduceSession {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaProduceSession.class);
   private static final long POOL_PAUSE_MS = 10;
 
+  /**
+   * The transactional id of a request.
+   *
+   * @param adds whether a batch adds its partition to the transaction (KIP-890)
+   */
+  public record Transactional(String name, boolean adds) {
+    /** A request without one. */
+    public static final Transactional NONE = new Transactional("", false);
+  }
+
   /** A batch and its future answer. */
   record Request(
       TopicImage topic,
       int partition,
       KafkaBatch batch,
+      Transactional transactional,
       CallContext call,
       CompletableFuture<Decision<PartitionResult>> answer) {
     long raftGroupId() {
       return topic.partitions().get(partition).raftGroupId();
+    }
+
+    /** Null unless the batch is transactional. */
+    @Nullable KafkaTransactionSender sender() {
+      return batch.isTransactional()
+          ? KafkaTransactionSender.newBuilder()
+              .setName(transactional.name())
+              .setProducerId(batch.producerId())
+              .setEpoch(batch.producerEpoch())
+              .setAdds(transactional.adds())
+              .build()
+          : null;
     }
   }
 
@@ -69,11 +95,20 @@ public final class KafkaProduceSession {
    *     refused
    */
   public CompletableFuture<Decision<PartitionResult>> append(
-      TopicImage topic, int partition, KafkaBatch batch, CallContext call) {
+      TopicImage topic,
+      int partition,
+      KafkaBatch batch,
+      Transactional transactional,
+      CallContext call) {
     // A producer with acks=0 may disconnect at once, which must not cancel its writes.
     Request request =
         new Request(
-            topic, partition, batch, call.in(call.context().fork()), new CompletableFuture<>());
+            topic,
+            partition,
+            batch,
+            transactional,
+            call.in(call.context().fork()),
+            new CompletableFuture<>());
     long startNanos = broker.nanoTime();
     unchecked.add(request);
     if (unchecked.size() == 1) {
@@ -119,7 +154,15 @@ public final class KafkaProduceSession {
   /** Any thread may call it. */
   private Decision<KafkaBatchCheck.Valid> check(Request request) {
     try {
-      return KafkaChecks.check(request.batch(), request.topic(), broker.wallMillis());
+      return KafkaChecks.check(request.batch(), request.topic(), broker.wallMillis())
+          .then(
+              valid ->
+                  request.batch().isTransactional() && request.transactional().name().isEmpty()
+                      ? Decision.refuse(
+                          TransactionErrors.kafka(
+                              "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
+                              "A transactional batch needs a transactional id that the caller may use"))
+                      : Decision.accept(valid));
     } catch (RuntimeException e) {
       return Decision.refuse(Async.errorOf(e));
     }

@@ -4,20 +4,70 @@ package dev.almadia.broker.partition.kafka;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
+import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.log.Conversions;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.transport.grpc.ByteSlices;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 
-/** Encodes batches for Kafka's consumers. */
-record KafkaSink(Conversions conversions, long topicId) implements Scan.Sink {
+/**
+ * Encodes batches for Kafka's consumers, and lists the aborted transactions among them. One scan at
+ * a time.
+ *
+ * <p>A consumer drops a listed producer's batches from the listed offset up to its next abort
+ * marker. So a transaction that ended before the response must not be listed.
+ */
+final class KafkaSink implements Scan.Sink {
+  private final Conversions conversions;
+  private final long topicId;
+  private final List<Long> aborted = new ArrayList<>();
+
+  /** The listed producers whose marker has not followed yet. */
+  private final Set<Long> dropped = new HashSet<>();
+
+  KafkaSink(Conversions conversions, long topicId) {
+    this.conversions = conversions;
+    this.topicId = topicId;
+  }
+
+  /** Producer id and first offset of each aborted transaction in the last scan. */
+  List<Long> aborted() {
+    return aborted;
+  }
+
   @Override
   public void encode(ReadableBatch batch, Scan scan) {
-    if (batch.stored().form() != RecordForm.KAFKA && !scan.mayBlock()) {
+    StoredBatches.Stored stored = batch.stored();
+    if (scan.batches().isEmpty()) {
+      aborted.clear();
+      dropped.clear();
+    }
+    // An unsafe recovery can lose a marker, and the consumer would drop the next transaction too.
+    boolean lacksMarker =
+        !scan.isAborted()
+            && KafkaBatches.isTransactional(stored)
+            && dropped.contains(KafkaBatches.first(stored).producerId());
+    if (lacksMarker || (stored.form() != RecordForm.KAFKA && !scan.mayBlock())) {
       scan.stop();
       return;
     }
     KafkaBatches.Piece piece =
-        conversions.toKafka(batch.stored(), scan.nextOffset(), scan.bytesLeft(), topicId);
-    scan.addIfItFits(batch.stored(), ByteSlices.share(piece.bytes()), piece.nextOffset());
+        conversions.toKafka(stored, scan.nextOffset(), scan.bytesLeft(), topicId);
+    if (scan.fits(piece.bytes().length())) {
+      note(stored, scan.isAborted());
+    }
+    scan.addIfItFits(stored, ByteSlices.share(piece.bytes()), piece.nextOffset());
+  }
+
+  private void note(StoredBatches.Stored stored, boolean isAborted) {
+    if (isAborted && dropped.add(KafkaBatches.first(stored).producerId())) {
+      aborted.add(KafkaBatches.first(stored).producerId());
+      aborted.add(stored.firstOffset());
+    } else if (!dropped.isEmpty() && KafkaBatches.isMarker(stored)) {
+      KafkaBatches.split(stored.records()).forEach(marker -> dropped.remove(marker.producerId()));
+    }
   }
 }

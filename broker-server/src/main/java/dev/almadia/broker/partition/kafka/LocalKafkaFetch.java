@@ -4,9 +4,11 @@ package dev.almadia.broker.partition.kafka;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.log.Scan;
+import dev.almadia.broker.partition.read.LeaderEndOffsets;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.Positions;
 import dev.almadia.broker.routing.Async;
@@ -19,7 +21,6 @@ import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.internal.v1.FetchKafkaRequest;
 import dev.almadia.internal.v1.KafkaRead;
 import dev.almadia.internal.v1.KafkaReadResult;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import io.grpc.Context;
@@ -37,8 +38,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Kafka fetch of partitions that this broker should lead. Steps run one at a time, on the
- * caller's executor or the read pool.
+ * One Kafka fetch of partitions that this broker should lead, or follows in the client's rack.
+ * Steps run one at a time, on the caller's executor or the read pool.
  *
  * <p>A pass reads the partitions in order. It moves to the read pool at the first one that needs
  * the store or a conversion. A pass with too few bytes is dropped, so a waiting fetch holds no
@@ -53,7 +54,7 @@ final class LocalKafkaFetch {
   private static final long POOL_PAUSE_MS = 10;
 
   /** A fetch uses these services. The executor runs its reads from the tail cache. */
-  record Parts(PartitionReads reads, ReadCursor cursors, Executor executor) {}
+  record Parts(PartitionReads reads, ReadCursor cursors, Executor executor, RackReads.Plan rack) {}
 
   private final Leaders leaders;
   private final BrokerContext broker;
@@ -64,6 +65,7 @@ final class LocalKafkaFetch {
   private final Context context;
   private final Executor executor;
   private final Deadline until;
+  private final RackReads.Plan rack;
   private final CompletableFuture<List<KafkaReadResult>> done = new CompletableFuture<>();
 
   // The current pass.
@@ -87,6 +89,7 @@ final class LocalKafkaFetch {
     this.broker = leaders.broker();
 
     this.cursors = parts.cursors();
+    this.rack = parts.rack();
     this.request = request;
     this.context = context;
     this.executor = parts.executor();
@@ -151,10 +154,15 @@ final class LocalKafkaFetch {
     Route route = leaders.route(raftGroupId, Hop.DIRECT);
     Partition partition = reads.partitions().get(raftGroupId);
     GroupView view = partition.view();
-    if (route instanceof Route.Refused refused) {
+    LeaderEndOffsets.End leaderEnd = rack.leaderEnds().get(raftGroupId);
+    boolean follows =
+        leaderEnd != null
+            && view != null
+            && !RackReads.isBehind(leaderEnd, partition.appliedEnd(view), broker.nanoTime());
+    if (!follows && route instanceof Route.Refused refused) {
       return failed(refused.error());
     }
-    if (known == null || view == null || !(route instanceof Route.Local)) {
+    if (known == null || view == null || !(follows || route instanceof Route.Local)) {
       if (view != null) {
         wakers.put(
             raftGroupId,
@@ -174,11 +182,25 @@ final class LocalKafkaFetch {
   private @Nullable KafkaReadResult read(
       KafkaRead read, MetadataImage.PartitionOfTopic known, GroupView view, boolean mayBlock) {
     long offset = read.getOffset();
+    Integer preferred = rack.preferred().get(view.groupId());
+    if (preferred != null) {
+      isDue = true;
+      return reached(offset, view, SegmentList.EMPTY).setPreferredBrokerId(preferred).build();
+    }
+    LeaderEndOffsets.End leaderEnd = rack.leaderEnds().get(view.groupId());
+    if (leaderEnd != null
+        && (offset > view.highWatermark()
+            || !RackReads.isFresh(
+                leaderEnd,
+                reads.partitions().get(view.groupId()).appliedEnd(view),
+                broker.nanoTime()))) {
+      return awaitCatchUp(offset, view, leaderEnd);
+    }
     if (offset > view.highWatermark()) {
       confirmEnd(known, offset);
       return null;
     }
-    if (offset < view.logStartOffset() || offset == view.highWatermark() || isFull) {
+    if (offset < view.logStartOffset() || offset >= endOf(view) || isFull) {
       return withoutRecords(known, offset, view);
     }
     if (reservedBytes == 0) {
@@ -188,7 +210,9 @@ final class LocalKafkaFetch {
     }
     long leftBytes = reservedBytes - bytes;
     long bytesMax = Math.max(1, Math.min(read.getMaxBytes(), leftBytes));
-    var range = new Scan.Range(offset, cursors.indexOf(view.groupId(), offset), bytesMax);
+    var range =
+        new Scan.Range(offset, cursors.indexOf(view.groupId(), offset), bytesMax)
+            .until(endOf(view));
     var sink = new KafkaSink(reads.conversions(), known.topic().topicId());
     Partition partition = reads.partitions().get(view.groupId());
     Scan scan =
@@ -206,10 +230,27 @@ final class LocalKafkaFetch {
     cursors.remember(view.groupId(), scan.nextOffset(), scan.nextIndex());
     traffic.add(
         () -> broker.measurements().traffic().read(known.topic(), scan.records(), scan.bytes()));
-    return reached(scan.nextOffset(), view)
-        .setHighWatermark(scan.list().highWatermark(view.highWatermark()))
+    return reached(scan.nextOffset(), view, scan.list())
         .addAllPieces(scan.batches())
+        .addAllAborted(request.getReadCommitted() ? sink.aborted() : List.of())
         .build();
+  }
+
+  /** The end of what this fetch may read. */
+  private long endOf(GroupView view) {
+    return request.getReadCommitted()
+        ? reads.partitions().get(view.groupId()).stableEnd(view)
+        : view.highWatermark();
+  }
+
+  /** A follower that lacks an offset does not know that it is out of range. */
+  private KafkaReadResult awaitCatchUp(
+      long offset, GroupView view, LeaderEndOffsets.End leaderEnd) {
+    boolean wasDue = isDue;
+    KafkaReadResult result = reached(offset, view, SegmentList.EMPTY).build();
+    isDue = wasDue || RackReads.isOutdated(leaderEnd, broker.nanoTime());
+    wakers.put(view.groupId(), now -> now.appliedIndex() > view.appliedIndex());
+    return result;
   }
 
   /**
@@ -230,27 +271,33 @@ final class LocalKafkaFetch {
       MetadataImage.PartitionOfTopic known, long offset, GroupView view) {
     Decision<Decision.Ok> inRange =
         Positions.checkRange(known.topic().name(), known.partition().partition(), offset, view);
-    return inRange.isRefused() ? failed(inRange.error()) : reached(offset, view).build();
+    return inRange.isRefused()
+        ? failed(inRange.error())
+        : reached(offset, view, SegmentList.EMPTY).build();
   }
 
   /** Notes how far the pass has read a partition. */
-  private KafkaReadResult.Builder reached(long offset, GroupView view) {
+  private KafkaReadResult.Builder reached(long offset, GroupView view, SegmentList list) {
     long raftGroupId = view.groupId();
-    isDue |= offset < view.highWatermark();
+    isDue |= offset < endOf(view);
     Partition partition = reads.partitions().get(raftGroupId);
     AtomicLong countedBytes = new AtomicLong(partition.loggedBytes());
     wakers.put(
         raftGroupId,
         now -> {
-          if (now.role() != Role.LEADER || now.highWatermark() <= offset) {
-            return now.role() != Role.LEADER;
+          if (now.role() != view.role() || endOf(now) <= offset) {
+            return now.role() != view.role();
           }
           long logged = partition.loggedBytes();
-          return missingBytes.addAndGet(-Math.max(1, logged - countedBytes.getAndSet(logged))) <= 0;
+          // A marker makes records readable that were counted earlier or never.
+          return (request.getReadCommitted() && offset < view.highWatermark())
+              || missingBytes.addAndGet(-Math.max(1, logged - countedBytes.getAndSet(logged))) <= 0;
         });
+    long logEnd = list.highWatermark(view.highWatermark());
     return KafkaReadResult.newBuilder()
         .setLogStartOffset(view.logStartOffset())
-        .setHighWatermark(view.highWatermark());
+        .setHighWatermark(logEnd)
+        .setUnstableOffsets(logEnd - list.highWatermark(partition.stableEnd(view)));
   }
 
   private KafkaReadResult failed(BrokerError error) {

@@ -10,6 +10,7 @@ import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.transaction.DecisionParts;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.internal.v1.KafkaTransactionSender;
 import dev.almadia.internal.v1.TransactionHandle;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,12 +23,14 @@ import org.jspecify.annotations.Nullable;
  * @param transaction the transaction that stages the batch; null for a plain write
  * @param growthCount the growth count of the topic that the routing broker knew, or {@link
  *     #ANY_GROWTH_COUNT}
+ * @param kafka the sender of a transactional Kafka batch; null for any other
  */
 public record AppendConditions(
     @Nullable ProducerWrite producer,
     long expectedNextOffset,
     @Nullable TransactionHandle transaction,
-    int growthCount) {
+    int growthCount,
+    @Nullable KafkaTransactionSender kafka) {
   /** No seal refuses the write. */
   public static final int ANY_GROWTH_COUNT = Integer.MAX_VALUE;
 
@@ -38,13 +41,19 @@ public record AppendConditions(
 
   /** The conditions of a plain write. */
   public AppendConditions(@Nullable ProducerWrite producer, long expectedNextOffset) {
-    this(producer, expectedNextOffset, null, ANY_GROWTH_COUNT);
+    this(producer, expectedNextOffset, null, ANY_GROWTH_COUNT, null);
+  }
+
+  /** The conditions of a Kafka producer's write. */
+  public static AppendConditions ofKafka(
+      @Nullable ProducerWrite producer, @Nullable KafkaTransactionSender sender) {
+    return new AppendConditions(producer, ANY, null, ANY_GROWTH_COUNT, sender);
   }
 
   public AppendConditions routedIn(int known) {
     return known == growthCount
         ? this
-        : new AppendConditions(producer, expectedNextOffset, transaction, known);
+        : new AppendConditions(producer, expectedNextOffset, transaction, known, kafka);
   }
 
   /**
@@ -76,7 +85,7 @@ public record AppendConditions(
                 "must be the only partition that the transaction was begun for"));
       }
     }
-    return Decision.accept(new AppendConditions(null, ANY, handle, ANY_GROWTH_COUNT));
+    return Decision.accept(new AppendConditions(null, ANY, handle, ANY_GROWTH_COUNT, null));
   }
 
   public boolean isStaged() {

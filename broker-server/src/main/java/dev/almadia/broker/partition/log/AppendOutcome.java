@@ -23,4 +23,14 @@ public sealed interface AppendOutcome {
 
   /** The ids of the records must be read before the batch can be validated. */
   record NeedsIds() implements AppendOutcome {}
+
+  /**
+   * The batch would open a Kafka transaction, which its coordinator must confirm first.
+   *
+   * @param appliedIndex the partition has applied this index
+   */
+  record NeedsConfirmation(long appliedIndex) implements AppendOutcome {}
+
+  /** An entry that opens or ends the producer's transaction was pending, and is applied now. */
+  record Postponed() implements AppendOutcome {}
 }

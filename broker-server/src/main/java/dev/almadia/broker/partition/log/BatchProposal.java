@@ -59,15 +59,20 @@ final class BatchProposal implements PartitionProposal {
   private final AppendValidator validator;
   private long firstOffset;
   private long appendTimeMs;
-  private Runnable unregisterStaged = () -> {};
+  private Runnable unregister = () -> {};
   private Runnable uncountBytes = () -> {};
   private long term;
+
+  private final int abortedMax;
+  private boolean isPostponed;
+  private Decision<Ok> admitted = Decision.ok();
 
   BatchProposal(LocalPartitions shared, long raftGroupId, Append part) {
     this.broker = shared.broker;
     this.router = shared.parts.router();
     this.meters = shared.meters;
     this.part = part;
+    this.abortedMax = shared.segments().limits().abortedMax();
     this.raftGroupId = raftGroupId;
     TopicImage now = broker.image().topic(part.topic().name());
     TopicImage topic = now == null ? part.topic() : now;
@@ -101,13 +106,17 @@ final class BatchProposal implements PartitionProposal {
     PendingStaging staging = machine.pendingStaging();
     // The log's clock never goes back, whoever leads.
     Place place = offered.at(growth.timeOf(term, offered.nowMs()));
-    if (!validator.mayAppend(place, machine)) {
+    KafkaAdmission kafka = KafkaAdmission.of(machine, part.conditions());
+    isPostponed = kafka != null && kafka.isLocked();
+    if (isPostponed
+        || !validator.mayAppend(place, machine)
+        || (kafka != null && !admits(kafka, machine))) {
       return null;
     }
     ProducedBatch batch = validator.batch();
     TransactionHandle transaction = part.conditions().transaction();
     if (transaction != null) {
-      unregisterStaged = staging.stage(batch.ids().size());
+      unregister = staging.stage(batch.ids().size());
       return staged(place, transaction, batch);
     }
     firstOffset = place.nextOffset();
@@ -126,7 +135,9 @@ final class BatchProposal implements PartitionProposal {
                 stamps.producer(),
                 stamps.recordIds(),
                 growth.bytes(term),
-                TransactionFields.ofPlain(staging.keptFrom())));
+                kafka == null
+                    ? TransactionFields.ofPlain(staging.keptFrom())
+                    : kafka.fields(staging.keptFrom())));
     if (batch.form() == RecordForm.KAFKA) {
       KafkaBatches.assignOffsets(payload, part.topic().topicId());
     }
@@ -138,6 +149,19 @@ final class BatchProposal implements PartitionProposal {
         firstOffset + batch.count(),
         Math.max(place.lastMaxTimestampMs(), batch.highestTimestampMs(appendTimeMs)),
         payload);
+  }
+
+  private boolean admits(KafkaAdmission kafka, PartitionMachine machine) {
+    if (kafka.needsConfirmation()) {
+      // The question need not wait for earlier entries.
+      outcome.complete(new AppendOutcome.NeedsConfirmation(machine.staged().appliedIndex()));
+      return false;
+    }
+    admitted = kafka.check(abortedMax);
+    if (!admitted.isRefused()) {
+      unregister = kafka.lock();
+    }
+    return !admitted.isRefused();
   }
 
   private EntryDraft staged(Place place, TransactionHandle transaction, ProducedBatch batch) {
@@ -167,8 +191,8 @@ final class BatchProposal implements PartitionProposal {
         .traffic()
         .written(part.topic(), stored.count(), stored.records().length());
     TransactionHandle transaction = part.conditions().transaction();
+    unregister.run();
     if (transaction != null) {
-      unregisterStaged.run();
       StagedRange all =
           StagedRange.newBuilder()
               .setIndex(index)
@@ -192,7 +216,11 @@ final class BatchProposal implements PartitionProposal {
   /** Nothing was appended, and all entries that the validation saw have committed. */
   @Override
   public void onSettled() {
-    Decision<Ok> decision = validator.decision();
+    if (isPostponed || outcome.isDone()) {
+      outcome.complete(new AppendOutcome.Postponed());
+      return;
+    }
+    Decision<Ok> decision = admitted.then(ok -> validator.decision());
     if (decision.isRefused()) {
       broker.raft().read(raftGroupId, new Confirmation(decision.error()));
       return;
@@ -253,7 +281,7 @@ final class BatchProposal implements PartitionProposal {
 
   @Override
   public void onFailed(ProposalFailure failure) {
-    unregisterStaged.run();
+    unregister.run();
     uncountBytes.run();
     validator.failed(failure);
     fail(failure);

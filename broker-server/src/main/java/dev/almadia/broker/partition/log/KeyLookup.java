@@ -113,13 +113,14 @@ final class KeyLookup {
         || (isLarge(keys) && keys.fromOffset < unrolled)) {
       keys = new LogKeys(unrolled);
     }
-    if (keys.nextOffset < view.highWatermark()) {
-      extend(keys, view, list);
+    long end = partition.stableEnd(view);
+    if (keys.nextOffset < end) {
+      extend(keys, view, list, end);
       local.cache.put(this, keys);
     }
-    if (keys.nextOffset < view.highWatermark()) {
+    if (keys.nextOffset < end) {
       rollBefore = isLarge(keys) ? keys.nextOffset : rollBefore;
-      throw unindexed(keys.nextOffset, view.highWatermark());
+      throw unindexed(keys.nextOffset, end);
     }
     long place = keys.table.placeOf(key);
     return KeyTable.offsetOf(place) < unrolled ? KeyTable.ABSENT : place;
@@ -129,15 +130,14 @@ final class KeyLookup {
     return keys.table.size() > local.limits().records() * 3 / 2;
   }
 
-  private void extend(LogKeys keys, GroupView view, SegmentList list) {
-    for (long bytes = 0;
-        keys.nextOffset < view.highWatermark() && bytes < READ_BYTES_MAX && !isLarge(keys); ) {
+  private void extend(LogKeys keys, GroupView view, SegmentList list, long end) {
+    for (long bytes = 0; keys.nextOffset < end && bytes < READ_BYTES_MAX && !isLarge(keys); ) {
       Scan page =
           reader.scan(
               view,
               list,
-              new Scan.Range(keys.nextOffset, keys.nextIndex, PAGE_BYTES),
-              Scan.UNCHANGED);
+              new Scan.Range(keys.nextOffset, keys.nextIndex, PAGE_BYTES).until(end),
+              Scan.COMMITTED);
       for (ByteString batch : page.batches()) {
         BatchRecords.forEach(
             StoredBatches.read(ByteSlices.of(batch)),
@@ -147,7 +147,7 @@ final class KeyLookup {
               }
             });
       }
-      bytes += page.bytes();
+      bytes += page.scannedBytes();
       keys.nextOffset = page.nextOffset();
       keys.nextIndex = page.nextIndex();
     }

@@ -50,7 +50,7 @@ final class LogReader {
     if (range.index() == 0 || range.offset() < list.endOffset()) {
       return null;
     }
-    Scan scan = new Scan(range, sink, list, false);
+    Scan scan = new Scan(range, sink, list, machine.kafka().aborted(), false);
     scan.skipTo(range.index());
     var source =
         new EntryBatches((from, to, bytesMax) -> broker.raft().cached(raftGroupId, from, bytesMax));
@@ -65,7 +65,7 @@ final class LogReader {
   }
 
   Scan scan(GroupView view, SegmentList list, Scan.Range range, Scan.Sink sink) {
-    Scan scan = new Scan(range, sink, list, true);
+    Scan scan = new Scan(range, sink, list, machine.kafka().aborted(), true);
     // The list may be ahead of the view.
     long listedEnd = Math.min(list.endOffset(), view.highWatermark());
     segments.scan(scan, listedEnd);
@@ -173,7 +173,9 @@ final class LogReader {
   private void checkStart(Scan scan) {
     long offset = scan.range().offset();
     GroupView now = broker.raft().view(raftGroupId);
-    if (now == null || now.logStartOffset() > offset || scan.nextOffset() == offset) {
+    if (now == null
+        || now.logStartOffset() > offset
+        || (scan.nextOffset() == offset && scan.batches().isEmpty())) {
       throw new StoreException(
           StoreException.Reason.NOT_FOUND,
           "Raft group " + raftGroupId + " starts behind " + offset);

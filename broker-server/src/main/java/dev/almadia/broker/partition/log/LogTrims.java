@@ -302,7 +302,17 @@ public final class LogTrims {
     First known = cached;
     AppendTimeBounds timeBounds = known == null ? AppendTimeBounds.ITSELF : known.timeBounds();
     return segments.withList(
-        list -> TrimPoint.beyond(of(view, list, timeBounds), limits, end(view, limits), hold));
+        list ->
+            TrimPoint.beyond(
+                stablePart(of(view, list, timeBounds)), limits, end(view, limits), hold));
+  }
+
+  /** Retention stops at the oldest open Kafka transaction. */
+  private PartitionLog stablePart(PartitionLog log) {
+    long end = Math.max(log.startOffset(), machine.kafka().firstOpenOffset());
+    return end >= log.endOffset()
+        ? log
+        : new PartitionLog(log.firstIndex(), 0, log.startOffset(), end, log.batches());
   }
 
   /** The end of the log, from which the limits count. Any thread. */

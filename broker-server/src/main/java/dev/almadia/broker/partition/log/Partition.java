@@ -44,6 +44,8 @@ import org.slf4j.LoggerFactory;
 public final class Partition {
   private static final Logger LOG = LoggerFactory.getLogger(Partition.class);
 
+  private static final long HIDDEN_PAGE_BYTES = 16 << 10;
+
   final PartitionMachine machine;
   private final LocalPartitions shared;
   private final BrokerContext broker;
@@ -81,6 +83,23 @@ public final class Partition {
    */
   public CompletableFuture<GroupView> confirmLeader() {
     return LeaderReads.read(broker, raftGroupId, view -> view);
+  }
+
+  /** The end for readers of committed records: before the oldest open Kafka transaction. */
+  public long stableEnd(GroupView view) {
+    return machine.stableEnd(view);
+  }
+
+  /** The end of the entries that this replica has applied. */
+  public long appliedEnd(GroupView view) {
+    return machine.appliedEnd(view);
+  }
+
+  /** The offsets from the oldest open Kafka transaction to the end of the log. */
+  public long unstableOffsets(GroupView view) {
+    return Math.max(
+        0,
+        view.highWatermark() - Math.max(view.logStartOffset(), machine.kafka().firstOpenOffset()));
   }
 
   /**
@@ -155,6 +174,25 @@ public final class Partition {
     return segments.withList(list -> reader.endOfTerm(view, list, term));
   }
 
+  /**
+   * The first offset from this one on that is neither aborted nor a marker, or the stable end. A
+   * long search stops early. Blocks.
+   */
+  public long firstVisible(GroupView view, long offset) {
+    if (!machine.kafka().isUsed() || offset >= stableEnd(view)) {
+      return offset;
+    }
+    Scan.Sink hiding =
+        (batch, scan) -> {
+          if (!scan.maybeHide(batch)) {
+            scan.add(ByteString.EMPTY, 0);
+            scan.stop();
+          }
+        };
+    return scan(view, new Scan.Range(offset, 0, HIDDEN_PAGE_BYTES).until(stableEnd(view)), hiding)
+        .nextOffset();
+  }
+
   /** Measures the records from an offset on, which must be readable. Blocks. */
   public Backlog backlog(GroupView view, long offset) {
     return segments.withList(
@@ -184,6 +222,11 @@ public final class Partition {
   /** Whether look-ups of keys want the log rolled, because its keys do not fit into memory. */
   public boolean needsRoll() {
     return keys.needsRoll();
+  }
+
+  /** Whether the log should roll, so that it can forget its aborted ranges. */
+  public boolean hasManyAborted() {
+    return machine.kafka().aborted().size() >= shared.segments().limits().abortedMax() / 2;
   }
 
   /** Finds trim points, and trims the log. */

@@ -194,7 +194,7 @@ public final class PartitionSegments {
           return;
         }
         if (!scan.isFull()) {
-          scan.take(batch.bytes());
+          scan.take(batch);
         }
       }
       if (scan.bytes() > scan.bytesLeft()) {

@@ -4,47 +4,45 @@ package dev.almadia.broker.partition.log;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.ProducerErrors;
+import dev.almadia.broker.partition.core.producer.ProducerState;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.ReleasePlan;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
-import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.internal.v1.CloseTransactions;
 import dev.almadia.internal.v1.DecisionPart;
-import dev.almadia.internal.v1.DeliverRequest;
-import dev.almadia.internal.v1.DeliverResponse;
 import dev.almadia.internal.v1.DropStaged;
+import dev.almadia.internal.v1.KafkaProducerInfo;
+import dev.almadia.internal.v1.OpenKafkaTransaction;
 import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.internal.v1.Release;
 import dev.almadia.internal.v1.ReleasedPart;
 import dev.almadia.internal.v1.TransactionCommit;
 import dev.almadia.raft.shard.Proposal;
 import io.micrometer.core.instrument.Counter;
-import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends releases, drops and decisions to the partitions that this broker leads. Any thread may
- * call; futures complete on a shard's thread.
+ * Appends releases, markers, drops and decisions to the partitions that this broker leads. Any
+ * thread may call; futures complete on a shard's thread.
  */
 public final class PartitionTransactions {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionTransactions.class);
 
-  /** A partition that cannot commit delays the others of its call no longer than this. */
-  private static final long RELEASE_WAIT_MS = 2_000;
+  private static final int MARKER_BYTES = 80;
 
   private final LocalPartitions shared;
   private final BrokerContext broker;
@@ -58,13 +56,52 @@ public final class PartitionTransactions {
 
   /** Reads a partition's table; linearizable. */
   public <R> CompletableFuture<R> read(long partition, Function<StagedTable, R> step) {
+    return readMachine(partition, machine -> step.apply(machine.staged()));
+  }
+
+  /** The Kafka transactions that are open in a partition; linearizable. */
+  public CompletableFuture<List<OpenKafkaTransaction>> openKafka(long partition) {
+    return readMachine(partition, machine -> List.copyOf(machine.kafka().open()));
+  }
+
+  public boolean hasOpenKafka(long partition) {
+    PartitionMachine machine = shared.machineOf(partition);
+    return machine != null && machine.kafka().firstOpenOffset() != Long.MAX_VALUE;
+  }
+
+  /** The Kafka producers that a partition remembers; linearizable. */
+  public CompletableFuture<List<KafkaProducerInfo>> kafkaProducers(long partition) {
+    return readMachine(
+        partition,
+        machine ->
+            machine.producers().kafka().entrySet().stream()
+                .map(one -> infoOf(KafkaProducers.numberOf(one.getKey()), one.getValue(), machine))
+                .toList());
+  }
+
+  private static KafkaProducerInfo infoOf(
+      long producerId, ProducerState state, PartitionMachine machine) {
+    KafkaProducerInfo.Builder info =
+        KafkaProducerInfo.newBuilder()
+            .setProducerId(producerId)
+            .setEpoch((int) state.epoch())
+            .setLastSequence(
+                state.lastSequence() == 0
+                    ? -1
+                    : (int) (state.lastSequence() - 1) & Integer.MAX_VALUE)
+            .setLastAppendMs(state.lastAppendMs());
+    OpenKafkaTransaction open = machine.kafka().openOf(producerId);
+    return (open == null ? info : info.setOpen(open)).build();
+  }
+
+  private <R> CompletableFuture<R> readMachine(long partition, Function<PartitionMachine, R> step) {
     return LeaderReads.read(
         broker,
         partition,
         view -> {
           PartitionMachine machine = shared.machineOf(partition);
           if (machine != null) {
-            return step.apply(machine.staged());
+            return step.apply(machine);
           }
           throw new BrokerException(LeaderReads.noLeader(broker, partition));
         });
@@ -76,47 +113,18 @@ public final class PartitionTransactions {
   }
 
   /**
-   * Releases decisions in several partitions. The answer leaves out those that failed or are slow.
-   */
-  public CompletableFuture<DeliverResponse> release(DeliverRequest request) {
-    Map<Long, List<DecisionPart>> byPartition =
-        request.getPartsList().stream()
-            .collect(
-                Collectors.groupingBy(
-                    DecisionPart::getParticipant, TreeMap::new, Collectors.toList()));
-    DeliverResponse none = DeliverResponse.getDefaultInstance();
-    List<CompletableFuture<DeliverResponse>> each = new ArrayList<>();
-    byPartition.forEach(
-        (partition, parts) ->
-            each.add(
-                release(partition, parts)
-                    .handle(
-                        (released, thrown) ->
-                            released == null
-                                ? none
-                                : DeliverResponse.newBuilder()
-                                    .addConfirmed(partition)
-                                    .addAllReleased(released)
-                                    .build())));
-    Async.schedule(broker, () -> each.forEach(one -> one.complete(none)), RELEASE_WAIT_MS);
-    return Async.all(each)
-        .thenApply(
-            all -> {
-              DeliverResponse.Builder response = DeliverResponse.newBuilder();
-              all.forEach(response::mergeFrom);
-              return response.build();
-            });
-  }
-
-  /**
    * Releases decisions of one coordinator, each at most once.
    *
-   * @param parts the oldest ones that the partition has not confirmed, in order
+   * @param parts the oldest ones that the partition has not confirmed, in order; all or none are
+   *     markers
    * @return where the records stand that this call released
    */
-  private CompletableFuture<List<ReleasedPart>> release(long partition, List<DecisionPart> parts) {
+  public CompletableFuture<List<ReleasedPart>> release(long partition, List<DecisionPart> parts) {
     long coordinator = TransactionId.of(parts.get(0).getId()).log();
     int bytes = parts.stream().mapToInt(DecisionPart::getSerializedSize).sum();
+    if (parts.get(0).hasMarker()) {
+      return mark(partition, coordinator, parts, bytes);
+    }
     return propose(
         partition,
         List.of(coordinator),
@@ -130,6 +138,30 @@ public final class PartitionTransactions {
           }
           return () -> reportingLosses(plan.released());
         });
+  }
+
+  private CompletableFuture<List<ReleasedPart>> mark(
+      long partition, long coordinator, List<DecisionPart> parts, int bytes) {
+    Set<Object> subjects = new HashSet<>(List.of(coordinator));
+    parts.forEach(part -> subjects.add(KafkaProducers.nameOf(part.getMarker().getProducerId())));
+    return propose(
+        partition,
+        subjects,
+        bytes + parts.size() * MARKER_BYTES,
+        (proposal, place, machine) -> {
+          List<DecisionPart> due = parts.stream().filter(part -> isDue(part, machine)).toList();
+          if (!due.isEmpty()) {
+            proposal.markers(place, machine, due);
+          }
+          return List::of;
+        });
+  }
+
+  private static boolean isDue(DecisionPart part, PartitionMachine machine) {
+    OpenKafkaTransaction open = machine.kafka().openOf(part.getMarker().getProducerId());
+    return part.getDecisionTerm() > 0
+        ? !machine.staged().isReleased(part)
+        : open != null && open.getId().equals(part.getId());
   }
 
   /**

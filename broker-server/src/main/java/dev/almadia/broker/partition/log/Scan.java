@@ -2,9 +2,12 @@
 package dev.almadia.broker.partition.log;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.SegmentReader;
+import dev.almadia.broker.partition.core.transaction.AbortedRanges;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.raft.core.Entry;
@@ -33,11 +36,24 @@ public final class Scan {
     public Range(long offset, long index, long bytesMax) {
       this(offset, index, Long.MAX_VALUE, Long.MAX_VALUE, bytesMax);
     }
+
+    /** The same range, up to this end at most. */
+    public Range until(long end) {
+      return new Range(offset, index, Math.min(endOffset, end), recordsMax, bytesMax);
+    }
   }
 
   /** Passes whole batches as they are stored, in any form. */
   public static final Sink UNCHANGED =
       (batch, scan) -> scan.addIfItFits(batch.stored(), batch.bytes(), batch.stored().nextOffset());
+
+  /** As {@link #UNCHANGED}, without markers and aborted batches. */
+  public static final Sink COMMITTED =
+      (batch, scan) -> {
+        if (!scan.maybeHide(batch)) {
+          UNCHANGED.encode(batch, scan);
+        }
+      };
 
   /** Encodes stored batches for one protocol. */
   public interface Sink {
@@ -57,6 +73,7 @@ public final class Scan {
   private final Sink sink;
   private final boolean mayBlock;
   private final SegmentList list;
+  private final AbortedRanges aborted;
   private final List<ByteString> batches = new ArrayList<>();
   private long nextOffset;
   private long nextIndex;
@@ -64,8 +81,10 @@ public final class Scan {
   private long records;
   private long filteredBytes;
   private boolean isFull;
+  private boolean isAborted;
 
-  Scan(Range range, Sink sink, SegmentList list, boolean mayBlock) {
+  Scan(Range range, Sink sink, SegmentList list, AbortedRanges aborted, boolean mayBlock) {
+    this.aborted = aborted;
     this.list = list;
     this.range = range;
     this.sink = sink;
@@ -85,6 +104,20 @@ public final class Scan {
   /** Whether the sink may inflate or convert a batch. */
   public boolean mayBlock() {
     return mayBlock;
+  }
+
+  /** Whether the batch that the sink has now is of an aborted Kafka transaction. */
+  public boolean isAborted() {
+    return isAborted;
+  }
+
+  /** Moves past the batch that the sink has now, if it is aborted or a marker. */
+  public boolean maybeHide(ReadableBatch batch) {
+    boolean isHidden = isAborted || KafkaBatches.isMarker(batch.stored());
+    if (isHidden) {
+      advance(Math.min(batch.stored().nextOffset(), range.endOffset()), batch.bytes().size());
+    }
+    return isHidden;
   }
 
   public List<ByteString> batches() {
@@ -186,7 +219,9 @@ public final class Scan {
   }
 
   /** Passes a batch of a segment to the sink, and stops unless that takes all of it. */
-  void take(ByteSlice bytes) {
+  void take(SegmentReader.Batch listed) {
+    ByteSlice bytes = listed.bytes();
+    isAborted = listed.isAborted();
     StoredBatches.Stored batch = StoredBatches.read(bytes);
     skipGap(batch.offsetOf(batch.recordsBefore(nextOffset)));
     if (!isFull) {
@@ -224,8 +259,13 @@ public final class Scan {
 
         @Override
         public boolean take(ReadableBatch batch) {
-          if (batch.stored().firstOffset() > nextOffset) {
-            return false; // The log has no gaps, so it was cut during the scan.
+          AbortedRanges.Fate fate =
+              KafkaBatches.isTransactional(batch.stored())
+                  ? aborted.fateOf(KafkaBatches.first(batch.stored()).producerId(), nextOffset)
+                  : AbortedRanges.Fate.NOT_ABORTED;
+          isAborted = fate == AbortedRanges.Fate.ABORTED;
+          if (batch.stored().firstOffset() > nextOffset || fate == AbortedRanges.Fate.FORGOTTEN) {
+            return false; // The log has no gaps, so it was cut or rolled during the scan.
           }
           sink.encode(batch, Scan.this);
           return !isFull && nextOffset == batch.stored().nextOffset();

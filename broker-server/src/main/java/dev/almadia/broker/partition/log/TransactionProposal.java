@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.log;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
@@ -15,8 +16,13 @@ import dev.almadia.broker.partition.core.retention.LogGrowth;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.codec.kafka.KafkaBatch;
+import dev.almadia.codec.kafka.KafkaBatchWriter;
+import dev.almadia.internal.v1.DecisionPart;
+import dev.almadia.internal.v1.KafkaMarker;
 import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.internal.v1.Release;
+import dev.almadia.internal.v1.StagedStamp;
 import dev.almadia.raft.core.EntryDraft;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.shard.ProposalFailure;
@@ -114,32 +120,74 @@ final class TransactionProposal<R> implements PartitionProposal {
       control(place, PartitionControl.newBuilder().setRelease(release));
       return;
     }
-    LogGrowth growth = machine.growth();
+    long timeMs = machine.growth().timeOf(place.term(), place.nowMs());
+    ByteSlice ids = rememberIds(place, machine.recordIds(), batch, timeMs);
+    data(
+        place.at(timeMs),
+        machine.growth(),
+        batch,
+        ids,
+        TransactionFields.ofRelease(release, machine.pendingStaging().keptFrom()));
+  }
+
+  /** Appends the markers of Kafka transactions. A nearly full disk takes them too. */
+  void markers(Place place, PartitionMachine machine, List<DecisionPart> parts) {
+    long timeMs = machine.growth().timeOf(place.term(), place.nowMs());
+    List<KafkaBatch> batches = new ArrayList<>();
+    for (DecisionPart part : parts) {
+      KafkaMarker marker = part.getMarker();
+      batches.add(
+          KafkaBatchWriter.marker(
+              marker.getProducerId(),
+              marker.getEpoch(),
+              marker.getCommit(),
+              (int) part.getDecisionTerm(),
+              timeMs));
+    }
+    StagedStamp stamp = StagedStamp.newBuilder().addAllMarkers(parts).build();
+    byte[] payload =
+        data(
+            place.at(timeMs),
+            machine.growth(),
+            KafkaBatches.join(batches, false),
+            ByteSlice.EMPTY,
+            TransactionFields.ofKafka("", stamp, machine.pendingStaging().keptFrom()));
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(partition);
+    KafkaBatches.assignOffsets(payload, known == null ? 0 : known.topic().topicId());
+  }
+
+  private byte[] data(
+      Place place,
+      LogGrowth growth,
+      ProducedBatch batch,
+      ByteSlice recordIds,
+      TransactionFields fields) {
     long term = place.term();
-    long timeMs = growth.timeOf(term, place.nowMs());
     byte[] payload =
         StoredBatches.write(
             new StoredBatches.Stored(
                 place.nextOffset(),
-                timeMs,
+                place.nowMs(),
                 term,
-                ByteSlice.EMPTY,
+                batch.records(),
                 0,
                 batch.count(),
-                RecordForm.PLAIN,
+                batch.form(),
                 ByteSlice.EMPTY,
-                rememberIds(place, machine.recordIds(), batch, timeMs),
+                recordIds,
                 growth.bytes(term),
-                TransactionFields.ofRelease(release, machine.pendingStaging().keptFrom())));
-    long loggedBytes = payload.length + release.getStagedBytes();
-    growth.appended(term, timeMs, loggedBytes);
+                fields));
+    long loggedBytes = payload.length + fields.releasedBytes();
+    growth.appended(term, place.nowMs(), loggedBytes);
     rollBacks.add(() -> growth.rollBack(term, loggedBytes));
     entry =
         new EntryDraft(
             EntryKind.DATA,
             place.nextOffset() + batch.count(),
-            Math.max(place.lastMaxTimestampMs(), batch.highestTimestampMs(timeMs)),
-            payload);
+            Math.max(place.lastMaxTimestampMs(), batch.highestTimestampMs(place.nowMs())),
+            payload,
+            batch.form() != RecordForm.KAFKA);
+    return payload;
   }
 
   private ByteSlice rememberIds(

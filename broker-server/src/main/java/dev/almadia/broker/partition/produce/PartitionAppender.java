@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
+import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.recordid.Originals;
@@ -38,6 +39,7 @@ import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.PartitionResult;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -58,6 +60,10 @@ public final class PartitionAppender {
   // Set once, before the broker serves. The transaction services are built after this class.
   private BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> handleCheck =
       (handle, call) -> Async.refused(TransactionErrors.unknownLog());
+
+  // Set in the same way.
+  private KafkaConfirmations confirmations =
+      (sender, participant, index) -> Async.refused(TransactionErrors.unknownLog());
 
   public PartitionAppender(Leaders leaders, LocalPartitions replicas) {
     this.leaders = leaders;
@@ -80,6 +86,10 @@ public final class PartitionAppender {
   public void checkHandlesWith(
       BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> check) {
     handleCheck = check;
+  }
+
+  public void confirmWith(KafkaConfirmations coordinators) {
+    confirmations = coordinators;
   }
 
   /** One write. Its steps run one at a time, each on the thread that completed the previous one. */
@@ -133,7 +143,7 @@ public final class PartitionAppender {
         // A staged copy counts only by its receipt, and nobody has one.
         return true;
       }
-      if (GrowthSeals.isStale(error)) {
+      if (GrowthSeals.isStale(error) || error.metadata().containsKey(KafkaChecks.FAULT)) {
         return false;
       }
       return Retryable.isOverload(error)
@@ -151,6 +161,12 @@ public final class PartitionAppender {
     }
 
     private CompletableFuture<AppendResult> afterValidation(AppendOutcome outcome) {
+      if (outcome instanceof AppendOutcome.NeedsConfirmation needed) {
+        return confirm(needed.appliedIndex());
+      }
+      if (outcome instanceof AppendOutcome.Postponed) {
+        return atLeader();
+      }
       if (outcome instanceof AppendOutcome.Found found) {
         return found(found);
       }
@@ -158,6 +174,25 @@ public final class PartitionAppender {
           ? CompletableFuture.completedFuture(
               new AppendResult.Applied(written.appended(), written.duplicateOffsets()))
           : rebuild(ProducedBatch::withIds);
+    }
+
+    /** Asks the coordinator of a Kafka transaction, and starts the write again. */
+    private CompletableFuture<AppendResult> confirm(long appliedIndex) {
+      return confirmations
+          .confirm(Objects.requireNonNull(part.conditions().kafka()), raftGroupId(), appliedIndex)
+          .thenCompose(
+              confirmed -> {
+                part =
+                    new PartitionAppend(
+                        part.topic(),
+                        part.partition(),
+                        part.batch(),
+                        AppendConditions.ofKafka(part.conditions().producer(), confirmed),
+                        part.call(),
+                        part.waitsWhenOverloaded(),
+                        part.done());
+                return atLeader();
+              });
     }
 
     /**
@@ -254,18 +289,25 @@ public final class PartitionAppender {
 
   private CompletableFuture<List<PartitionResult>> forwardKafka(
       int brokerId, PartitionAppend part) {
-    AppendKafkaRequest request =
+    AppendKafkaRequest.Builder request =
         AppendKafkaRequest.newBuilder()
             .setGroupId(part.topic().partitions().get(part.partition()).raftGroupId())
             .setBatches(ByteSlices.share(part.batch().records()))
             .setOldest(KafkaProducers.isOldest(part.conditions().producer()))
-            .setSomeWithoutTimestamp(part.batch().someWithoutTimestamp())
-            .build();
+            .setSomeWithoutTimestamp(part.batch().someWithoutTimestamp());
+    if (part.conditions().kafka() != null) {
+      request.setTransaction(part.conditions().kafka());
+    }
     Forwarder.Effect effect =
         part.conditions().producer() == null ? Forwarder.Effect.WRITE : Forwarder.Effect.WRITE_ONCE;
     return leaders
         .forwarder()
-        .unary(Forwarder.Destination.of(brokerId), DataMethods.APPEND_KAFKA, request, effect, null)
+        .unary(
+            Forwarder.Destination.of(brokerId),
+            DataMethods.APPEND_KAFKA,
+            request.build(),
+            effect,
+            null)
         .thenApply(AppendKafkaResponse::getResultsList);
   }
 

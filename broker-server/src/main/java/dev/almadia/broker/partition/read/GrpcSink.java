@@ -27,6 +27,9 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
 
   @Override
   public void encode(ReadableBatch batch, Scan scan) {
+    if (scan.maybeHide(batch)) {
+      return;
+    }
     if (filter != null) {
       addMatching(batch, filter, scan);
     } else if (!scan.fits(batch.bytes().size())) {

@@ -40,7 +40,7 @@ public final class LeaderEndOffsets {
    * @param askedNanos when it was asked, by the monotonic clock
    * @param endOffset everything that was acknowledged before that is below this offset
    */
-  record End(long askedNanos, long endOffset) {}
+  public record End(long askedNanos, long endOffset) {}
 
   private record Query(long askedNanos, CompletableFuture<End> answer) {}
 
@@ -66,7 +66,7 @@ public final class LeaderEndOffsets {
    *
    * @return completes on any thread; fails with a {@link BrokerException} if no leader answers
    */
-  CompletableFuture<End> endOf(Source partition, long ageNanosMax) {
+  public CompletableFuture<End> endOf(Source partition, long ageNanosMax) {
     Query query;
     synchronized (this) {
       Query last = queries.get(partition.raftGroupId());
@@ -84,7 +84,7 @@ public final class LeaderEndOffsets {
   }
 
   /** A partition and its Raft group. */
-  record Source(String topic, long topicId, int number, long raftGroupId) {}
+  public record Source(String topic, long topicId, int number, long raftGroupId) {}
 
   /** Uses its own context, because other readers may wait for the same response. */
   private void ask(Source partition, Query query) {
@@ -96,7 +96,12 @@ public final class LeaderEndOffsets {
         resolver.resolveAll(partition.topic(), List.of(partition.number()), latest, call),
         ends -> {
           context.close();
-          query.answer().complete(new End(query.askedNanos(), ends.get(0).getOffset()));
+          query
+              .answer()
+              .complete(
+                  new End(
+                      query.askedNanos(),
+                      Math.max(ends.get(0).getOffset(), ends.get(0).getLogEndOffset())));
         },
         error -> {
           context.close();

@@ -15,6 +15,7 @@ import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.EmptyReason;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.FetchRequest;
 import io.grpc.Deadline;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +72,7 @@ final class LocalFetch {
     GroupView view = partition.view();
     if (view == null || !mayServe.test(view)) {
       fail(noLeader());
-    } else if (view.highWatermark() < spec.getMinOffset()) {
+    } else if (partition.stableEnd(view) < spec.getMinOffset()) {
       awaitMinOffset();
     } else if (Positions.needsStore(read.position()) && offset < 0) {
       onReadPool(
@@ -97,7 +98,7 @@ final class LocalFetch {
       fail(inRange.error());
     } else if (offset >= PartitionReader.endOffsetOf(spec)) {
       done.complete(empty(view, EmptyReason.EMPTY_REASON_END_REACHED));
-    } else if (offset < view.highWatermark()) {
+    } else if (offset < partition.stableEnd(view)) {
       read(view);
     } else if (isOver()) {
       done.complete(empty(view, EmptyReason.EMPTY_REASON_CAUGHT_UP));
@@ -128,6 +129,8 @@ final class LocalFetch {
               Positions.checkRange(spec.getTopic(), spec.getPartition(), endOffset, view);
           if (inRange.isRefused()) {
             fail(inRange.error());
+          } else if (view.highWatermark() - partition.unstableOffsets(view) < spec.getMinOffset()) {
+            fail(unstable());
           } else {
             onReadPool(this::resolve);
           }
@@ -136,7 +139,7 @@ final class LocalFetch {
   }
 
   private void read(GroupView view) {
-    Scan.Range range = read.range(view.groupId(), offset);
+    Scan.Range range = read.range(view.groupId(), offset).until(partition.stableEnd(view));
     if (read.sink().filters()) {
       run(filterLane, () -> scan(view, range));
       return;
@@ -159,6 +162,11 @@ final class LocalFetch {
     advance(view, scan);
     if (filteredBytes >= Scan.FILTERED_BYTES_MAX) {
       done.complete(empty(view, EmptyReason.EMPTY_REASON_FILTERED));
+    } else if (!read.sink().filters()
+        && offset >= partition.stableEnd(view)
+        && offset < PartitionReader.endOffsetOf(spec)) {
+      // A reader that stops at the end must hear that only markers were left.
+      done.complete(empty(view, EmptyReason.EMPTY_REASON_CAUGHT_UP));
     } else {
       readOrWait(view);
     }
@@ -170,10 +178,10 @@ final class LocalFetch {
     read.cursor().remember(view.groupId(), offset, scan.nextIndex());
   }
 
-  /** Waits until the high watermark reaches an offset, the replica may not serve, or time is up. */
+  /** Waits until the stable end reaches an offset, the replica may not serve, or time is up. */
   private void await(long end) {
     partition.await(
-        view -> view.highWatermark() >= end || !mayServe.test(view),
+        view -> partition.stableEnd(view) >= end || !mayServe.test(view),
         waitUntil,
         read.context(),
         () -> onReadPool(this::resolve));
@@ -199,6 +207,19 @@ final class LocalFetch {
     done.completeExceptionally(new BrokerException(error));
   }
 
+  private BrokerError unstable() {
+    return BrokerError.of(
+            ErrorReason.ERROR_REASON_THROTTLED,
+            "An open Kafka transaction holds readers back before min_offset. Try again; 'almadia transactions list "
+                + spec.getTopic()
+                + "' shows it",
+            "resource",
+            "min_offset",
+            "limit",
+            0)
+        .retryAfter(Errors.RETRY_AFTER_MS);
+  }
+
   private BrokerError noLeader() {
     return Errors.noLeader(spec.getTopic(), spec.getPartition());
   }
@@ -206,8 +227,7 @@ final class LocalFetch {
   private OpaqueFetchResponse empty(GroupView view, EmptyReason reason) {
     OpaqueFetchResponse.Builder response = response(view, partition.segments().list());
     boolean hasMore =
-        reason == EmptyReason.EMPTY_REASON_CAUGHT_UP
-            && response.getHighWatermark() > view.highWatermark();
+        reason == EmptyReason.EMPTY_REASON_CAUGHT_UP && response.getHighWatermark() > offset;
     return response
         .setNextOffset(offset)
         .setEmptyReason(hasMore ? EmptyReason.EMPTY_REASON_FILTERED : reason)
@@ -223,7 +243,7 @@ final class LocalFetch {
 
   private OpaqueFetchResponse.Builder response(GroupView view, SegmentList list) {
     return OpaqueFetchResponse.newBuilder()
-        .setHighWatermark(list.highWatermark(view.highWatermark()))
+        .setHighWatermark(list.highWatermark(partition.stableEnd(view)))
         .setLogStartOffset(view.logStartOffset())
         .setCompactedBefore(list.compactedBefore())
         .setDeletesRemovedBefore(list.compaction().getDeletesRemovedBefore())

@@ -150,7 +150,7 @@ public final class PartitionPoller {
         topic == null || spec.getPartition() >= topic.partitions().size()
             ? null
             : broker.raft().view(topic.partitions().get(spec.getPartition()).raftGroupId());
-    return view == null ? 0 : view.highWatermark();
+    return view == null ? 0 : reads.partitions().get(view.groupId()).stableEnd(view);
   }
 
   private void end(Runnable outcome) {

@@ -234,7 +234,11 @@ public final class PartitionReader {
                 long neededOffset = Math.max(end.endOffset(), spec.getMinOffset());
                 long freshMs = (stalenessNanosMax() - ageNanos(end)) / NANOS_PER_MS;
                 Deadline until = waitUntil.minimum(broker.deadlineAfter(freshMs));
-                return readLocal(raftGroupId, until, view -> view.highWatermark() >= neededOffset)
+                return readLocal(
+                        raftGroupId,
+                        until,
+                        view ->
+                            reads.partitions().get(raftGroupId).appliedEnd(view) >= neededOffset)
                     .thenCompose(response -> onFollowerRead(raftGroupId, ageNanos(end), response));
               });
     }
@@ -242,7 +246,13 @@ public final class PartitionReader {
     private CompletableFuture<OpaqueFetchResponse> onFollowerRead(
         long raftGroupId, long ageNanos, OpaqueFetchResponse response) {
       boolean isOver = waitUntil.isExpired() || call.context().isCancelled();
-      if (response.getEmptyReason() == EmptyReason.EMPTY_REASON_CAUGHT_UP && !isOver) {
+      boolean hasSkipped =
+          !sink.filters()
+              && position.hasOffset()
+              && response.getNextOffset() > position.getOffset();
+      if (response.getEmptyReason() == EmptyReason.EMPTY_REASON_CAUGHT_UP
+          && !isOver
+          && !hasSkipped) {
         seek(response.getNextOffset());
         return readFollower(raftGroupId);
       }

@@ -95,6 +95,11 @@ public final class PositionLookup {
         .toList();
   }
 
+  /** The highest offset that a group may commit. */
+  public static long logEndOf(FoundPlace found) {
+    return Math.max(found.getHighWatermark(), found.getLogEndOffset());
+  }
+
   /** Finds a topic, waiting briefly for one just created elsewhere. The future never fails. */
   public CompletableFuture<Decision<TopicImage>> topic(String name) {
     return topic(name, 0);
@@ -124,19 +129,23 @@ public final class PositionLookup {
             || hasBacklog(query, Positions.resolve(position, view, leader.partition()), view),
         () -> {
           long offset = Positions.resolve(position, view, leader.partition());
+          long end = leader.partition().stableEnd(view);
           FoundPlace.Builder found =
               FoundPlace.newBuilder()
                   .setOffset(offset)
                   .setLogStartOffset(view.logStartOffset())
-                  .setHighWatermark(view.highWatermark());
-          if (hasBacklog(query, offset, view)) {
-            Backlog backlog =
-                leader.partition().backlog(view, Math.max(offset, view.logStartOffset()));
+                  .setHighWatermark(end)
+                  .setLogEndOffset(end < view.highWatermark() ? view.highWatermark() : 0);
+          long from = Math.max(offset, view.logStartOffset());
+          long visible =
+              hasBacklog(query, offset, view) ? leader.partition().firstVisible(view, from) : from;
+          if (query.getMeasured() && visible < end) {
+            Backlog backlog = leader.partition().backlog(view, visible);
             found
                 .setBytes(backlog.bytes())
                 .setAgeMs(Math.max(0, broker.wallMillis() - backlog.appendTimeMs()));
           }
-          return found.build();
+          return found.setHiddenOffsets(visible - from).build();
         });
   }
 

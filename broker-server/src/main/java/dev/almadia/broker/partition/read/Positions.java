@@ -31,17 +31,19 @@ public final class Positions {
   static long resolve(Position position, GroupView view, Partition partition) {
     return switch (position.getAtCase()) {
       case OFFSET -> position.getOffset();
-      case LATEST -> view.highWatermark();
+      case LATEST -> partition.stableEnd(view);
       case TAIL_RECORDS ->
-          Math.max(view.logStartOffset(), view.highWatermark() - position.getTailRecords());
-      case TIMESTAMP_MS -> partition.offsetOfTime(view, position.getTimestampMs());
+          Math.max(view.logStartOffset(), partition.stableEnd(view) - position.getTailRecords());
+      case TIMESTAMP_MS ->
+          Math.min(
+              partition.stableEnd(view), partition.offsetOfTime(view, position.getTimestampMs()));
       case EARLIEST, AT_NOT_SET -> view.logStartOffset();
     };
   }
 
   /**
-   * Checks that an offset is between the log start and the high watermark. The error's metadata
-   * give the number of lost records, so that a reader can decide to skip them.
+   * Checks that an offset is between the log start and the log end. The error's metadata give the
+   * number of lost records, so that a reader can decide to skip them.
    */
   public static Decision<Ok> checkRange(String topic, int partition, long offset, GroupView view) {
     long start = view.logStartOffset();

@@ -159,7 +159,8 @@ public final class ResolveOffsetsHandler {
                                   .setOffset(offset)
                                   .setAdded(partition >= topic.partitionsAt(0))
                                   .setLogStartOffset(view.logStartOffset())
-                                  .setHighWatermark(view.highWatermark())
+                                  .setHighWatermark(leader.partition().stableEnd(view))
+                                  .setLogEndOffset(view.highWatermark())
                                   .build())));
     }
 

@@ -158,7 +158,8 @@ public final class RetentionLoop {
     RetentionLimits limits = RetentionLimits.of(partition.topic().config());
     RetentionLimits.LogEnd end = log.end(view, limits);
     return (isCoolingDown ? limits.withSlack() : limits).isOutside(first, end)
-        && !holds.of(partition).keeps(first, end);
+        && !holds.of(partition).keeps(first, end)
+        && view.logStartOffset() < partitions.get(view.groupId()).stableEnd(view);
   }
 
   private void read(MetadataImage image, List<GroupView> due) {

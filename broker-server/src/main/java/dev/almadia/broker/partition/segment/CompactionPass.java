@@ -129,7 +129,12 @@ final class CompactionPass {
     Segment before = found.segment();
     Superseded.Survivors survivors = found.survivors(rowsOf(before), plan.expiredBefore());
     return builds
-        .rewrite(partition, changes.newName(), List.of(before), survivors::contains)
+        .rewrite(
+            partition,
+            changes.newName(),
+            List.of(before),
+            survivors::contains,
+            plan.expiredBefore())
         .thenCompose(
             after -> {
               CompactionState.Builder state = partition.segments().list().compaction().toBuilder();

@@ -260,8 +260,11 @@ final class LedPartition {
 
   private @Nullable CompletableFuture<Ok> nextPlainRoll(TopicImage topic) {
     GroupView view = changes.view();
+    if (partition.hasManyAborted() && firstRollable(view) != null) {
+      return roll(Long.MAX_VALUE, Long.MAX_VALUE, false);
+    }
     boolean mayBeFull = work.limits.isFull(partition.loggedBytes(), view.highWatermark());
-    LoggedBatch first = mayBeFull ? readLog(() -> partition.trims().firstUnrolled(view)) : null;
+    LoggedBatch first = mayBeFull ? firstRollable(view) : null;
     var end =
         new RetentionLimits.LogEnd(
             view.highWatermark(),
@@ -299,9 +302,12 @@ final class LedPartition {
     boolean hasOtherJob = pass != null || unindexed != null || (plan != null && hasPassTurn);
     askForTurn(pass != null || plan != null);
     if (!(hasJustRolled && hasOtherJob) && list.segments().size() < SegmentList.SEGMENTS_MAX) {
-      LoggedBatch first = readLog(() -> partition.trims().firstUnrolled(view));
+      LoggedBatch first = firstRollable(view);
       if (first != null
-          && (!isRolled || partition.needsRoll() || rules.isRollDue(list, first, now))) {
+          && (!isRolled
+              || partition.needsRoll()
+              || partition.hasManyAborted()
+              || rules.isRollDue(list, first, now))) {
         hasJustRolled = true;
         return roll(Long.MAX_VALUE, rules.oldMs(now), true);
       }
@@ -324,6 +330,13 @@ final class LedPartition {
     answer(CompactPartitionResponse.newBuilder());
     List<Segment> small = plan == null ? rules.merge(list) : List.of();
     return small.isEmpty() ? null : rewrite(small);
+  }
+
+  /** The first batch that is in no segment; null if there is none before the stable end. */
+  private @Nullable LoggedBatch firstRollable(GroupView view) {
+    return LogTrims.unrolledOffset(view, partition.segments().list()) < partition.stableEnd(view)
+        ? readLog(() -> partition.trims().firstUnrolled(view))
+        : null;
   }
 
   private long revision() {
@@ -365,7 +378,9 @@ final class LedPartition {
               GroupView view = changes.view();
               long firstOffset = LogTrims.unrolledOffset(view, partition.segments().list());
               long endOffset =
-                  Math.min(endOffsetMax, readLog(() -> partition.trims().log(view)).endOffset());
+                  Math.min(
+                      Math.min(endOffsetMax, partition.stableEnd(view)),
+                      readLog(() -> partition.trims().log(view)).endOffset());
               if (endOffset <= firstOffset) {
                 throw SegmentChanges.outdated();
               }
@@ -390,7 +405,7 @@ final class LedPartition {
   /** Gives segments one key index, and removes no record. */
   private CompletableFuture<Ok> rewrite(List<Segment> segments) {
     return jobs.writes
-        .run(() -> jobs.builds.rewrite(partition, changes.newName(), segments, offset -> true))
+        .run(() -> jobs.builds.rewrite(partition, changes.newName(), segments, offset -> true, 0))
         .thenCompose(
             segment ->
                 changes.commit(SegmentChange.newBuilder().setSegment(segment), false, () -> true));

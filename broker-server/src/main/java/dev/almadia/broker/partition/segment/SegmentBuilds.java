@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.segment;
 
-import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.record.BatchRecords;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
@@ -25,6 +25,7 @@ import dev.almadia.storage.SegmentFiles;
 import dev.almadia.v1.ErrorReason;
 import io.micrometer.core.instrument.Counter;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
@@ -117,7 +118,7 @@ final class SegmentBuilds {
       }
       GroupView view = partition.view();
       if (view == null
-          || view.highWatermark() < range.endOffset()
+          || partition.stableEnd(view) < range.endOffset()
           || partition.segments().list().endOffset() > nextOffset) {
         throw new StoreException(
             StoreException.Reason.NOT_FOUND, "the log does not have the range");
@@ -125,20 +126,28 @@ final class SegmentBuilds {
       var page =
           new Scan.Range(
               nextOffset, nextIndex, range.endOffset(), Long.MAX_VALUE, limits.stepBytes());
-      Scan scan = partition.scan(view, page, Scan.UNCHANGED);
-      for (ByteString batch : scan.batches()) {
-        add(ByteSlices.of(batch));
+      List<Boolean> aborted = new ArrayList<>();
+      Scan scan =
+          partition.scan(
+              view,
+              page,
+              (batch, at) -> {
+                aborted.add(at.isAborted());
+                Scan.UNCHANGED.encode(batch, at);
+              });
+      for (int i = 0; i < scan.batches().size(); i++) {
+        add(ByteSlices.of(scan.batches().get(i)), aborted.get(i));
       }
       nextOffset = scan.nextOffset();
       nextIndex = scan.nextIndex();
       return Math.max(1, scan.bytes());
     }
 
-    private void add(ByteSlice batch) {
+    private void add(ByteSlice batch, boolean isAborted) {
       boolean isOld = StoredBatches.read(batch).appendTimeMs() <= range.oldMs();
       isOver |= hasOld && !isOld;
       if (!isOver) {
-        writer.add(batch);
+        writer.add(batch, isAborted);
         hasOld |= isOld;
         isOver =
             writer.bytes() >= range.bytesMax() || limits.isFull(writer.bytes(), writer.records());
@@ -149,10 +158,15 @@ final class SegmentBuilds {
   /**
    * Makes one segment with a key index from adjacent ones.
    *
-   * @param stays selects among the records with a key, by offset
+   * @param stays selects among the records with a key, and among aborted batches, by offset
+   * @param expiredBefore markers before this offset are removed
    */
   CompletableFuture<Segment> rewrite(
-      Partition partition, String name, List<Segment> inputs, LongPredicate stays) {
+      Partition partition,
+      String name,
+      List<Segment> inputs,
+      LongPredicate stays,
+      long expiredBefore) {
     NewFile file = new NewFile(partition, name, "rewrite", true);
     SegmentWriter writer = new SegmentWriter(file::write, limits.blockBytes(), true);
     Deque<Segment> left = new ArrayDeque<>(inputs);
@@ -168,7 +182,7 @@ final class SegmentBuilds {
                   .read(left.element(), reader -> reader.read(nextOffset[0], limits.stepBytes()));
           long bytes = 1;
           for (SegmentReader.Batch batch : batches) {
-            addSurvivors(writer, batch.bytes(), stays);
+            addSurvivors(writer, batch, stays, expiredBefore);
             nextOffset[0] = batch.nextOffset();
             bytes += batch.bytes().length();
           }
@@ -194,8 +208,18 @@ final class SegmentBuilds {
   }
 
   /** A batch that loses no record keeps its bytes. */
-  private static void addSurvivors(SegmentWriter writer, ByteSlice bytes, LongPredicate stays) {
+  private static void addSurvivors(
+      SegmentWriter writer, SegmentReader.Batch input, LongPredicate stays, long expiredBefore) {
+    ByteSlice bytes = input.bytes();
     StoredBatches.Stored batch = StoredBatches.read(bytes);
+    if (input.isAborted() || KafkaBatches.isMarker(batch)) {
+      if (input.isAborted()
+          ? stays.test(batch.firstOffset())
+          : batch.nextOffset() > expiredBefore) {
+        writer.add(bytes, input.isAborted());
+      }
+      return;
+    }
     IntStream.Builder kept = IntStream.builder();
     int[] number = {0};
     BatchRecords.forEach(
@@ -208,9 +232,9 @@ final class SegmentBuilds {
         });
     int[] numbers = kept.build().toArray();
     if (numbers.length == batch.count()) {
-      writer.add(bytes);
+      writer.add(bytes, false);
     } else if (numbers.length > 0) {
-      writer.add(ByteSlice.of(StoredBatches.write(BatchRecords.keep(batch, numbers))));
+      writer.add(ByteSlice.of(StoredBatches.write(BatchRecords.keep(batch, numbers))), false);
     }
   }
 

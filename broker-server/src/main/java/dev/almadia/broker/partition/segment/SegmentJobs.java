@@ -77,7 +77,7 @@ public final class SegmentJobs {
 
   /** Compacts a partition that this broker leads, up to a confirmed view's end. */
   public CompletableFuture<CompactPartitionResponse> compact(GroupView view) {
-    return work.start(() -> of(view).compact(view.highWatermark()));
+    return work.start(() -> of(view).compact(work.partitions.get(view.groupId()).stableEnd(view)));
   }
 
   /** What writers append, as a multiple of the rate of the segments; 0 if that has no limit. */

@@ -10,6 +10,7 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.access.ApiTokens;
+import dev.almadia.broker.metadata.core.access.Passwords;
 import dev.almadia.broker.metadata.core.access.StoredKey;
 import dev.almadia.broker.security.SecurityRuntime;
 import dev.almadia.broker.security.audit.AuditLog;
@@ -17,8 +18,10 @@ import dev.almadia.broker.security.tls.CertificateNames;
 import dev.almadia.v1.ErrorReason;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -30,18 +33,20 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the caller by its bearer token, or else by its client certificate. Any thread; nothing
- * blocks.
+ * Identifies the caller by its bearer token or its password, or else by its client certificate. Any
+ * thread; nothing blocks.
  *
  * <p>A bad token never falls back to the certificate. The security mode is not considered here.
  */
 public final class Authenticator implements AutoCloseable {
   private static final String BEARER = "Bearer ";
+  private static final String BASIC = "Basic ";
   private static final int TOKEN_CHARS_MAX = 8 << 10;
 
   private final Supplier<AccessImage> access;
   private final SecurityRuntime runtime;
   private final FailureDelay delay;
+  private final PasswordChecks passwords;
   private final List<ExecutorService> threads = new ArrayList<>();
   private final @Nullable JwtVerifier jwts;
   private final @Nullable OidcLogin login;
@@ -52,6 +57,7 @@ public final class Authenticator implements AutoCloseable {
     this.access = access;
     this.runtime = runtime;
     delay = new FailureDelay(runtime);
+    passwords = new PasswordChecks(access);
     if (jwt == null) {
       jwts = null;
       login = null;
@@ -124,6 +130,11 @@ public final class Authenticator implements AutoCloseable {
         return CompletableFuture.completedFuture(
             session == null ? Caller.ANONYMOUS : CertificateNames.callerOf(session).value());
       }
+      if (authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())
+          && access.get().passwordCount() > 0) {
+        String[] pair = pairOf(authorization);
+        return passwords.check(pair[0], pair[1], delay.isSuspect(AuditLog.hostOf(address)));
+      }
       String token = tokenOf(authorization);
       if (token.startsWith(ApiTokens.PREFIX)) {
         return CompletableFuture.completedFuture(callerOfKey(token));
@@ -135,6 +146,34 @@ public final class Authenticator implements AutoCloseable {
     } catch (BrokerException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  /** The header for a user's password. */
+  public static String basic(String user, String password) {
+    return BASIC
+        + Base64.getEncoder()
+            .encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String[] pairOf(String authorization) {
+    try {
+      String[] pair =
+          new String(
+                  Base64.getDecoder().decode(authorization.substring(BASIC.length()).strip()),
+                  StandardCharsets.UTF_8)
+              .split(":", 2);
+      return pair.length == 2 ? pair : new String[] {pair[0], ""};
+    } catch (IllegalArgumentException e) {
+      throw CredentialProblem.MALFORMED_HEADER.exception();
+    }
+  }
+
+  /** The error for a password that SCRAM has found wrong. It is delayed like all others. */
+  public CompletableFuture<BrokerError> wrongPassword(@Nullable SocketAddress address) {
+    CompletableFuture<BrokerError> refusal = new CompletableFuture<>();
+    delay.refuse(
+        AuditLog.hostOf(address), () -> refusal.complete(CredentialProblem.WRONG_PASSWORD.error()));
+    return refusal;
   }
 
   private static String tokenOf(String authorization) {
@@ -163,8 +202,12 @@ public final class Authenticator implements AutoCloseable {
    * authenticated.
    */
   public Decision<Ok> recheck(Caller caller) {
-    if (caller.kind() == Caller.Kind.API_KEY && access.get().key(caller.credentialId()) == null) {
-      return Decision.refuse(CredentialProblem.UNKNOWN_API_KEY.error());
+    if (caller.kind() == Caller.Kind.API_KEY && !access.get().hasCredential(caller)) {
+      return Decision.refuse(
+          (Passwords.isOfPassword(caller)
+                  ? CredentialProblem.WRONG_PASSWORD
+                  : CredentialProblem.UNKNOWN_API_KEY)
+              .error());
     }
     if (caller.kind() == Caller.Kind.CERTIFICATE && access.get().isRefused(caller.credentialId())) {
       return Decision.refuse(CredentialProblem.CERTIFICATE_REFUSED.error());
@@ -196,5 +239,6 @@ public final class Authenticator implements AutoCloseable {
   @Override
   public void close() {
     threads.forEach(ExecutorService::shutdownNow);
+    passwords.close();
   }
 }

@@ -53,7 +53,7 @@ public final class AccessGate {
    * Replaces TLS for a transport inside this process. A call with this attribute counts as
    * encrypted, and the value as the caller of its client certificate.
    */
-  public static final Attributes.Key<Caller> CERTIFICATE_CALLER =
+  public static final Attributes.Key<Caller> KNOWN_CALLER =
       Attributes.Key.create("almadia-certificate-caller");
 
   private static final Metadata.Key<String> AUTHORIZATION =
@@ -249,7 +249,7 @@ public final class AccessGate {
   }
 
   private static Decision<Caller> certificateOf(ServerCall<?, ?> call) {
-    Caller inProcess = call.getAttributes().get(CERTIFICATE_CALLER);
+    Caller inProcess = call.getAttributes().get(KNOWN_CALLER);
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     return inProcess == null && session != null
         ? CertificateNames.callerOf(session)
@@ -258,7 +258,7 @@ public final class AccessGate {
 
   private static boolean isEncrypted(ServerCall<?, ?> call) {
     return call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null
-        || call.getAttributes().get(CERTIFICATE_CALLER) != null;
+        || call.getAttributes().get(KNOWN_CALLER) != null;
   }
 
   private static AccessControl.Origin originOf(ServerCall<?, ?> call) {

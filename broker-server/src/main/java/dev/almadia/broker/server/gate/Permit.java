@@ -60,7 +60,7 @@ record Permit(
     }
     Decision<Ok> verdict = access().verifyCaller(identity, isEncrypted);
     if (!verdict.isRefused() && request != null) {
-      verdict = RuleCheck.verify(broker, caller(), rule, request);
+      verdict = RuleCheck.verify(broker, caller(), rule, request, origin.method());
     }
     return access().enforce(verdict, caller(), origin);
   }

@@ -32,17 +32,19 @@ final class RuleCheck {
   private final BrokerContext broker;
   private final AccessControl access;
   private final Caller caller;
+  private final String method;
   private boolean isAnythingNamed;
 
-  private RuleCheck(BrokerContext broker, Caller caller) {
+  private RuleCheck(BrokerContext broker, Caller caller, String method) {
+    this.method = method;
     this.broker = broker;
     this.access = broker.access();
     this.caller = caller;
   }
 
   static Decision<Ok> verify(
-      BrokerContext broker, Caller caller, AccessRule rule, Message request) {
-    RuleCheck check = new RuleCheck(broker, caller);
+      BrokerContext broker, Caller caller, AccessRule rule, Message request, String method) {
+    RuleCheck check = new RuleCheck(broker, caller, method);
     return firstRefusal(rule.clauses(), clause -> check.verify(clause, request));
   }
 
@@ -84,7 +86,7 @@ final class RuleCheck {
   private Decision<Ok> verifyName(List<Permission> needs, String name) {
     isAnythingNamed = true;
     for (Permission need : needs) {
-      if (access.holds(caller, need, name)) {
+      if (access.holdsFor(caller, need, name, method)) {
         return Decision.ok();
       }
     }

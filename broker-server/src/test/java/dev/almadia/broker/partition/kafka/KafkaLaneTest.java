@@ -91,6 +91,7 @@ class KafkaLaneTest {
               null,
               0,
               writer.finish(KafkaCompression.NONE, producerId, 0, sequence),
+              KafkaProduceSession.Transactional.NONE,
               DIRECT,
               new CompletableFuture<>());
       request

@@ -368,7 +368,7 @@ class AccessGateTest {
     public Attributes getAttributes() {
       return certificate == null
           ? Attributes.EMPTY
-          : Attributes.newBuilder().set(AccessGate.CERTIFICATE_CALLER, certificate).build();
+          : Attributes.newBuilder().set(AccessGate.KNOWN_CALLER, certificate).build();
     }
 
     @Override

@@ -100,7 +100,9 @@ class AccessRulesTest {
             "DamageAdvice",
             "ForwardedCallers",
             "HealthQueries",
+            "KafkaTransactionCalls",
             "LeaderEndOffsets",
+            "MarkerSweeper",
             "StagedSweeper");
   }
 

@@ -35,6 +35,39 @@ final class KafkaClients {
     return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
+  static KafkaProducer<byte[], byte[]> transactional(WorkloadContext context, String id) {
+    Map<String, Object> settings = common(context);
+    settings.putAll(
+        Map.of(
+            "transactional.id",
+            id,
+            "transaction.timeout.ms",
+            10_000,
+            "max.block.ms",
+            10_000,
+            "delivery.timeout.ms",
+            10_000));
+    return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
+  }
+
+  /** It never commits, so it starts again after each assignment. */
+  static KafkaConsumer<byte[], byte[]> committedReader(WorkloadContext context, String group) {
+    Map<String, Object> settings = common(context);
+    settings.putAll(
+        Map.of(
+            "group.id",
+            group,
+            "group.protocol",
+            "consumer",
+            "isolation.level",
+            "read_committed",
+            "enable.auto.commit",
+            false,
+            "auto.offset.reset",
+            "earliest"));
+    return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+  }
+
   private static Map<String, Object> common(WorkloadContext context) {
     Map<String, Object> settings = new HashMap<>();
     settings.put("bootstrap.servers", context.kafkaAddresses());

@@ -77,7 +77,12 @@ public final class Workloads {
               "kafka",
               "Kafka's Java client: idempotent producers, and a group whose members come and go",
               List.of(),
-              KafkaWorkload::new));
+              KafkaWorkload::new),
+          new Kind(
+              "kafka-transactions",
+              "Kafka's transactional producer, and a reader of committed records with group.protocol=consumer",
+              List.of(),
+              KafkaTransactionWorkload::new));
 
   private Workloads() {}
 

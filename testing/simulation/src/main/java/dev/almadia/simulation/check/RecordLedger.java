@@ -3,11 +3,13 @@ package dev.almadia.simulation.check;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.SegmentIndex;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.codec.CodecException;
+import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.StagedRange;
@@ -19,14 +21,25 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** All records that one partition has ever committed, and which of them compaction has removed. */
 public final class RecordLedger {
+  /** What readers of committed records may know of an offset. */
+  public enum Fate {
+    COMMITTED,
+    OPEN,
+    ABORTED,
+    MARKER
+  }
+
   /** A record with its place. */
   public record Placed(long offset, long appendTimeMs, Record record) {}
 
@@ -34,6 +47,16 @@ public final class RecordLedger {
   private final Map<ByteString, NavigableSet<Long>> offsetsByKey = new HashMap<>();
   private final Map<Long, List<Placed>> staged = new HashMap<>();
   private final BitSet removed = new BitSet();
+  private final Map<Long, Fate> fates = new HashMap<>();
+
+  /** The offsets of each Kafka producer's open transaction. */
+  private final Map<Long, List<Long>> open = new TreeMap<>();
+
+  /** The offsets that each abort marker ended. */
+  private final Map<Long, List<Long>> abortedBy = new HashMap<>();
+
+  private final List<String> decisions = new ArrayList<>();
+  private @Nullable String openedLate;
 
   /** The records of a batch of any form. */
   public static List<Placed> recordsOf(StoredBatches.Stored batch) {
@@ -62,6 +85,17 @@ public final class RecordLedger {
     StoredBatches.Stored batch = StoredBatches.read(entry.payload());
     if (entry.kind() == EntryKind.STAGED) {
       staged.put(entry.index(), recordsOf(batch));
+    } else if (KafkaBatches.isMarker(batch)) {
+      commitMarkers(batch);
+    } else if (KafkaBatches.isTransactional(batch)) {
+      String opened = batch.transaction().stamp().getOpened().getId();
+      openedLate = decisions.contains(opened) ? opened : openedLate;
+      for (Placed one : recordsOf(batch)) {
+        open.computeIfAbsent(KafkaBatches.first(batch).producerId(), id -> new ArrayList<>())
+            .add(endOffset());
+        fates.put(endOffset(), Fate.OPEN);
+        records.add(one);
+      }
     } else if (!batch.transaction().isRelease()) {
       recordsOf(batch).forEach(one -> add(one.record(), batch));
     } else {
@@ -75,10 +109,61 @@ public final class RecordLedger {
     }
   }
 
-  private void add(Record record, StoredBatches.Stored batch) {
-    if (record.hasKey()) {
-      offsetsByKey.computeIfAbsent(record.getKey(), unused -> new TreeSet<>()).add(endOffset());
+  /** It goes by the bytes that Kafka's consumers get. A marker's key ends with 1 for a commit. */
+  private void commitMarkers(StoredBatches.Stored batch) {
+    batch.transaction().stamp().getMarkersList().stream()
+        .filter(part -> part.getDecisionTerm() > 0)
+        .forEach(part -> decisions.add(part.getId()));
+    Iterator<KafkaBatch> headers = KafkaBatches.split(batch.records()).iterator();
+    for (Placed marker : recordsOf(batch)) {
+      boolean isCommit = marker.record().getKey().byteAt(3) == 1;
+      List<Long> ended =
+          Objects.requireNonNullElse(open.remove(headers.next().producerId()), List.of());
+      for (long offset : ended) {
+        fates.put(offset, isCommit ? Fate.COMMITTED : Fate.ABORTED);
+        if (isCommit) {
+          index(at(offset).record(), offset);
+        }
+      }
+      abortedBy.put(endOffset(), isCommit ? List.of() : ended);
+      fates.put(endOffset(), Fate.MARKER);
+      records.add(marker);
     }
+  }
+
+  public Fate fateOf(long offset) {
+    return fates.getOrDefault(offset, Fate.COMMITTED);
+  }
+
+  /** The first offset of an open Kafka transaction, or else the end. */
+  public long stableEnd() {
+    return open.values().stream()
+        .mapToLong(offsets -> offsets.get(0))
+        .reduce(endOffset(), Math::min);
+  }
+
+  List<Long> abortedBy(long markerOffset) {
+    return abortedBy.getOrDefault(markerOffset, List.of());
+  }
+
+  /** The transaction of each marker that a coordinator has sent. */
+  public List<String> decisions() {
+    return decisions;
+  }
+
+  /** A transaction that was opened after its marker; null if there is none. */
+  public @Nullable String openedLate() {
+    return openedLate;
+  }
+
+  private void index(Record record, long offset) {
+    if (record.hasKey()) {
+      offsetsByKey.computeIfAbsent(record.getKey(), unused -> new TreeSet<>()).add(offset);
+    }
+  }
+
+  private void add(Record record, StoredBatches.Stored batch) {
+    index(record, endOffset());
     records.add(new Placed(endOffset(), batch.appendTimeMs(), record));
   }
 
@@ -90,7 +175,7 @@ public final class RecordLedger {
     return records.get((int) offset);
   }
 
-  /** The offsets of all records that ever had this key. */
+  /** The offsets of all committed records that ever had this key. */
   public NavigableSet<Long> offsetsOf(ByteString key) {
     return offsetsByKey.getOrDefault(key, Collections.emptyNavigableSet());
   }

@@ -203,6 +203,12 @@ public final class SegmentLedger {
           "segments are adjacent",
           segment.getName() + " begins at " + segment.getFirstOffset());
     }
+    if (segment.getEndOffset() > records.stableEnd()) {
+      broken(
+          "G9",
+          "a segment has no record of an open transaction",
+          segment.getName() + " ends at " + segment.getEndOffset());
+    }
     listed.subMap(segment.getFirstOffset(), false, segment.getEndOffset(), true).clear();
     listed.put(segment.getEndOffset(), segment);
     Set<Long> kept = new HashSet<>();
@@ -235,7 +241,12 @@ public final class SegmentLedger {
     long offset = one.offset();
     NavigableSet<Long> sameKey = records.offsetsOf(one.record().getKey());
     Long next = sameKey.higher(offset);
-    if (!mayBeCompacted || !one.record().hasKey() || offset == endOffset() - 1) {
+    if (mayBeCompacted && records.fateOf(offset) != RecordLedger.Fate.COMMITTED) {
+      if (records.abortedBy(offset).stream()
+          .anyMatch(aborted -> aborted >= startOffset && !records.isRemoved(aborted))) {
+        broken("G9", "a marker outlives its aborted records", "offset " + offset + " is gone");
+      }
+    } else if (!mayBeCompacted || !one.record().hasKey() || offset == endOffset() - 1) {
       broken(
           "G15",
           "compaction keeps what has no key, and the last record",
@@ -274,7 +285,10 @@ public final class SegmentLedger {
   private void checkMark() {
     for (long offset = startOffset; offset < compactedBefore(); offset++) {
       Record record = records.at(offset).record();
-      if (record.hasKey() && record.hasValue() && !records.isRemoved(offset)) {
+      if (record.hasKey()
+          && record.hasValue()
+          && !records.isRemoved(offset)
+          && records.fateOf(offset) == RecordLedger.Fate.COMMITTED) {
         long last =
             Objects.requireNonNull(records.offsetsOf(record.getKey()).lower(compactedBefore()));
         if (!records.at(last).record().hasValue()) {

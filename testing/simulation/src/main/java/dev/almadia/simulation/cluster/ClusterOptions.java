@@ -104,7 +104,8 @@ public record ClusterOptions(
             random.pick(List.of(0L, 2_000L)),
             1_000,
             random.pick(List.of(100L, 3_000L)),
-            1_000);
+            1_000,
+            bytes % 3 == 0 ? 16 : 200_000);
     return new ClusterOptions(
         brokers,
         shards,

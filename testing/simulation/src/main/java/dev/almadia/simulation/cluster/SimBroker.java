@@ -210,7 +210,7 @@ public final class SimBroker implements BrokerWatch {
     GrpcServers ports = new GrpcServers(meters, running::checkMethod, CALLS_MAX);
     List<SimServer> servers =
         List.of(
-            serve(ports, process, SimKafkaData.besides(services, process), Hosts.PUBLIC),
+            serve(ports, process, SimKafkaData.besides(running, services, process), Hosts.PUBLIC),
             serve(ports, process, services.forBrokers(), Hosts.INTERNAL));
     return new Life(process, platform, store, running, services, meters, servers);
   }
@@ -285,8 +285,12 @@ public final class SimBroker implements BrokerWatch {
         List.of());
   }
 
+  /** In runs that roll, each broker is a rack, so that followers serve Kafka's readers. */
   private BrokerRegistration registration() {
+    boolean hasRack = world.options().rolls();
     return BrokerRegistration.newBuilder()
+        .setZone(hasRack ? SimKafkaData.rackOf(id) : "")
+        .setKafkaEndpoint(hasRack ? Hosts.open(id).toString() : "")
         .setBrokerId(id)
         .setIncarnation(disk.incarnation())
         .setEndpoint(Hosts.open(id).toString())

@@ -48,7 +48,7 @@ public final class SimCertificates implements ServerInterceptor {
             ? Caller.ANONYMOUS
             : new Caller(Caller.Kind.CERTIFICATE, name, List.of(), name, Caller.NEVER);
     Attributes attributes =
-        call.getAttributes().toBuilder().set(AccessGate.CERTIFICATE_CALLER, caller).build();
+        call.getAttributes().toBuilder().set(AccessGate.KNOWN_CALLER, caller).build();
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
           @Override

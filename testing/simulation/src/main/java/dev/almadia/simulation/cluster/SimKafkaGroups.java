@@ -58,7 +58,7 @@ public final class SimKafkaGroups {
     var unused = new SimServer(network, process, PORT, List.of(service.bindService())).start();
   }
 
-  private static ReadGroupsResponse responseOf(Optional<GroupRecord> group) {
+  static ReadGroupsResponse responseOf(Optional<GroupRecord> group) {
     return ReadGroupsResponse.newBuilder()
         .addGroups(group.orElse(GroupRecord.getDefaultInstance()))
         .build();

@@ -4,11 +4,15 @@ package dev.almadia.simulation.scenario;
 import dev.almadia.simulation.fault.Intensity;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Consumers;
+import dev.almadia.simulation.workload.Workload;
 import dev.almadia.simulation.workload.compaction.CompactionWorkload;
+import dev.almadia.simulation.workload.kafka.KafkaTransactionWorkload;
 import java.util.List;
+import java.util.function.Function;
 
 /**
- * Draws the variants of the scenario with a compacted topic. Each takes the faults of another one.
+ * Draws the variants of the scenarios that may compact a topic. Each takes the faults of another
+ * one.
  */
 final class CompactionScenario {
   private static final Intensity SOME = new Intensity(3, 2, 10, false);
@@ -31,6 +35,19 @@ final class CompactionScenario {
   private CompactionScenario() {}
 
   static Scenario draw(Scenario scenario, SimRandom seed) {
+    return draw(
+        scenario,
+        seed,
+        losesDisks -> (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks));
+  }
+
+  /** The same variants with Kafka's transactions. */
+  static Scenario drawTransactional(Scenario scenario, SimRandom seed) {
+    return draw(scenario, seed, losesDisks -> KafkaTransactionWorkload::start);
+  }
+
+  private static Scenario draw(
+      Scenario scenario, SimRandom seed, Function<Boolean, Workload.Kind> workload) {
     SimRandom random = seed.split("variant");
     Scenario base = Scenarios.named(random.pick(BASES));
     ClusterHints hints = base.hints();
@@ -48,8 +65,7 @@ final class CompactionScenario {
                     hints.members()))
             .with(base.ending())
             .with(random.chance(0.15) ? new Consumers(1, 2) : Consumers.NONE)
-            .withWorkload(
-                (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks));
+            .withWorkload(workload.apply(losesDisks));
     return random.chance(0.3) ? variant.withTrims() : variant;
   }
 }

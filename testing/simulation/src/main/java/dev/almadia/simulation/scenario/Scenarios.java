@@ -207,6 +207,12 @@ public final class Scenarios {
                   MIX)
               .withRolls(1)
               .withVariants(CompactionScenario::draw),
+          Scenario.of(
+                  "kafka-transactions",
+                  "Kafka's transactional producers and readers of committed records share a topic that rolls",
+                  MIX)
+              .withRolls(1)
+              .withVariants(CompactionScenario::drawTransactional),
           Scenario.of("tiny", "the mix with tiny limits everywhere", MIX)
               .with(new ClusterHints(List.of(), true, 0, false, false)));
 

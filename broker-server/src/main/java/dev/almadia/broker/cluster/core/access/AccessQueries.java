@@ -8,12 +8,14 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
+import dev.almadia.broker.metadata.core.access.Acls;
 import dev.almadia.broker.metadata.core.access.Principals;
 import dev.almadia.broker.metadata.core.access.ResourceKind;
 import dev.almadia.broker.metadata.core.access.Roles;
 import dev.almadia.broker.metadata.core.topics.NamePattern;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.v1.AccessRole;
+import dev.almadia.v1.Acl;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.BrokerCertificate;
 import dev.almadia.v1.ExplainAccessRequest;
@@ -99,6 +101,19 @@ public final class AccessQueries {
               .map(pattern -> " on the " + kind.label() + " pattern '" + pattern + "'")
               .orElse("");
       return verdict(true, principal + " has the role " + Roles.labelOf(binding.getRole()) + scope);
+    }
+    Acl acl = access.aclThatAllows(principal, permission, resource);
+    if (acl != null) {
+      return verdict(
+          true,
+          principal
+              + " has the ACL "
+              + acl.getOperation()
+              + " on "
+              + acl.getResourceType()
+              + " '"
+              + Acls.patternOf(acl)
+              + "'");
     }
     String groups = principal.startsWith("jwt:") ? ", but a group in its JWT may have one" : "";
     String role = Roles.labelOf(Roles.having(permission).get(0));

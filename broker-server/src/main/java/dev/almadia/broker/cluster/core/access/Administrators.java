@@ -53,7 +53,7 @@ public record Administrators(Set<String> configured) {
   private boolean includes(AccessImage access, Caller caller) {
     boolean hasCredentials =
         switch (caller.kind()) {
-          case API_KEY -> access.key(caller.credentialId()) != null;
+          case API_KEY -> access.hasCredential(caller);
           case CERTIFICATE -> !access.isRefused(caller.credentialId());
           case JWT -> true;
           case ANONYMOUS, SYSTEM -> false;

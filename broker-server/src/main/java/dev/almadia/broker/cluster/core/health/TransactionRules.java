@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.core.health;
 
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.v1.ListTransactionsResponse;
 import dev.almadia.v1.StagedRecords;
@@ -51,7 +52,13 @@ final class TransactionRules {
         warn(
             "TRANSACTION_PENDING",
             transaction,
-            "is committed and waits for partition " + topic + "/" + number);
+            (transaction.getState() == TransactionState.TRANSACTION_STATE_ABORTED
+                    ? "is aborted"
+                    : "is committed")
+                + " and waits for partition "
+                + topic
+                + "/"
+                + number);
         return;
       }
     }
@@ -79,15 +86,23 @@ final class TransactionRules {
 
   private static String holds(TransactionInfo transaction) {
     long records = transaction.getStagedList().stream().mapToLong(StagedRecords::getRecords).sum();
-    return "holds "
-        + Quantities.count(records, "staged record")
-        + " in "
+    return (transaction.getKafka()
+            ? "holds back the readers of "
+            : "holds " + Quantities.count(records, "staged record") + " in ")
         + Quantities.count(transaction.getStagedCount(), "partition");
   }
 
   private void warn(String code, TransactionInfo transaction, String what) {
     String id = transaction.getTransactionId();
     found.add(
-        code, "transactions/" + id, "a transaction " + what, "almadia transactions describe " + id);
+        code,
+        "transactions/" + id,
+        (transaction.getKafka() && !transaction.getProducerId().isEmpty()
+                ? "the transaction of Kafka producer '"
+                    + SafeText.of(transaction.getProducerId())
+                    + "' "
+                : "a transaction ")
+            + what,
+        "almadia transactions describe " + id);
   }
 }

@@ -36,6 +36,9 @@ public final class KafkaCoordinator {
     /** The groups whose stored generation has members. */
     List<String> withMembers();
 
+    /** Whether the group's members are under the consumer protocol. */
+    boolean hasConsumers(String group);
+
     /** Whether the group can take Kafka members now. */
     GroupCode checkJoin(String group);
 
@@ -127,7 +130,8 @@ public final class KafkaCoordinator {
       case COMMIT ->
           group.isEmpty() ? GroupCode.NONE : group.admitCommit(request, clockMs.getAsLong());
       case DELETE_GROUP -> group.isEmpty() ? GroupCode.NONE : GroupCode.NON_EMPTY_GROUP;
-      case HEARTBEAT, LEAVE, DELETE_OFFSETS, API_NOT_SET -> GroupCode.NONE;
+      case HEARTBEAT, LEAVE, DELETE_OFFSETS, CONSUMER_HEARTBEAT, CONFIGURE, API_NOT_SET ->
+          GroupCode.NONE;
     };
   }
 
@@ -153,12 +157,16 @@ public final class KafkaCoordinator {
       case HEARTBEAT -> reply.accept(group.heartbeat(request, nowMs).response());
       case LEAVE -> reply.accept(group.leave(request.getLeave(), nowMs));
       case COMMIT ->
-          change
-              .setCommit(request.getCommit())
+          (request.hasTransaction()
+                  ? change.setHold(request.getCommit()).setTransaction(request.getTransaction())
+                  : change.setCommit(request.getCommit()))
               .setMemberId(request.getSender().getMemberId())
               .setGeneration(request.getGeneration());
       case DELETE_OFFSETS -> change.setDeleteOffsets(request.getDeleteOffsets());
       case DELETE_GROUP -> change.setDeleteGroup(true);
+      case CONFIGURE -> change.setConfigure(request.getConfigure());
+      case CONSUMER_HEARTBEAT ->
+          throw new IllegalArgumentException("no request of the classic protocol");
       case API_NOT_SET -> {
         group.expire(nowMs);
         reply.accept(GroupCode.NONE.response());
@@ -171,6 +179,34 @@ public final class KafkaCoordinator {
     return change.getChangeCase() == KafkaGroupChange.ChangeCase.CHANGE_NOT_SET
         ? null
         : change.build();
+  }
+
+  /** A group's current members with all their protocols; null if it has none. */
+  public @Nullable KafkaGroupRecord members(String name) {
+    Loaded loaded = stored.generationOf(name).getMembersCount() > 0 ? load(name) : groups.get(name);
+    return loaded == null || loaded.group.isEmpty() ? null : loaded.group.withAllProtocols();
+  }
+
+  /** Gives a group up to the consumer protocol. Its waiting members join again. */
+  public void unload(String name) {
+    Loaded loaded = groups.remove(name);
+    if (loaded != null) {
+      bytes -= loaded.bytes;
+      close(loaded, GroupCode.REBALANCE_IN_PROGRESS);
+    }
+  }
+
+  /** Follows a group that the state machine has moved to the consumer protocol, or back. */
+  public void groupChanged(String name) {
+    Loaded loaded = groups.get(name);
+    KafkaGroupRecord generation = stored.generationOf(name);
+    if (loaded != null
+        && (stored.hasConsumers(name) || generation.getGeneration() > loaded.group.generation())) {
+      unload(name);
+    }
+    if (generation.getMembersCount() > 0) {
+      load(name);
+    }
   }
 
   /** The time of the next timeout; Long.MAX_VALUE if there is none. */
@@ -197,7 +233,9 @@ public final class KafkaCoordinator {
   /** A group's current generation, including members that are joining; null if it is empty. */
   public @Nullable KafkaGroupRecord describe(String name) {
     Loaded loaded = groups.get(name);
-    return loaded == null || loaded.group.isEmpty() ? null : loaded.group.record();
+    return loaded == null || loaded.group.isEmpty() || stored.hasConsumers(name)
+        ? null
+        : loaded.group.record();
   }
 
   /** Sends all waiting members to the next leader. */

@@ -53,7 +53,7 @@ public final class KafkaGroup {
   /** Kafka's default limits of session.timeout.ms. */
   private static final int SESSION_TIMEOUT_MS_MIN = 6_000;
 
-  private static final int SESSION_TIMEOUT_MS_MAX = 1_800_000;
+  public static final int SESSION_TIMEOUT_MS_MAX = 1_800_000;
 
   /** Approximate memory of an offered member id. */
   private static final int OFFERED_ID_BYTES = 256;
@@ -100,7 +100,11 @@ public final class KafkaGroup {
     protocolType = stored.getProtocolType();
     protocol = stored.getProtocol();
     members.all().forEach(member -> member.renew(nowMs));
-    if (state == KAFKA_GROUP_STATE_SYNCING) {
+    if (state == KAFKA_GROUP_STATE_JOINING) {
+      // The group has left the consumer protocol, and its members still have their assignments.
+      state = KAFKA_GROUP_STATE_STABLE;
+      rebalance(nowMs);
+    } else if (state == KAFKA_GROUP_STATE_SYNCING) {
       rebalance(nowMs);
     }
   }
@@ -127,12 +131,18 @@ public final class KafkaGroup {
     }
   }
 
+  public static boolean hasValidTimeout(KafkaJoin join) {
+    int timeoutMs = join.getMember().getSessionTimeoutMs();
+    return timeoutMs
+            >= (join.hasSessionTimeoutMinMs()
+                ? join.getSessionTimeoutMinMs()
+                : SESSION_TIMEOUT_MS_MIN)
+        && timeoutMs <= SESSION_TIMEOUT_MS_MAX;
+  }
+
   private GroupCode checkJoin(KafkaIdentity sender, KafkaJoin join) {
     KafkaMemberRecord joining = join.getMember();
-    int timeoutMsMin =
-        join.hasSessionTimeoutMinMs() ? join.getSessionTimeoutMinMs() : SESSION_TIMEOUT_MS_MIN;
-    if (joining.getSessionTimeoutMs() < timeoutMsMin
-        || joining.getSessionTimeoutMs() > SESSION_TIMEOUT_MS_MAX) {
+    if (!hasValidTimeout(join)) {
       return GroupCode.INVALID_SESSION_TIMEOUT;
     }
     boolean typeFits =
@@ -273,8 +283,17 @@ public final class KafkaGroup {
     return state == KAFKA_GROUP_STATE_JOINING ? GroupCode.REBALANCE_IN_PROGRESS : GroupCode.NONE;
   }
 
-  /** Checks that a member sent an OffsetCommit. An admitted commit counts as a heartbeat. */
+  /**
+   * Checks that a member sent an OffsetCommit. An admitted commit counts as a heartbeat, unless a
+   * producer sent it.
+   */
   public GroupCode admitCommit(KafkaGroupRequest request, long nowMs) {
+    if (request.hasTransaction()) {
+      boolean isAnonymous =
+          request.getGeneration() < 0
+              && request.getSender().equals(KafkaIdentity.getDefaultInstance());
+      return isAnonymous ? GroupCode.NONE : checkSender(request);
+    }
 
     GroupCode error = checkSender(request);
     if (error != GroupCode.NONE) {
@@ -436,6 +455,10 @@ public final class KafkaGroup {
     return state == KAFKA_GROUP_STATE_EMPTY;
   }
 
+  int generation() {
+    return generation;
+  }
+
   /** Its approximate size in memory. */
   public long bytes() {
     return members.bytes() + (long) offeredIds.size() * OFFERED_ID_BYTES;
@@ -467,6 +490,10 @@ public final class KafkaGroup {
     KafkaGroupRecord.Builder record = head();
     members.all().forEach(member -> record.addMembers(member.recordFor(protocol)));
     return record.build();
+  }
+
+  KafkaGroupRecord withAllProtocols() {
+    return head().addAllMembers(members.all().stream().map(KafkaMember::record).toList()).build();
   }
 
   private KafkaGroupRecord.Builder head() {

@@ -3,22 +3,31 @@ package dev.almadia.broker.metadata.core.access;
 
 import dev.almadia.broker.core.Caller;
 import dev.almadia.internal.v1.ChangeAccess;
+import dev.almadia.internal.v1.StoredPassword;
+import dev.almadia.v1.Acl;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.Permission;
 import dev.almadia.v1.PrincipalQuota;
+import dev.almadia.v1.ScramMechanism;
 import dev.almadia.v1.SecurityMode;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The security part of a metadata image. Immutable; any thread.
  *
- * <p>The checks look at bindings only. They ignore the mode and the {@code admins} setting, and
- * they do not validate credentials. The methods that return all items of a kind sort them on each
- * call.
+ * <p>The checks look at bindings and ACLs only. They ignore the mode and the {@code admins}
+ * setting, and they do not validate credentials. The methods that return all items of a kind sort
+ * them on each call.
  *
  * <p>Applying a change only stores and removes items. The proposer validates, so that rules and
  * limits can differ in later versions.
@@ -36,6 +45,10 @@ public final class AccessImage {
   private final BucketMap<StoredKey> keys;
   private final BucketMap<PrincipalQuota> quotas;
   private final BucketMap<String> refused;
+  private final BucketMap<StoredPassword> passwords;
+
+  /** By principal. */
+  private final BucketMap<CompiledAcls> acls;
 
   private AccessImage() {
     revision = 0;
@@ -44,6 +57,8 @@ public final class AccessImage {
     keys = BucketMap.empty();
     quotas = BucketMap.empty();
     refused = BucketMap.empty();
+    passwords = BucketMap.empty();
+    acls = BucketMap.empty();
   }
 
   private AccessImage(AccessImage before, long index, ChangeAccess change) {
@@ -66,6 +81,12 @@ public final class AccessImage {
             .refused
             .withoutAll(change.getAcceptFingerprintsList())
             .withAll(change.getRefuseFingerprintsList(), fingerprint -> fingerprint);
+    passwords =
+        before
+            .passwords
+            .withoutAll(change.getRemovePasswordsList().stream().map(Passwords::keyOf).toList())
+            .withAll(change.getPutPasswordsList(), Passwords::keyOf);
+    acls = changeAcls(before.acls, change);
   }
 
   /** The image after the change at this metadata index. */
@@ -88,6 +109,29 @@ public final class AccessImage {
       held.add(CompiledBinding.of(binding));
       held.sort(Comparator.comparing(CompiledBinding::role));
       after = after.with(binding.getPrincipal(), List.copyOf(held));
+    }
+    return after;
+  }
+
+  private static BucketMap<CompiledAcls> changeAcls(
+      BucketMap<CompiledAcls> before, ChangeAccess change) {
+    Map<String, Set<Acl>> changed = new HashMap<>();
+    Function<Acl, Set<Acl>> held =
+        acl ->
+            changed.computeIfAbsent(
+                Acls.principalOf(acl.getPrincipal()),
+                principal ->
+                    new LinkedHashSet<>(
+                        Objects.requireNonNullElse(before.get(principal), CompiledAcls.NONE)
+                            .source()));
+    change.getRemoveAclsList().forEach(acl -> held.apply(acl).remove(acl));
+    change.getPutAclsList().forEach(acl -> held.apply(acl).add(acl));
+    BucketMap<CompiledAcls> after = before;
+    for (Map.Entry<String, Set<Acl>> one : changed.entrySet()) {
+      after =
+          one.getValue().isEmpty()
+              ? after.without(one.getKey())
+              : after.with(one.getKey(), CompiledAcls.of(one.getValue()));
     }
     return after;
   }
@@ -130,16 +174,75 @@ public final class AccessImage {
   }
 
   private boolean check(Caller caller, Permission permission, @Nullable String resource) {
-    if (caller.kind() == Caller.Kind.SYSTEM
-        || find(caller.principal(), permission, resource) != null) {
+    if (caller.kind() == Caller.Kind.SYSTEM || allows(caller.principal(), permission, resource)) {
       return true;
     }
     for (String group : caller.groups()) {
-      if (find(group, permission, resource) != null) {
+      if (allows(group, permission, resource)) {
         return true;
       }
     }
     return false;
+  }
+
+  /** Whether a binding or an ACL gives a principal the permission; null stands for any resource. */
+  public boolean allows(String principal, Permission permission, @Nullable String resource) {
+    return find(principal, permission, resource) != null
+        || compiledAcls(principal).allows(permission, "", resource);
+  }
+
+  /** Whether an ACL gives the permission for this one call, such as CreateTopics. */
+  public boolean allowsCall(Caller caller, Permission permission, String resource, String call) {
+    return Stream.concat(Stream.of(caller.principal()), caller.groups().stream())
+        .anyMatch(principal -> compiledAcls(principal).allows(permission, call, resource));
+  }
+
+  private CompiledAcls compiledAcls(String principal) {
+    return Objects.requireNonNullElse(acls.get(principal), CompiledAcls.NONE);
+  }
+
+  public List<Acl> aclsOf(String principal) {
+    return compiledAcls(principal).source();
+  }
+
+  /** The principal's first ACL that gives the permission; null if none does. */
+  public @Nullable Acl aclThatAllows(String principal, Permission permission, String resource) {
+    return aclsOf(principal).stream()
+        .filter(acl -> CompiledAcls.of(List.of(acl)).allows(permission, "", resource))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** All ACLs, ordered by principal. */
+  public List<Acl> acls() {
+    return acls.sorted().flatMap(held -> held.source().stream()).toList();
+  }
+
+  /** A user's password; null if it has none for this mechanism. */
+  public @Nullable StoredPassword password(String name, ScramMechanism mechanism) {
+    return passwords.get(Passwords.keyOf(name, mechanism));
+  }
+
+  /** All passwords, ordered by name and mechanism. */
+  public List<StoredPassword> passwords() {
+    return passwords.sorted().toList();
+  }
+
+  public int passwordCount() {
+    return passwords.sum(one -> 1);
+  }
+
+  /** Whether the API key or the password of a caller still exists. */
+  public boolean hasCredential(Caller caller) {
+    String name = caller.principal().substring(Principals.ofKey("").length());
+    return Passwords.isOfPassword(caller)
+        ? Passwords.MECHANISMS.stream()
+            .map(mechanism -> password(name, mechanism))
+            .anyMatch(
+                stored ->
+                    stored != null
+                        && Passwords.callerOf(stored).credentialId().equals(caller.credentialId()))
+        : key(caller.credentialId()) != null;
   }
 
   /** The principal's first binding that gives the permission; null if none does. */
@@ -172,10 +275,11 @@ public final class AccessImage {
     return bindings.sum(List::size);
   }
 
-  /** The number of patterns in all bindings. */
+  /** The number of patterns in all bindings and ACLs. */
   public int patternCount() {
-    return bindings.sum(
-        held -> held.stream().mapToInt(one -> ResourceKind.patternCount(one.source())).sum());
+    return acls.sum(held -> held.source().size())
+        + bindings.sum(
+            held -> held.stream().mapToInt(one -> ResourceKind.patternCount(one.source())).sum());
   }
 
   /** The API key with this id, expired or not; null if there is none. */
@@ -225,6 +329,6 @@ public final class AccessImage {
   }
 
   private List<Object> parts() {
-    return List.of(revision, mode, bindings, keys, quotas, refused);
+    return List.of(revision, mode, bindings, keys, quotas, refused, passwords, acls);
   }
 }

@@ -33,7 +33,19 @@ public enum Feature {
   LARGE_BATCHES("large-batches", 2),
 
   /** Older records move into segments, and topics can be compacted. */
-  SEGMENTS("segments", 2);
+  SEGMENTS("segments", 2),
+
+  /** Kafka's transactions, with their markers and held offsets. */
+  KAFKA_TRANSACTIONS("kafka-transactions", 2),
+
+  /** Kafka's group.protocol=consumer, and the configs of groups. */
+  KAFKA_CONSUMER_PROTOCOL("kafka-consumer-protocol", 2),
+
+  /** Users with a password. */
+  PASSWORDS("passwords", 2),
+
+  /** Kafka's ACLs. */
+  ACLS("acls", 2);
 
   private final String apiName;
   private final int level;

@@ -81,5 +81,26 @@ public final class FrozenLimits {
   /** At that limit, producers without a note are forgotten if they were idle for so long. */
   public static final long PRODUCER_IDLE_MS = 86_400_000;
 
+  /** Most transactional ids of Kafka producers that a coordinator keeps. */
+  public static final int TRANSACTIONAL_IDS_MAX = 20_000;
+
+  /** Most bytes of their names. */
+  public static final int TRANSACTIONAL_ID_BYTES_MAX = 2 << 20;
+
+  /** An id is forgotten after so long without a change: Kafka's transactional.id.expiration.ms. */
+  public static final long TRANSACTIONAL_ID_IDLE_MS = 604_800_000;
+
+  /** Most partitions and coordinators of one Kafka transaction. */
+  public static final int PARTICIPANTS_MAX = 10_000;
+
+  /** Most markers that a coordinator owes, counting those of open transactions. */
+  public static final int MARKERS_MAX = 100_000;
+
+  /** Outcomes of Kafka transactions that a coordinator remembers, for markers that were lost. */
+  public static final int KAFKA_OUTCOMES_KEPT = 10_000;
+
+  /** Producers whose last marker a participant remembers. */
+  public static final int RECENT_MARKERS_MAX = 1_000;
+
   private FrozenLimits() {}
 }

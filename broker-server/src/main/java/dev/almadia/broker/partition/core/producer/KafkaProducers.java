@@ -20,12 +20,20 @@ public final class KafkaProducers {
   /** In place of a previous sequence: see {@link Order#OLDEST}. */
   private static final long NOTHING_BEFORE = -1;
 
+  /** In place of a previous sequence: see {@link Order#RESTARTED}. */
+  private static final long FROM_ZERO = -2;
+
   /** The place of a write among its producer's unacknowledged batches. */
   public enum Order {
     /** Nothing is known. */
     UNKNOWN,
     /** The previous batch is still in flight, so this write must not become the first one. */
     FOLLOWS,
+    /**
+     * Each transaction of the producer starts at sequence 0 (KIP-890), so none is evicted halfway.
+     */
+    RESTARTED,
+
     /** No earlier batch will come, so an unknown producer may start here. */
     OLDEST
   }
@@ -35,6 +43,10 @@ public final class KafkaProducers {
   /** Whether a write was made with {@link Order#OLDEST}. */
   public static boolean isOldest(@Nullable ProducerWrite write) {
     return write != null && write.parts().get(0).previousSequence() == NOTHING_BEFORE;
+  }
+
+  static boolean beginsAtZero(ProducerWrite write) {
+    return write.parts().get(0).previousSequence() == FROM_ZERO;
   }
 
   /**
@@ -55,11 +67,12 @@ public final class KafkaProducers {
               switch (order) {
                 case UNKNOWN -> 0;
                 case FOLLOWS -> Math.max(1, last);
+                case RESTARTED -> FROM_ZERO;
                 case OLDEST -> NOTHING_BEFORE;
               }));
       last += batch.count();
     }
-    return new ProducerWrite(PREFIX + first.producerId(), first.producerEpoch(), false, 0, parts);
+    return new ProducerWrite(nameOf(first.producerId()), first.producerEpoch(), false, 0, parts);
   }
 
   /**
@@ -70,15 +83,21 @@ public final class KafkaProducers {
     return before.producerId() == next.producerId()
         && (next.producerId() < 0
             || (before.producerEpoch() == next.producerEpoch()
+                && before.isTransactional() == next.isTransactional()
                 && ((before.baseSequence() + before.count()) & Integer.MAX_VALUE)
                     == next.baseSequence()));
   }
 
-  static boolean isKafka(String producerId) {
+  /** The producer's name in the table. */
+  public static String nameOf(long producerId) {
+    return PREFIX + producerId;
+  }
+
+  public static boolean isKafka(String producerId) {
     return producerId.startsWith(PREFIX);
   }
 
-  static long numberOf(String producerId) {
+  public static long numberOf(String producerId) {
     return Long.parseLong(producerId.substring(PREFIX.length()));
   }
 

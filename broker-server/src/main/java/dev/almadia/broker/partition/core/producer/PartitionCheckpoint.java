@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import dev.almadia.broker.core.NewerFields;
 import dev.almadia.broker.partition.core.retention.LogGrowth;
+import dev.almadia.internal.v1.KafkaTransactionTableState;
 import dev.almadia.internal.v1.SealState;
 import dev.almadia.internal.v1.SegmentListState;
 import dev.almadia.internal.v1.StagingState;
@@ -23,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * the bytes of its staging state before the record ids. A sealed partition writes the version after
  * that, with its seals behind the staging state.
  *
- * <p>A partition that has had a segment writes version 104: time, size, and then sections, each
- * with a tag, a length and its bytes. Empty sections are left out, and the record ids come last. A
- * new feature adds a tag, and needs no new version.
+ * <p>A partition that has had a segment or a Kafka transaction writes version 104: time, size, and
+ * then sections, each with a tag, a length and its bytes. Empty sections are left out, and the
+ * record ids come last. A new feature adds a tag, and needs no new version.
  *
  * @param timeMs the log's time, milliseconds since 1970
  * @param logBytes bytes of all batches since the partition was created
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param staging the state of transactions
  * @param seals the seals of a topic that has grown
  * @param segments the list of segments
+ * @param kafka the state of Kafka's transactions
  * @param recordIdsStart position at which the record ids begin
  */
 @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
@@ -43,6 +45,7 @@ record PartitionCheckpoint(
     StagingState staging,
     SealState seals,
     SegmentListState segments,
+    KafkaTransactionTableState kafka,
     int recordIdsStart) {
   private static final byte VERSION = 101;
   private static final byte VERSION_WITH_STAGING = 102;
@@ -52,19 +55,19 @@ record PartitionCheckpoint(
   private static final byte STAGING = 2;
   private static final byte SEALS = 3;
   private static final byte SEGMENTS = 4;
+  private static final byte KAFKA = 5;
   private static final byte RECORD_IDS = 127;
   private static final int HEAD_BYTES = 1 + 2 * Long.BYTES + Integer.BYTES;
 
-  static byte[] join(
-      LogGrowth growth,
-      byte[] producers,
-      StagingState state,
-      SealState sealed,
-      SegmentListState segments,
-      byte[] recordIds) {
-    byte[] staging = state.toByteArray();
-    byte[] seals = sealed.toByteArray();
-    if (segments.getVersion() > 0) {
+  static byte[] join(PartitionMachine machine) {
+    LogGrowth growth = machine.growth();
+    byte[] producers = machine.producers().checkpoint();
+    byte[] staging = machine.staged().state().toByteArray();
+    byte[] seals = machine.seals().state().toByteArray();
+    byte[] kafka = machine.kafka().state().toByteArray();
+    byte[] recordIds = machine.recordIds().checkpoint();
+    SegmentListState segments = machine.segments().list().state();
+    if (segments.getVersion() > 0 || kafka.length > 0) {
       return joinTagged(
           growth,
           Map.of(
@@ -76,6 +79,8 @@ record PartitionCheckpoint(
               seals,
               SEGMENTS,
               segments.toByteArray(),
+              KAFKA,
+              kafka,
               RECORD_IDS,
               recordIds));
     }
@@ -132,6 +137,7 @@ record PartitionCheckpoint(
           StagingState.getDefaultInstance(),
           SealState.getDefaultInstance(),
           SegmentListState.getDefaultInstance(),
+          KafkaTransactionTableState.getDefaultInstance(),
           0);
     }
     if (state[0] > VERSION_WITH_TAGS) {
@@ -155,6 +161,7 @@ record PartitionCheckpoint(
               StagingState.parseFrom(sections.getOrDefault(STAGING, none)),
               SealState.parseFrom(sections.getOrDefault(SEALS, none)),
               known(SegmentListState.parseFrom(sections.getOrDefault(SEGMENTS, none))),
+              known(KafkaTransactionTableState.parseFrom(sections.getOrDefault(KAFKA, none))),
               in.position());
     } catch (InvalidProtocolBufferException e) {
       return null;
@@ -171,7 +178,7 @@ record PartitionCheckpoint(
       if (tag == RECORD_IDS) {
         return in.remaining() >= Integer.BYTES && in.getInt() == in.remaining();
       }
-      if (tag < PRODUCERS || tag > SEGMENTS) {
+      if (tag < PRODUCERS || tag > KAFKA) {
         throw new NewerVersionException("the state of a partition with section " + tag);
       }
       byte[] section = section(in);
@@ -186,7 +193,7 @@ record PartitionCheckpoint(
   /** Refuses fields of a newer version at any depth. They may say where records are. */
   static <M extends Message> M known(M message) {
     if (NewerFields.hasAny(message)) {
-      throw new NewerVersionException("a list of segments with unknown fields");
+      throw new NewerVersionException("the state of a partition with unknown fields");
     }
     return message;
   }

@@ -2,13 +2,18 @@
 package dev.almadia.broker.partition.core.producer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
 import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
 import dev.almadia.broker.partition.core.retention.LogGrowth;
 import dev.almadia.broker.partition.core.segment.SegmentTable;
+import dev.almadia.broker.partition.core.transaction.KafkaTransactionTable;
 import dev.almadia.broker.partition.core.transaction.PendingStaging;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
+import dev.almadia.internal.v1.DecisionPart;
+import dev.almadia.internal.v1.KafkaMarker;
 import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.internal.v1.Release;
 import dev.almadia.raft.core.Entry;
@@ -21,12 +26,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The state machine of a partition. It derives producers, record ids, staged entries, segments, log
+ * The state machine of a partition. It derives producers, record ids, transactions, segments, log
  * time and log size from the log. One instance per opened replica. Shard thread only.
  */
 public final class PartitionMachine implements StateMachine {
   private final Consumer<GroupView> views;
-  private final PartitionProducers producers = new PartitionProducers();
+  private final KafkaTransactionTable kafka = new KafkaTransactionTable();
+  private final PartitionProducers producers =
+      new PartitionProducers(FrozenLimits.TRANSIENT_PRODUCERS_MAX, id -> kafka.openOf(id) != null);
   private final PartitionRecordIds recordIds = new PartitionRecordIds();
 
   private final StagedTable staged = new StagedTable();
@@ -39,6 +46,9 @@ public final class PartitionMachine implements StateMachine {
   private volatile int producerCount;
   private volatile int recordIdCount;
   private volatile long loggedBytes;
+
+  // Written after all that an entry changes.
+  private volatile long appliedEnd;
 
   /**
    * Creates an empty machine.
@@ -97,6 +107,23 @@ public final class PartitionMachine implements StateMachine {
     return pendingStaging;
   }
 
+  /** The applied state of Kafka's transactions. */
+  public KafkaTransactionTable kafka() {
+    return kafka;
+  }
+
+  /** The offset after the applied entries of a view. Any thread. */
+  public long appliedEnd(GroupView view) {
+    return view.appliedIndex() >= view.commitIndex()
+        ? view.highWatermark()
+        : Math.min(view.highWatermark(), appliedEnd);
+  }
+
+  /** Kafka's last stable offset: the fate of all earlier records is known. Any thread. */
+  public long stableEnd(GroupView view) {
+    return Math.max(view.logStartOffset(), Math.min(appliedEnd(view), kafka.firstOpenOffset()));
+  }
+
   public SegmentTable segments() {
     return segments;
   }
@@ -126,20 +153,20 @@ public final class PartitionMachine implements StateMachine {
   public void apply(Entry entry) {
     staged.reached(entry);
     segments.reached(entry);
+    kafka.reached(entry);
     if (entry.kind() == EntryKind.CONTROL) {
       applyControl(entry, controlOf(entry));
     } else if (entry.kind() == EntryKind.STAGED) {
       staged.stage(entry);
+    } else if (entry.kind() == EntryKind.DATA) {
+      StoredBatches.Marks marks = StoredBatches.marks(entry.payload());
+      growth.applied(marks, entry.payload().length);
+      if (marks.stamped()) {
+        applyStamps(entry);
+      }
+      loggedBytes = growth.appliedBytes();
     }
-    if (entry.kind() != EntryKind.DATA) {
-      return;
-    }
-    StoredBatches.Marks marks = StoredBatches.marks(entry.payload());
-    growth.applied(marks, entry.payload().length);
-    if (marks.stamped()) {
-      applyStamps(entry);
-    }
-    loggedBytes = growth.appliedBytes();
+    appliedEnd = entry.nextOffset();
   }
 
   private void applyControl(Entry entry, PartitionControl control) {
@@ -166,6 +193,7 @@ public final class PartitionMachine implements StateMachine {
       }
       case CONTENT_NOT_SET -> throw new IllegalStateException("a control entry without content");
     }
+    kafka.forgetBefore(Math.max(staged.readFrom(), segments.list().endOffset()));
     loggedBytes = growth.appliedBytes();
   }
 
@@ -195,6 +223,9 @@ public final class PartitionMachine implements StateMachine {
       staged.release(release);
       growth.released(release.getStagedBytes());
     }
+    if (KafkaBatches.isTransactional(batch) || KafkaBatches.isMarker(batch)) {
+      applyKafka(entry.index(), batch);
+    }
     if (batch.producer().length() > 0) {
       ProducerStamp stamp = ProducerStamps.decode(batch.producer());
       producers.apply(entry.term(), stamp, batch.firstOffset(), batch.appendTimeMs());
@@ -207,15 +238,31 @@ public final class PartitionMachine implements StateMachine {
     }
   }
 
+  private void applyKafka(long index, StoredBatches.Stored batch) {
+    if (!kafka.isUsed()) {
+      // From now on each trim is an entry, at which all replicas forget the same ranges.
+      staged.trim(0);
+    }
+    if (KafkaBatches.isTransactional(batch)) {
+      kafka.add(index, batch);
+      return;
+    }
+    long offset = batch.firstOffset();
+    for (DecisionPart part : batch.transaction().stamp().getMarkersList()) {
+      KafkaMarker marker = part.getMarker();
+      kafka.end(index, marker, offset++);
+      producers.applyMarker(marker.getProducerId(), marker.getEpoch(), batch.appendTimeMs());
+      // One entry of a coordinator may have decided several transactions.
+      if (part.getDecisionTerm() > 0 && !staged.isReleased(part)) {
+        staged.release(Release.newBuilder().addParts(part).build());
+      }
+    }
+    producerCount = producers.size();
+  }
+
   @Override
   public byte[] checkpoint() {
-    return PartitionCheckpoint.join(
-        growth,
-        producers.checkpoint(),
-        staged.state(),
-        seals.state(),
-        segments.list().state(),
-        recordIds.checkpoint());
+    return PartitionCheckpoint.join(this);
   }
 
   @Override
@@ -234,6 +281,8 @@ public final class PartitionMachine implements StateMachine {
     }
     seals.restore(parts.seals());
     segments.restore(parts.segments());
+    kafka.restore(parts.kafka());
+    appliedEnd = 0;
     producers.restore(parts.producers());
     staged.restore(parts.staging());
     recordIds.restore(state, parts.recordIdsStart());

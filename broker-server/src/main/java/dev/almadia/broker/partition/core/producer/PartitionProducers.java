@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,11 +43,11 @@ public final class PartitionProducers {
   private long term;
 
   public PartitionProducers() {
-    this(FrozenLimits.TRANSIENT_PRODUCERS_MAX);
+    this(FrozenLimits.TRANSIENT_PRODUCERS_MAX, producerId -> false);
   }
 
-  PartitionProducers(int transientMax) {
-    table = new ProducerTable(transientMax);
+  PartitionProducers(int transientMax, LongPredicate isOpen) {
+    table = new ProducerTable(transientMax, isOpen);
   }
 
   /** Gives a Kafka producer's write the table's sequences; other writes have them already. */
@@ -62,7 +63,9 @@ public final class PartitionProducers {
     enterTerm(leaderTerm);
     if (KafkaProducers.isKafka(write.producerId())) {
       return KafkaProducers.validate(
-          state(write.producerId()), write, table.mayHaveEvicted(write.producerId()));
+          state(write.producerId()),
+          write,
+          table.mayHaveEvicted(write.producerId()) && !KafkaProducers.beginsAtZero(write));
     }
     Verdict verdict = ProducerRules.validate(state(write.producerId()), write);
     return limited(verdict, write.producerId(), producersMax);
@@ -164,6 +167,16 @@ public final class PartitionProducers {
     boolean wasNew = isNewLasting(stamp.producerId());
     table.append(stamp, firstOffset, appendMs);
     applied(entryTerm, stamp.producerId(), wasNew);
+  }
+
+  /** Applies a Kafka marker. No batch of its producer is drafted while it is pending. */
+  void applyMarker(long producerId, int epoch, long appendMs) {
+    table.fence(KafkaProducers.nameOf(producerId), epoch, appendMs);
+  }
+
+  /** Kafka's applied producers, by name. */
+  public Map<String, ProducerState> kafka() {
+    return table.kafka();
   }
 
   public void applyOpening(long entryTerm, String producerId, long epoch, long session) {

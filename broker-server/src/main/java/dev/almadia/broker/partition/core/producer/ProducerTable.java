@@ -2,11 +2,14 @@
 package dev.almadia.broker.partition.core.producer;
 
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,12 +37,16 @@ final class ProducerTable {
   /** The highest id of an evicted Kafka producer; -1 if there is none. Ids rise with time. */
   private long kafkaEvictedMax = -1;
 
+  /** Tells the Kafka producers that have an open transaction. They are not evicted. */
+  private final LongPredicate isOpen;
+
   /**
    * An empty one.
    *
    * @param transientMax {@link FrozenLimits#TRANSIENT_PRODUCERS_MAX}, or less in tests
    */
-  ProducerTable(int transientMax) {
+  ProducerTable(int transientMax, LongPredicate isOpen) {
+    this.isOpen = isOpen;
     this.transientMax = transientMax;
   }
 
@@ -59,9 +66,11 @@ final class ProducerTable {
     return !isTransient(producerId) && !KafkaProducers.isKafka(producerId);
   }
 
-  /** False if this Kafka producer was certainly never evicted. */
+  /** False if this Kafka producer is known, or was certainly never evicted. */
   boolean mayHaveEvicted(String producerId) {
-    return kafkaEvictedMax >= 0 && KafkaProducers.numberOf(producerId) <= kafkaEvictedMax;
+    return kafkaEvictedMax >= 0
+        && !has(producerId)
+        && KafkaProducers.numberOf(producerId) <= kafkaEvictedMax;
   }
 
   /** Whether this is a transient producer that may have been evicted. A full table stays full. */
@@ -116,21 +125,39 @@ final class ProducerTable {
     }
   }
 
+  /** A marker is committed. A higher epoch starts without sequences. */
+  void fence(String producerId, long epoch, long appendMs) {
+    if (epoch > state(producerId).epoch()) {
+      put(
+          producerId,
+          new ProducerState(
+              epoch, 0, ProducerState.Numbering.NONE, 0, -1, appendMs, List.of(), List.of()));
+    }
+  }
+
+  /** Kafka's producers, by name. */
+  Map<String, ProducerState> kafka() {
+    return Collections.unmodifiableMap(kafka);
+  }
+
   private void put(String producerId, ProducerState state) {
     if (isLasting(producerId)) {
       lasting.put(producerId, state);
       return;
     }
     Map<String, ProducerState> kind = kindOf(producerId);
-    kind.remove(producerId);
-    kind.put(producerId, state);
-    if (kind.size() > transientMax) {
-      String evicted = kind.keySet().iterator().next();
-      kind.remove(evicted);
-      if (KafkaProducers.isKafka(evicted)) {
-        kafkaEvictedMax = Math.max(kafkaEvictedMax, KafkaProducers.numberOf(evicted));
+    boolean isNew = kind.remove(producerId) == null;
+    for (Iterator<String> oldest = kind.keySet().iterator();
+        isNew && kind.size() >= transientMax && oldest.hasNext(); ) {
+      String name = oldest.next();
+      if (!KafkaProducers.isKafka(name)) {
+        oldest.remove();
+      } else if (!isOpen.test(KafkaProducers.numberOf(name))) {
+        oldest.remove();
+        kafkaEvictedMax = Math.max(kafkaEvictedMax, KafkaProducers.numberOf(name));
       }
     }
+    kind.put(producerId, state);
   }
 
   byte[] encode() {

@@ -38,6 +38,22 @@ public final class KafkaBatches {
     return KafkaBatch.split(bytes.array(), bytes.offset(), bytes.length());
   }
 
+  /** The header of an entry's first batch. All its batches are of one kind. */
+  public static KafkaBatch first(StoredBatches.Stored stored) {
+    return new KafkaBatch(
+        stored.records().array(), stored.records().offset(), KafkaBatch.HEADER_BYTES);
+  }
+
+  /** Whether an entry has the records of a Kafka transaction. */
+  public static boolean isTransactional(StoredBatches.Stored stored) {
+    return stored.form() == RecordForm.KAFKA && stored.transaction().id().length() > 0;
+  }
+
+  /** Whether an entry has the markers of Kafka transactions. */
+  public static boolean isMarker(StoredBatches.Stored stored) {
+    return stored.form() == RecordForm.KAFKA && first(stored).isControl();
+  }
+
   public static ByteSlice bytesOf(KafkaBatch batch) {
     return new ByteSlice(batch.array(), batch.arrayOffset(), batch.sizeBytes());
   }

@@ -312,7 +312,7 @@ public final class StoredBatches {
    *
    * @param appendTimeMs when it was appended, milliseconds since 1970
    * @param logBytes bytes of all batches of the partition before it
-   * @param stamped whether it has a producer, record ids or a release
+   * @param stamped whether it has a producer, record ids, a release or markers
    */
   public record Marks(long appendTimeMs, long logBytes, boolean stamped) {}
 
@@ -335,7 +335,8 @@ public final class StoredBatches {
         logBytes = cursor.varint(payload.length);
       } else {
         checkKnown(tag, cursor);
-        stamped |= tag == PRODUCER_TAG || tag == RECORD_IDS_TAG || tag == RELEASE_TAG;
+        stamped |=
+            tag == PRODUCER_TAG || tag == RECORD_IDS_TAG || tag == RELEASE_TAG || tag == STAGED_TAG;
         cursor.skip(tag, payload.length);
       }
       RecordRanges.checkSound(cursor);

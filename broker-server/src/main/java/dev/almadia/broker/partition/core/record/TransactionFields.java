@@ -14,8 +14,8 @@ import java.nio.charset.StandardCharsets;
 /**
  * The fields of a stored batch that concern transactions. Readers get only the id.
  *
- * @param id the transaction of a staged entry, as text
- * @param staged the serialized StagedStamp of a staged entry
+ * @param id the transaction of a staged entry or a Kafka batch, as text
+ * @param staged the serialized StagedStamp
  * @param released the serialized Release of an entry that has it in place of records
  * @param keptFrom the lowest index that this entry or a later one may release; 0 if nothing was
  *     staged
@@ -45,6 +45,15 @@ public record TransactionFields(ByteSlice id, ByteSlice staged, ByteSlice releas
         ByteSlice.of(stamp.toByteArray()),
         ByteSlice.EMPTY,
         0);
+  }
+
+  /** The fields of a Kafka transaction's batch, or of markers, which have no id. */
+  public static TransactionFields ofKafka(String id, StagedStamp stamp, long keptFrom) {
+    return new TransactionFields(
+        ByteSlice.of(id.getBytes(StandardCharsets.US_ASCII)),
+        ByteSlice.of(stamp.toByteArray()),
+        ByteSlice.EMPTY,
+        keptFrom);
   }
 
   public static TransactionFields ofRelease(Release release, long keptFrom) {

@@ -22,6 +22,10 @@ public final class SegmentIndex {
   static final int VERSION = 1;
   static final int MAGIC = 0x414c5347;
   static final int BATCH_HEAD_BYTES = 21;
+
+  /** The flag of a batch whose Kafka transaction was aborted. */
+  static final byte ABORTED = 1;
+
   static final int ROW_BYTES = 24;
   static final int PAGE_ROWS = 170;
   static final int HEAD_BYTES = 12;

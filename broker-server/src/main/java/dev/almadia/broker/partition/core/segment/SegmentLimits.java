@@ -14,6 +14,7 @@ package dev.almadia.broker.partition.core.segment;
  * @param plainKeptMs and only if it keeps them for this much longer
  * @param replicaWaitMs how long a change waits for replicas beyond a majority
  * @param retryMs pause after a failure
+ * @param abortedMax most aborted and open Kafka transactions in a log; it rolls at half of that
  */
 public record SegmentLimits(
     long bytes,
@@ -25,11 +26,12 @@ public record SegmentLimits(
     long plainAgeMs,
     long plainKeptMs,
     long replicaWaitMs,
-    long retryMs) {
+    long retryMs,
+    int abortedMax) {
   public static final SegmentLimits DEFAULT =
       new SegmentLimits(
-          128 << 20, 500_000, 64 << 10, 256 << 10, 4 << 20, 256, 300_000, 3_600_000, 30_000,
-          10_000);
+          128 << 20, 500_000, 64 << 10, 256 << 10, 4 << 20, 256, 300_000, 3_600_000, 30_000, 10_000,
+          200_000);
 
   public boolean isFull(long segmentBytes, long segmentRecords) {
     return segmentBytes >= bytes || segmentRecords >= records;

@@ -22,7 +22,7 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
   }
 
   /** A serialized StoredBatch, with the highest time of its records. */
-  public record Batch(ByteSlice bytes, long nextOffset, long highestTimeMs) {}
+  public record Batch(ByteSlice bytes, long nextOffset, long highestTimeMs, boolean isAborted) {}
 
   static void check(ByteSlice bytes, int crc32c, String what) {
     if (bytes.crc32c() != crc32c) {
@@ -68,14 +68,19 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
     }
     for (ByteBuffer in = ByteBuffer.wrap(bytes.array()); in.hasRemaining(); ) {
       int length = in.getInt();
-      if (in.get() != 0) {
+      byte flags = in.get();
+      if ((flags & ~SegmentIndex.ABORTED) != 0) {
         throw new StoreException(
-            StoreException.Reason.NEWER_VERSION, "a batch in a segment with flags");
+            StoreException.Reason.NEWER_VERSION, "a batch in a segment with unknown flags");
       }
       long nextOffset = in.getLong();
       long highestTimeMs = in.getLong();
       batches.add(
-          new Batch(bytes.part(in.position(), in.position() + length), nextOffset, highestTimeMs));
+          new Batch(
+              bytes.part(in.position(), in.position() + length),
+              nextOffset,
+              highestTimeMs,
+              flags != 0));
       in.position(in.position() + length);
     }
     return batches;

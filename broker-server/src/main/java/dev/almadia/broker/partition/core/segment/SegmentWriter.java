@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.core.segment;
 import com.google.common.io.ByteArrayDataOutput;
 import com.google.common.io.ByteStreams;
 import dev.almadia.broker.partition.core.record.BatchRecords;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.transport.core.ByteSlice;
@@ -31,6 +32,9 @@ public final class SegmentWriter {
   private int blocks;
   private int position;
   private int keyedRecords;
+  private boolean isIndexed;
+  private boolean hasAborted;
+  private long firstMarker = Long.MAX_VALUE;
   private long bytesBeforeBlock;
   private long blockTimeMs = Long.MIN_VALUE;
   private long batchTimeMs;
@@ -46,18 +50,29 @@ public final class SegmentWriter {
     this.keys = indexesKeys ? new KeyTable() : null;
   }
 
-  /** Adds a serialized StoredBatch without the fields for brokers. */
-  public void add(ByteSlice bytes) {
+  /**
+   * Adds a serialized StoredBatch without the fields for brokers. Markers and aborted records
+   * supersede nothing, so their keys are not indexed.
+   */
+  public void add(ByteSlice bytes, boolean isAborted) {
     StoredBatches.Stored batch = StoredBatches.read(bytes);
     Invariant.check(
         batch.firstOffset() >= endOffset(), "offset {} in a segment twice", batch.firstOffset());
     batchTimeMs = Long.MIN_VALUE;
+    boolean isMarker = KafkaBatches.isMarker(batch);
+    isIndexed = !isAborted && !isMarker;
+    hasAborted |= isAborted;
+    firstMarker = isMarker ? Math.min(firstMarker, batch.nextOffset() - 1) : firstMarker;
     BatchRecords.forEach(batch, this::visit);
     int needed = block.position() + SegmentIndex.BATCH_HEAD_BYTES + bytes.length();
     if (needed > block.capacity()) {
       block = ByteBuffer.allocate(needed + blockBytes).put(block.flip());
     }
-    block.putInt(bytes.length()).put((byte) 0).putLong(batch.nextOffset()).putLong(batchTimeMs);
+    block
+        .putInt(bytes.length())
+        .put(isAborted ? SegmentIndex.ABORTED : 0)
+        .putLong(batch.nextOffset())
+        .putLong(batchTimeMs);
     block.put(bytes.array(), bytes.offset(), bytes.length());
     blockTimeMs = Math.max(blockTimeMs, batchTimeMs);
     if (records() == 0) {
@@ -75,7 +90,7 @@ public final class SegmentWriter {
 
   private void visit(long offset, long timeMs, @Nullable ByteBuffer key, boolean isTombstone) {
     batchTimeMs = Math.max(batchTimeMs, timeMs);
-    if (keys != null && key != null) {
+    if (keys != null && key != null && isIndexed) {
       keys.put(key, offset, isTombstone);
       keyedRecords++;
     }
@@ -146,10 +161,13 @@ public final class SegmentWriter {
   /** Writes the key index, and returns the index's rows for its pages. */
   private byte[] writeKeys(KeyTable table) {
     KeyCounts.Builder counts =
-        KeyCounts.newBuilder().setKeys(table.size()).setSuperseded(keyedRecords - table.size());
+        KeyCounts.newBuilder()
+            .setKeys(table.size())
+            .setSuperseded(keyedRecords - table.size())
+            .setHasAborted(hasAborted);
     ByteArrayDataOutput pageRows = ByteStreams.newDataOutput();
     ByteBuffer page = ByteBuffer.allocate(SegmentIndex.PAGE_ROWS * SegmentIndex.ROW_BYTES);
-    long firstTombstone = Long.MAX_VALUE;
+    long firstTombstone = firstMarker;
     int left = table.size();
     for (int row : table.sorted()) {
       long place = table.place(row);

@@ -56,7 +56,9 @@ public final class Superseded {
     // The index does not say which keys the segment's own superseded records have.
     boolean holdsDeletedValue =
         hasDeletedKey || (keys.hasFirstTombstoneOffset() && keys.getSuperseded() > 0);
+    // Aborted records must be gone before their marker expires.
     return holdsDeletedValue
+        || keys.getHasAborted()
         || PassPlan.hasTombstoneBefore(segment, pass.expiredBefore())
         || (records() > 0
             && (pass.isThorough() || records() * WORTH_ONE_IN >= segment.getRecords()));

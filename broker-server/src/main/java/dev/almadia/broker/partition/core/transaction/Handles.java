@@ -60,6 +60,7 @@ public final class Handles {
       boolean isValid =
           !id.isRefused()
               && id.value().toString().equals(handle.getId())
+              && !id.value().isKafka()
               && handle.getTimeoutMs() > 0
               && handle.getUnknownFields().isEmpty();
       return isValid ? Decision.accept(handle) : invalid(bytes);

@@ -60,6 +60,11 @@ public final class Outcomes {
     return clock.nowMs(Math.max(agreedMs, closedUntilMs), monotonicNanos);
   }
 
+  /** The log's time. */
+  public long closedUntilMs() {
+    return closedUntilMs;
+  }
+
   /** Moves the log's time, and forgets old outcomes. */
   public void advance(long timeMs) {
     closedUntilMs = Math.max(closedUntilMs, timeMs);
@@ -81,7 +86,7 @@ public final class Outcomes {
 
   /** Aborts a transaction if it is open and there is room for its outcome. */
   public void abort(TransactionId id) {
-    if (isOpen(id) && !checkRoom().isRefused()) {
+    if (!id.isKafka() && isOpen(id) && !checkRoom().isRefused()) {
       outcomes.put(id, ABORTED);
     }
   }

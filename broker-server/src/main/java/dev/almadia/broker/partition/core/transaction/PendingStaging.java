@@ -20,7 +20,7 @@ public final class PendingStaging {
 
   private final StagedTable table;
 
-  /** Coordinators and transactions about which an entry is pending. */
+  /** Coordinators, transactions and Kafka producers about which an entry is pending. */
   private final Set<Object> subjects = new HashSet<>();
 
   private int entries;
@@ -82,6 +82,15 @@ public final class PendingStaging {
     }
     subjects.addAll(wanted);
     return true;
+  }
+
+  /** The number of locked subjects. */
+  public int locks() {
+    return subjects.size();
+  }
+
+  public boolean isLocked(Object subject) {
+    return !subjects.isEmpty() && subjects.contains(subject);
   }
 
   /** Takes back what {@link #maybeLock} registered. */

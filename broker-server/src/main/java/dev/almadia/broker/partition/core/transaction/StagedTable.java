@@ -192,7 +192,7 @@ public final class StagedTable {
     return recordIds;
   }
 
-  long appliedIndex() {
+  public long appliedIndex() {
     return appliedIndex;
   }
 

@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.core.transaction;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.ErrorReason;
 
@@ -156,6 +157,18 @@ public final class TransactionErrors {
             "This broker does not know the transaction's partitions yet. Try again, and check that"
                 + " the transaction is one of this cluster")
         .retryAfter(Errors.RETRY_AFTER_MS);
+  }
+
+  /** A final refusal of a Kafka producer's batch, with the name of Kafka's error code. */
+  public static BrokerError kafka(String code, String message) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_TRANSACTION_FENCED, message, KafkaChecks.FAULT, code);
+  }
+
+  /** A refusal after which a Kafka producer sends its batch again. */
+  public static BrokerError kafkaRetriable(String message) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_THROTTLED, message, KafkaChecks.FAULT, "NOT_ENOUGH_REPLICAS");
   }
 
   static BrokerError afterUncommitted(TransactionId id) {

@@ -18,11 +18,19 @@ public record TransactionId(long high, long low) implements Comparable<Transacti
   private static final int LOG_BITS_IN_LOW = Long.SIZE - RANDOM_BITS;
   private static final int DIGITS = 32;
 
+  /** The highest bit of the deciding log, which no Raft group reaches. */
+  private static final long KAFKA = 1L << 35;
+
   /** A new id; {@code random} is below 2 to the power of {@link #RANDOM_BITS}. */
   public static TransactionId of(long deadlineMs, long log, long random) {
     return new TransactionId(
         (deadlineMs << LOG_BITS_IN_HIGH) | (log >>> LOG_BITS_IN_LOW),
         (log << RANDOM_BITS) | random);
+  }
+
+  /** The id of the Kafka transaction that this entry of a coordinator opens. */
+  public static TransactionId ofKafka(long deadlineMs, long log, long index) {
+    return of(deadlineMs, log | KAFKA, index & ((1L << RANDOM_BITS) - 1));
   }
 
   /** Reads an id that a broker wrote or checked. */
@@ -51,6 +59,15 @@ public record TransactionId(long high, long low) implements Comparable<Transacti
 
   /** The Raft group whose log decides: a coordinator, or the transaction's only partition. */
   public long log() {
+    return logBits() & ~KAFKA;
+  }
+
+  /** Whether it is a Kafka producer's. */
+  public boolean isKafka() {
+    return (logBits() & KAFKA) != 0;
+  }
+
+  private long logBits() {
     return ((high & ((1L << LOG_BITS_IN_HIGH) - 1)) << LOG_BITS_IN_LOW) | (low >>> RANDOM_BITS);
   }
 

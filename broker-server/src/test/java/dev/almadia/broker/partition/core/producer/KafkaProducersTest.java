@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KafkaProducersTest {
   private static final int REMEMBERED = 2;
 
-  private PartitionProducers producers = new PartitionProducers(REMEMBERED);
+  private PartitionProducers producers = new PartitionProducers(REMEMBERED, id -> false);
   private long nextOffset;
 
   @Test
@@ -107,7 +107,7 @@ class KafkaProducersTest {
     producers.apply(1, ProducerStamps.decode(ProducerStamps.encode(stamp)), nextOffset, 1);
     nextOffset += stamp.ranges().stream().mapToInt(SequenceRange::count).sum();
     byte[] checkpoint = producers.checkpoint();
-    producers = new PartitionProducers(REMEMBERED);
+    producers = new PartitionProducers(REMEMBERED, id -> false);
     producers.restore(checkpoint);
     return "append after " + append.offsets();
   }

@@ -18,7 +18,7 @@ class TransientProducersTest {
   private static final int REMEMBERED = 3;
   private static final int MAX = 100;
 
-  private final PartitionProducers producers = new PartitionProducers(REMEMBERED);
+  private final PartitionProducers producers = new PartitionProducers(REMEMBERED, id -> false);
 
   private static ProducerWrite write(String id, long epoch, long first, int count) {
     SequenceRange range = new SequenceRange(first, first + count - 1, count);
@@ -107,7 +107,7 @@ class TransientProducersTest {
   @ValueSource(longs = {1, 2, 3, 4, 5})
   void whoIsRememberedFollowsFromTheLogAloneAlsoThroughCheckpoints(long seed) {
     Random random = new Random(seed);
-    PartitionProducers other = new PartitionProducers(REMEMBERED);
+    PartitionProducers other = new PartitionProducers(REMEMBERED, id -> false);
     Map<String, Long> all = new LinkedHashMap<>();
     List<String> newest = new ArrayList<>();
     for (int step = 0; step < 500; step++) {

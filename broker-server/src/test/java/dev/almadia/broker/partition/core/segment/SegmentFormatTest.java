@@ -75,7 +75,7 @@ class SegmentFormatTest {
         all.add(one);
       }
       stored.setCrc32C(ByteSlice.of(stored.getRecords().toByteArray()).crc32c());
-      writer.add(ByteSlice.of(stored.build().toByteArray()));
+      writer.add(ByteSlice.of(stored.build().toByteArray()), false);
     }
     Segment segment = writer.finish().setName("1-0-0").setFirstOffset(firstOffset).build();
     return new Made(all, segment, file.toByteArray());

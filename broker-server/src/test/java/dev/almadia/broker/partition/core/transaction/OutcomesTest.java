@@ -25,11 +25,14 @@ class OutcomesTest {
     Random random = new Random(1);
     for (int i = 0; i < 1_000; i++) {
       long deadlineMs = random.nextLong(1L << 44);
-      long log = random.nextLong(1L << 36);
+      long log = random.nextLong(1L << 35);
       TransactionId id =
           TransactionId.of(TransactionId.of(deadlineMs, log, random.nextLong(1L << 48)).toString());
       assertThat(List.of(id.deadlineMs(), id.log())).containsExactly(deadlineMs, log);
       assertThat(id).isGreaterThan(due(deadlineMs - 1));
+      TransactionId kafka = TransactionId.of(TransactionId.ofKafka(deadlineMs, log, i).toString());
+      assertThat(List.of(kafka.deadlineMs(), kafka.log())).containsExactly(deadlineMs, log);
+      assertThat(List.of(id.isKafka(), kafka.isKafka())).containsExactly(false, true);
     }
   }
 

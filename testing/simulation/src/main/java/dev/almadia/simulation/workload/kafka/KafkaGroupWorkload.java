@@ -16,12 +16,15 @@ import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.PartitionOffset;
 import dev.almadia.v1.TopicPartition;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Two Kafka groups: one with changing members, and one with a single steady member. A gRPC client
- * reads their offsets, and tries to commit to the steady group.
+ * Three Kafka groups: one with changing classic members, one with a single steady member, and one
+ * with both protocols. A gRPC client reads their offsets, and tries to commit to the steady group.
  */
 public final class KafkaGroupWorkload implements WorkloadClient {
   private static final long PAUSE_MILLIS = 500;
@@ -31,6 +34,9 @@ public final class KafkaGroupWorkload implements WorkloadClient {
   private static final long SETTLE_MILLIS_MAX = 60_000;
 
   private final Caller caller;
+  private final Supplier<Caller> callers;
+  private final List<ConsumerClient> consumers = new ArrayList<>();
+  private @Nullable KnownTopic consumed;
   private final KafkaLedger changing;
   private final KafkaLedger steady;
   private final KafkaMemberClient steadyMember;
@@ -38,6 +44,7 @@ public final class KafkaGroupWorkload implements WorkloadClient {
 
   public KafkaGroupWorkload(Supplier<Caller> callers, SimNetwork network, int memberCount) {
     caller = callers.get();
+    this.callers = callers;
     changing = new KafkaLedger(caller.world(), "Kafka: changing");
     steady = new KafkaLedger(caller.world(), "Kafka: steady");
     steadyMember = new KafkaMemberClient(callers.get(), network, steady, Style.STEADY);
@@ -63,17 +70,20 @@ public final class KafkaGroupWorkload implements WorkloadClient {
 
   @Override
   public boolean isIdle() {
-    return members.stream().allMatch(KafkaMemberClient::isIdle);
+    return members.stream().allMatch(KafkaMemberClient::isIdle)
+        && consumers.stream().allMatch(ConsumerClient::isIdle);
   }
 
   /** Checks that all members reach a stable generation on a healed cluster. */
   public void settle(List<Integer> healthy) {
     members.forEach(member -> member.settle(healthy));
+    consumers.forEach(member -> member.settle(healthy));
     if (!caller
         .world()
         .environment()
         .runUntil(
-            SETTLE_MILLIS_MAX, () -> members.stream().allMatch(KafkaMemberClient::isSettled))) {
+            SETTLE_MILLIS_MAX,
+            () -> members.stream().allMatch(KafkaMemberClient::isSettled) && isDivided())) {
       caller
           .world()
           .responseChecks()
@@ -84,10 +94,34 @@ public final class KafkaGroupWorkload implements WorkloadClient {
     }
   }
 
+  /** Whether each partition has one owner among the members of both protocols. */
+  private boolean isDivided() {
+    if (consumed == null || !consumed.isOpen()) {
+      return true;
+    }
+    List<Integer> owned = new ArrayList<>();
+    for (ConsumerClient member : consumers) {
+      Set<Integer> its = member.partitions();
+      if (its == null) {
+        return false;
+      }
+      owned.addAll(its);
+    }
+    return owned.size() == consumed.partitions() && new HashSet<>(owned).size() == owned.size();
+  }
+
   private void inspect() {
     KnownTopic topic = caller.world().topics().pick(caller.random());
     if (topic == null) {
       return;
+    }
+    if (consumed == null) {
+      consumed = topic;
+      List<ConsumerClient.Grant> grants = new ArrayList<>();
+      for (int i = 0; i < 3; i++) {
+        consumers.add(new ConsumerClient(callers.get(), topic, grants));
+      }
+      consumers.forEach(ConsumerClient::start);
     }
     TopicPartition partition = TopicPartition.newBuilder().setTopic(topic.name()).build();
     if (steadyMember.hasJoined() && caller.random().chance(0.1)) {

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.transaction;
+
+import dev.almadia.broker.partition.core.record.KafkaBatches;
+import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.internal.v1.KafkaMarker;
+import dev.almadia.internal.v1.KafkaTransactionTableState;
+import dev.almadia.internal.v1.OpenKafkaTransaction;
+import dev.almadia.internal.v1.RecentMarkersState;
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.Invariant;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a partition's applied entries say about Kafka's transactions: which are open, and which were
+ * aborted. Shard thread only, except where a method says otherwise.
+ */
+public final class KafkaTransactionTable {
+  /** By producer id, in the order of their first offsets. */
+  private final Map<Long, OpenKafkaTransaction> open = new LinkedHashMap<>();
+
+  private RecentMarkers markers = new RecentMarkers(RecentMarkersState.getDefaultInstance());
+  private long lastIndex;
+
+  // Written by the shard thread, read by any. A range is added before the first open offset passes
+  // it.
+  private volatile AbortedRanges aborted =
+      new AbortedRanges(KafkaTransactionTableState.getDefaultInstance(), 0);
+  private volatile long firstOpenOffset = Long.MAX_VALUE;
+  private volatile boolean isUsed;
+
+  /** To be called first for every entry that is applied. */
+  public void reached(Entry entry) {
+    if (lastIndex >= entry.index()) {
+      // An unsafe recovery went on from a log that was behind this state.
+      restore(state(), entry.nextOffset());
+      lastIndex = entry.index() - 1;
+      markers.cut(lastIndex);
+    }
+  }
+
+  /** Applies an entry with a transaction's records. */
+  public void add(long index, StoredBatches.Stored batch) {
+    long producerId = KafkaBatches.first(batch).producerId();
+    OpenKafkaTransaction before = open.get(producerId);
+    if (before == null) {
+      before =
+          batch.transaction().stamp().getOpened().toBuilder()
+              .setFirstOffset(batch.firstOffset())
+              .build();
+      Invariant.check(
+          !before.getId().isEmpty(),
+          "the batch at offset {} has no open transaction",
+          batch.firstOffset());
+    }
+    open.put(
+        producerId,
+        before.toBuilder()
+            .setRecords(before.getRecords() + batch.count())
+            .setBytes(before.getBytes() + batch.records().length())
+            .build());
+    changed(index);
+  }
+
+  /** Applies a marker. */
+  public void end(long index, KafkaMarker marker, long offset) {
+    OpenKafkaTransaction ended = open.remove(marker.getProducerId());
+    if (ended != null && !marker.getCommit()) {
+      aborted.add(marker.getProducerId(), ended.getFirstOffset(), offset);
+    }
+    markers.add(marker.getProducerId(), index);
+    changed(index);
+  }
+
+  private void changed(long index) {
+    lastIndex = index;
+    isUsed = index != 0;
+    firstOpenOffset =
+        open.isEmpty() ? Long.MAX_VALUE : open.values().iterator().next().getFirstOffset();
+  }
+
+  /** Forgets what is known of the offsets before this one, which were trimmed or rolled. */
+  public void forgetBefore(long offset) {
+    aborted.forgetBefore(offset);
+  }
+
+  public @Nullable OpenKafkaTransaction openOf(long producerId) {
+    return open.isEmpty() ? null : open.get(producerId);
+  }
+
+  public Collection<OpenKafkaTransaction> open() {
+    return Collections.unmodifiableCollection(open.values());
+  }
+
+  public RecentMarkers markers() {
+    return markers;
+  }
+
+  /** Any thread. */
+  public AbortedRanges aborted() {
+    return aborted;
+  }
+
+  /**
+   * The first offset of the oldest open transaction; Long.MAX_VALUE if none is open. Any thread.
+   */
+  public long firstOpenOffset() {
+    return firstOpenOffset;
+  }
+
+  /** Whether the partition has ever had a Kafka transaction. Any thread. */
+  public boolean isUsed() {
+    return isUsed;
+  }
+
+  /** The checkpoint; it has no bytes if the table was never used. */
+  public KafkaTransactionTableState state() {
+    return lastIndex == 0
+        ? KafkaTransactionTableState.getDefaultInstance()
+        : aborted
+            .state()
+            .addAllOpen(open.values())
+            .setMarkers(markers.state())
+            .setLastIndex(lastIndex)
+            .build();
+  }
+
+  public void restore(KafkaTransactionTableState state) {
+    restore(state, Long.MAX_VALUE);
+  }
+
+  private void restore(KafkaTransactionTableState state, long endOffset) {
+    aborted = new AbortedRanges(state, endOffset);
+    markers = new RecentMarkers(state.getMarkers());
+    open.clear();
+    state.getOpenList().stream()
+        .filter(one -> one.getFirstOffset() < endOffset)
+        .forEach(one -> open.put(one.getProducerId(), one));
+    changed(state.getLastIndex());
+  }
+}

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.access;
+
+import com.google.common.math.DoubleMath;
+import dev.almadia.broker.metadata.core.access.Acls;
+import dev.almadia.broker.metadata.core.access.Principals;
+import dev.almadia.kafka.admin.AdminRequests;
+import dev.almadia.kafka.api.ClusterView;
+import dev.almadia.kafka.api.RequestContext;
+import dev.almadia.v1.AccessServiceGrpc;
+import dev.almadia.v1.DeleteQuotaRequest;
+import dev.almadia.v1.PrincipalQuota;
+import dev.almadia.v1.SetQuotaRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers DescribeClientQuotas and AlterClientQuotas: the byte rates of a user, or of the default
+ * user.
+ */
+record QuotaHandlers(ClusterView cluster) {
+  private static final String USER = "user";
+  private static final String IN = "producer_byte_rate";
+  private static final String OUT = "consumer_byte_rate";
+
+  CompletableFuture<DescribeClientQuotasResponseData> describe(
+      RequestContext context, DescribeClientQuotasRequestData request) {
+    var response =
+        new DescribeClientQuotasResponseData().setErrorMessage(null).setEntries(new ArrayList<>());
+    for (PrincipalQuota quota : cluster.image().access().quotas()) {
+      String name =
+          quota.getPrincipal().equals(Principals.DEFAULT)
+              ? null
+              : Acls.userOf(quota.getPrincipal()).substring(Acls.USER.length());
+      boolean matches =
+          request.components().isEmpty()
+              ? !request.strict()
+              : request.components().stream().allMatch(one -> matches(one, quota));
+      var entry =
+          new DescribeClientQuotasResponseData.EntryData()
+              .setEntity(
+                  List.of(
+                      new DescribeClientQuotasResponseData.EntityData()
+                          .setEntityType(USER)
+                          .setEntityName(name)));
+      addRate(entry, OUT, quota.getOutBytesPerSecond());
+      addRate(entry, IN, quota.getInBytesPerSecond());
+      if (matches && !entry.values().isEmpty()) {
+        response.entries().add(entry);
+      }
+    }
+    return CompletableFuture.completedFuture(response);
+  }
+
+  private static boolean matches(
+      DescribeClientQuotasRequestData.ComponentData filter, PrincipalQuota quota) {
+    return filter.entityType().equals(USER)
+        && (filter.matchType() == DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED
+            || quota.getPrincipal().equals(principalOf(filter.match())));
+  }
+
+  private static void addRate(
+      DescribeClientQuotasResponseData.EntryData entry, String key, long rate) {
+    if (rate > 0) {
+      entry
+          .values()
+          .add(
+              new DescribeClientQuotasResponseData.ValueData().setKey(key).setValue((double) rate));
+    }
+  }
+
+  private static String principalOf(@Nullable String user) {
+    return user == null ? Principals.DEFAULT : Acls.principalOf(Acls.USER + user);
+  }
+
+  CompletableFuture<AlterClientQuotasResponseData> alter(
+      RequestContext context, AlterClientQuotasRequestData request) {
+    return AdminRequests.eachPart(
+            context,
+            request.entries(),
+            entry ->
+                alter(context, entry, request.validateOnly())
+                    .thenApply(done -> resultOf(entry, ApiError.NONE)),
+            (entry, error) -> resultOf(entry, AccessApis.refusal(error)))
+        .thenApply(new AlterClientQuotasResponseData()::setEntries);
+  }
+
+  /** The principal's other limits stay. */
+  private CompletableFuture<?> alter(
+      RequestContext context, AlterClientQuotasRequestData.EntryData entry, boolean validateOnly) {
+    if (entry.entity().size() != 1 || !entry.entity().get(0).entityType().equals(USER)) {
+      throw Errors.INVALID_REQUEST.exception(
+          "Quotas are for a user or the default user; client ids and addresses have none.");
+    }
+    String principal = principalOf(entry.entity().get(0).entityName());
+    PrincipalQuota none = PrincipalQuota.newBuilder().setPrincipal(principal).build();
+    PrincipalQuota.Builder quota =
+        Objects.requireNonNullElse(cluster.image().access().ownQuotaOf(principal), none)
+            .toBuilder();
+    for (var change : entry.ops()) {
+      if (!Set.of(IN, OUT).contains(change.key())
+          || (!change.remove()
+              && (change.value() < 1 || !DoubleMath.isMathematicalInteger(change.value())))) {
+        throw Errors.INVALID_REQUEST.exception(
+            "The quotas are "
+                + IN
+                + " and "
+                + OUT
+                + ", in whole bytes per second; see 'almadia quotas set' for others.");
+      }
+      long rate = change.remove() ? 0 : (long) change.value();
+      quota =
+          change.key().equals(IN)
+              ? quota.setInBytesPerSecond(rate)
+              : quota.setOutBytesPerSecond(rate);
+    }
+    if (validateOnly) {
+      return CompletableFuture.completedFuture(quota);
+    }
+    return quota.build().equals(none)
+        ? context.invoke(
+            AccessServiceGrpc.getDeleteQuotaMethod(),
+            DeleteQuotaRequest.newBuilder().setPrincipal(principal).build())
+        : context.invoke(
+            AccessServiceGrpc.getSetQuotaMethod(),
+            SetQuotaRequest.newBuilder().setQuota(quota).build());
+  }
+
+  private static AlterClientQuotasResponseData.EntryData resultOf(
+      AlterClientQuotasRequestData.EntryData entry, ApiError error) {
+    return new AlterClientQuotasResponseData.EntryData()
+        .setErrorCode(error.error().code())
+        .setErrorMessage(error.message())
+        .setEntity(
+            entry.entity().stream()
+                .map(
+                    one ->
+                        new AlterClientQuotasResponseData.EntityData()
+                            .setEntityType(one.entityType())
+                            .setEntityName(one.entityName()))
+                .toList());
+  }
+}

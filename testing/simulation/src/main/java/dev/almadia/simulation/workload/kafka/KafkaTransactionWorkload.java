@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.workload.kafka;
+
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.internal.v1.CoordinatorServiceGrpc;
+import dev.almadia.internal.v1.GroupRecord;
+import dev.almadia.internal.v1.ReadGroupsRequest;
+import dev.almadia.simulation.cluster.SimCluster;
+import dev.almadia.simulation.workload.Caller;
+import dev.almadia.simulation.workload.ClientWorld;
+import dev.almadia.simulation.workload.Workload;
+import dev.almadia.v1.Compaction;
+import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicServiceGrpc;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Kafka's transactional producers write one topic, which may be compacted or trimmed. Two instances
+ * fight for one id.
+ */
+public final class KafkaTransactionWorkload implements Workload {
+  private static final long WAIT_MILLIS_MAX = 90_000;
+  private static final long RETRY_MILLIS = 100;
+  private static final List<String> NAMES = List.of("contested", "second", "third");
+
+  private final ClientWorld world;
+  private final SimCluster cluster;
+  private final Caller caller;
+  private final TransactionLedger ledger;
+  private final List<TransactionalClient> producers = new ArrayList<>();
+  private final List<CommittedReader> readers = new ArrayList<>();
+
+  private KafkaTransactionWorkload(Caller caller, SimCluster cluster, TopicImage topic) {
+    this.world = caller.world();
+    this.cluster = cluster;
+    this.caller = caller;
+    this.ledger = new TransactionLedger(world, cluster, topic);
+    int instances = NAMES.size() + caller.random().below(2);
+    for (int i = 0; i < instances; i++) {
+      producers.add(
+          new TransactionalClient(
+              world.newCaller(), ledger, NAMES.get(i % NAMES.size()), topic.topicId()));
+    }
+    for (int partition = 0; partition < topic.partitions().size(); partition++) {
+      readers.add(new CommittedReader(world.newCaller(), ledger, partition, false));
+      readers.add(new CommittedReader(world.newCaller(), ledger, partition, true));
+      if (TopicCompaction.isOn(topic.config())) {
+        ledger.logOf(partition).mayBeCompacted();
+      }
+    }
+  }
+
+  /** See {@link Workload.Kind#start}. It needs simulated brokers. */
+  public static @Nullable Workload start(ClientWorld world, @Nullable SimCluster simulated) {
+    SimCluster cluster = Objects.requireNonNull(simulated);
+    Caller caller = world.newCaller();
+    Topic.Builder topic =
+        Topic.newBuilder()
+            .setTopic(TransactionLedger.TOPIC)
+            .setPartitions(2)
+            .setReplicationFactor(cluster.deployed().size() == 4 ? 3 : cluster.deployed().size());
+    topic.getConfigBuilder().setRetentionRecords(caller.random().pick(List.of(-1L, -1L, -1L, 40L)));
+    if (caller.random().chance(0.5)) {
+      topic
+          .getConfigBuilder()
+          .setCompaction(Compaction.COMPACTION_ON)
+          .setCompactionMinAgeMs(0)
+          .setCompactionMaxAgeMs(caller.random().pick(List.of(1_000L, 60_000L)))
+          .setCompactionDeletesMs(caller.random().pick(List.of(0L, 2_000L)));
+    }
+    create(caller, cluster, CreateTopicRequest.newBuilder().setTopic(topic).build());
+    if (!await(
+        world,
+        cluster,
+        "a new cluster creates a topic",
+        () -> cluster.image().topic(TransactionLedger.TOPIC) != null)) {
+      return null;
+    }
+    var workload =
+        new KafkaTransactionWorkload(
+            caller,
+            cluster,
+            Objects.requireNonNull(cluster.image().topic(TransactionLedger.TOPIC)));
+    workload.producers.forEach(TransactionalClient::restart);
+    workload.readers.forEach(CommittedReader::next);
+    return workload;
+  }
+
+  private static void create(Caller caller, SimCluster cluster, CreateTopicRequest request) {
+    if (cluster.image().topic(TransactionLedger.TOPIC) == null) {
+      caller.call(
+          TopicServiceGrpc.getCreateTopicMethod(),
+          request,
+          TransactionLedger.ask(caller, "CreateTopic"),
+          made -> {},
+          problem ->
+              caller.process().afterMillis(RETRY_MILLIS, () -> create(caller, cluster, request)));
+    }
+  }
+
+  @Override
+  public boolean settle(List<Integer> healthy) {
+    Set<String> unstable = new TreeSet<>(NAMES);
+    boolean holds =
+        await(
+            world,
+            cluster,
+            "every Kafka transaction ends",
+            () -> producers.stream().allMatch(TransactionalClient::isDone) && isStable());
+    NAMES.forEach(name -> fetchOffset(name, healthy, unstable));
+    holds =
+        holds
+            && await(world, cluster, "no offset is held for ever", unstable::isEmpty)
+            && await(
+                world,
+                cluster,
+                "readers pass all markers",
+                () -> isStable() && readers.stream().allMatch(CommittedReader::isAtEnd));
+    readers.forEach(CommittedReader::stop);
+    return holds && ledger.judge();
+  }
+
+  private boolean isStable() {
+    return IntStream.range(0, ledger.groupIds.size())
+        .mapToObj(ledger::recordsOf)
+        .allMatch(log -> log.stableEnd() == log.endOffset());
+  }
+
+  private void fetchOffset(String name, List<Integer> healthy, Set<String> unstable) {
+    Runnable again =
+        () ->
+            caller
+                .process()
+                .afterMillis(5 * RETRY_MILLIS, () -> fetchOffset(name, healthy, unstable));
+    caller.call(
+        CoordinatorServiceGrpc.getReadGroupsMethod(),
+        ReadGroupsRequest.newBuilder().addGroups(name).build(),
+        new Caller.Ask("OffsetFetch", caller.random().pick(healthy), WAIT_MILLIS_MAX / 9, false),
+        response -> {
+          GroupRecord group = response.getGroups(0);
+          if (group.getHeldCount() > 0) {
+            again.run();
+          } else {
+            ledger.fetched(
+                name,
+                group.getPartitionsCount() == 0 ? -1 : group.getPartitions(0).getCommittedOffset(),
+                ledger.attemptCount());
+            unstable.remove(name);
+          }
+        },
+        problem -> again.run());
+  }
+
+  private static boolean await(
+      ClientWorld world, SimCluster cluster, String rule, BooleanSupplier holds) {
+    if (cluster.runUntil(WAIT_MILLIS_MAX, holds)) {
+      return true;
+    }
+    world.responseChecks().broken("G11", rule, "not within " + WAIT_MILLIS_MAX + " ms");
+    return false;
+  }
+}
