@@ -106,6 +106,13 @@ class KafkaCluster(Cluster):
             self.wait_ready()
             self.wait_healthy()
 
+    def bounce(self, turn: int) -> None:
+        """Kills the broker whose turn it is, and starts it again."""
+        broker = self.ids[turn % len(self.ids)]
+        self.kill(broker)
+        self.start(broker)
+        self.wait_ready(seconds=180)
+
     def ports(self) -> set[int]:
         return {*self.public.values(), *self.internal.values(), *self.http.values(), *self.kafka.values()}
 

@@ -42,3 +42,11 @@ def jars(*artifacts: str, transitive: bool = True) -> str:
 def java(class_path: str, *arguments: object) -> list[str]:
     """The command for a JVM that starts fast. The arguments are further options, the main class and its arguments."""
     return ["java", *JVM, "-cp", class_path, *map(str, arguments)]
+
+
+def compiled(directory: pathlib.Path, class_path: str, *sources: object) -> str:
+    """Compiles files of this folder into DIRECTORY/classes, and returns the class path with that in front."""
+    classes = directory / "classes"
+    run("javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none", "-nowarn", "-cp", class_path, "-d", classes,
+        *(TOP / "testing/acceptance" / str(source) for source in sources))
+    return f"{classes}{os.pathsep}{class_path}"

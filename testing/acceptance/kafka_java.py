@@ -19,10 +19,13 @@ LIBRARIES = [LOGGER, "org.slf4j:slf4j-api:1.7.36", "net.sourceforge.argparse4j:a
 FEATURES = ["offsets-for-times", "cluster-id", "create-topics", "describe-configs", "idempotent-producer"]
 
 
-def start_tool(cluster: KafkaCluster, version: str, name: str, main: str, *arguments: object) -> Program:
+def tool_command(version: str, main: str, *arguments: object) -> list[str]:
     own = (artifact(each, version) for each in ("kafka-tools", "kafka-clients", "kafka-server-common"))
-    command = java(jars(*own, *LIBRARIES, transitive=False), f"org.apache.kafka.tools.{main}", *arguments)
-    return cluster.spawn(f"{name}-{version}", [*command, "--bootstrap-server", cluster.bootstrap()])
+    return java(jars(*own, *LIBRARIES, transitive=False), f"org.apache.kafka.tools.{main}", *arguments)
+
+
+def start_tool(cluster: KafkaCluster, version: str, name: str, main: str, *arguments: object) -> Program:
+    return cluster.spawn(f"{name}-{version}", tool_command(version, main, *arguments, "--bootstrap-server", cluster.bootstrap()))
 
 
 def events(name: str, *programs: Program) -> list[dict[str, Any]]:
@@ -90,9 +93,8 @@ class Traffic:
 def compatibility_test(cluster: KafkaCluster, version: str) -> None:
     topic = f"compatibility-{version}"
     cluster.create_topic(topic, 1)
-    # Kafka's ACL APIs are left out. With `false`, the test demands that the client reports them as unsupported.
     start_tool(cluster, version, "compatibility", "ClientCompatibilityTest", "--topic", topic, "--num-cluster-nodes", len(cluster.ids),
-               "--expect-record-too-large-exception=false", "--describe-acls-supported=false",
+               "--expect-record-too-large-exception=false", "--describe-acls-supported=true",
                *(f"--{feature}-supported=true" for feature in FEATURES)).finish()
     # The test of the next version creates this topic again.
     cluster.call("TopicService/DeleteTopic", {"topic": "newtopic"})

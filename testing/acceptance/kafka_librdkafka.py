@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 
 from cluster import demand
@@ -16,16 +17,19 @@ from kafka_jars import CACHE, LOGGER, artifact, jars, java
 from languages import tool
 
 HOME = CACHE / "librdkafka"
-SOURCE = HOME / "librdkafka-2.0.2"
+VERSION = "2.14.2"
+SOURCE = HOME / f"librdkafka-{VERSION}"
 RUNNER = SOURCE / "tests/test-runner"
-APT_SOURCE = "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian bookworm main\n"
+APT_SOURCE = "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian forky main\n"
 # The suite's scenarios, and the value of kafka-auto-create-partitions that each needs.
 SCENARIOS = {"default": 4, "noautocreate": 0}
 # The tests mostly wait.
 PARALLEL = 10
-TEST_SECONDS = 300
+TEST_SECONDS = 900
 # The runner selects by number, which these tests share. Each has one subtest, and that tells them apart.
-ONLY_SUBTEST = {"0045_subscribe_update_topic_remove": "do_test_topic_remove",
+ONLY_SUBTEST = {"0045_subscribe_update": "do_test_regex", "0045_resubscribe_with_regex": "do_test_resubscribe_with_regex",
+                "0045_subscribe_many_updates": "do_test_subscribe_many_updates",
+                "0045_subscribe_update_topic_remove": "do_test_topic_remove",
                 "0045_subscribe_update_non_exist_and_partchange": "do_test_non_exist_and_partchange"}
 
 
@@ -37,8 +41,11 @@ def build(cluster: KafkaCluster) -> None:
     apt = ["apt-get", "-qq", "-o", "Dir::Etc::SourceList=/dev/null", "-o", f"Dir::Etc::SourceParts={HOME}",
            "-o", f"Dir::State::Lists={HOME}/lists", "-o", f"Dir::Cache={HOME}"]
     configure = ["./configure", "--disable-optimization", "--disable-debug-symbols", "--disable-curl", "--disable-gssapi"]
-    for folder, command in ((HOME, [*apt, "update"]), (HOME, [*apt, "source", "librdkafka"]), (SOURCE, configure),
-                            (SOURCE, ["make", "libs"]), (SOURCE / "tests", ["make", "build"])):
+    # Debian's patches replace bundled libraries with packages that older systems lack.
+    unpack = ["dpkg-source", "--skip-patches", "-x", f"librdkafka_{VERSION}-1.dsc"]
+    shutil.rmtree(SOURCE, ignore_errors=True)
+    for folder, command in ((HOME, [*apt, "update"]), (HOME, [*apt, "source", "--download-only", f"librdkafka={VERSION}-1"]),
+                            (HOME, unpack), (SOURCE, configure), (SOURCE, ["make", "libs"]), (SOURCE / "tests", ["make", "build"])):
         cluster.spawn("build", command, cwd=folder).finish(1200)
 
 
@@ -64,7 +71,8 @@ def write_scripts(directory: pathlib.Path) -> None:
 
 
 def prepare(cluster: KafkaCluster, scenario: str) -> None:
-    for environment in cluster.environments.values():
+    for broker, environment in cluster.environments.items():
+        environment["ALMADIA_ZONE"] = f"RACK{broker}"
         environment["ALMADIA_KAFKA_AUTO_CREATE_PARTITIONS"] = str(SCENARIOS[scenario])
     cluster.start()
     cluster.wait_ready(seconds=180)
@@ -76,16 +84,17 @@ def prepare(cluster: KafkaCluster, scenario: str) -> None:
     write_scripts(cluster.directory)
 
 
-def run_test(cluster: KafkaCluster, scenario: str, name: str) -> str:
+def run_test(cluster: KafkaCluster, scenario: str, name: str, protocol: str) -> str:
     """Runs TEST or TEST/SUBTEST in a process of its own, and returns its problem. A skipped test has not passed."""
     test, _, subtest = name.partition("/")
     subtest = ONLY_SUBTEST.get(test, subtest)
     # Nothing else is inherited: the suite takes addresses of other services from variables.
     environment = {"PATH": os.environ["PATH"], "LD_LIBRARY_PATH": f"{SOURCE}/src:{SOURCE}/src-cpp", "TESTS": test[:4],
                    "KAFKA_PATH": str(cluster.directory), "BROKERS": cluster.bootstrap(), **({"SUBTESTS": subtest} if subtest else {})}
+    environment |= {"TEST_CONSUMER_GROUP_PROTOCOL": protocol, "TEST_KAFKA_VERSION": "4.4.0.0"}
     if subtest == "o_java_interop":
         environment["RDKAFKA_TEST_CONF"] = "java.conf"
-    program = cluster.spawn(re.sub(r"\W+", "-", name), [RUNNER, "-p1", "-L", "-V", "4.4.0.0", "-s", scenario], env=environment)
+    program = cluster.spawn(re.sub(r"\W+", "-", name), [RUNNER, "-p1", "-L", "-s", scenario], env=environment)
     try:
         code = program.process.wait(TEST_SECONDS)
     except subprocess.TimeoutExpired:
@@ -99,11 +108,11 @@ def run_test(cluster: KafkaCluster, scenario: str, name: str) -> str:
     return " ".join(cause[0].split()) if cause else f"exit code {code}, see {program.err}"
 
 
-def librdkafka(cluster: KafkaCluster, _: argparse.Namespace) -> str:
+def run_suite(cluster: KafkaCluster, protocol: str, listing: str) -> str:
     if not RUNNER.exists():
         build(cluster)
     tests = broker_tests()
-    expected = Expectations("librdkafka.txt")
+    expected = Expectations(listing)
     expected.demand_complete(tests)
     # 0053 reads a schema from ../src.
     (cluster.directory / "src").symlink_to(SOURCE / "src")
@@ -117,7 +126,7 @@ def librdkafka(cluster: KafkaCluster, _: argparse.Namespace) -> str:
         try:
             prepare(brokers, scenario)
             # The later tests take longest, so they start first.
-            runs = {name: pool.submit(run_test, brokers, scenario, name) for name in sorted(names, reverse=True)}
+            runs = {name: pool.submit(run_test, brokers, scenario, name, protocol) for name in sorted(names, reverse=True)}
             problems |= {name: run.result() for name, run in runs.items()}
             demand(all(process.poll() is None for process in brokers.processes.values()), "a broker has ended")
         finally:
@@ -126,3 +135,11 @@ def librdkafka(cluster: KafkaCluster, _: argparse.Namespace) -> str:
     expected.check(problems)
     subtests = sum("/" in name and not problem for name, problem in problems.items())
     return f"{expected.summary(tests)}; {subtests} subtests of the others pass"
+
+
+def librdkafka(cluster: KafkaCluster, _: argparse.Namespace) -> str:
+    return run_suite(cluster, "classic", "librdkafka.txt")
+
+
+def librdkafka_consumer(cluster: KafkaCluster, _: argparse.Namespace) -> str:
+    return run_suite(cluster, "consumer", "librdkafka-consumer.txt")

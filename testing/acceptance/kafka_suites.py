@@ -10,13 +10,16 @@ from typing import Callable, NamedTuple
 from cluster import Cluster, Failed, demand
 from kafka_cluster import KafkaCluster
 from kafka_connect import connect
+from kafka_copies import copier, flink, spring
 from kafka_java import java_clients
+from kafka_junit import connect_tests, streams_tests
 from kafka_kcat import kcat
 from kafka_libraries import libraries
-from kafka_librdkafka import librdkafka
+from kafka_librdkafka import librdkafka, librdkafka_consumer
 from kafka_mirror import mirror_maker
-from kafka_streams import streams
+from kafka_streams import streams, streams_eos, streams_smoke
 from kafka_tools_tests import tools_tests
+from kafka_transactions import many, resume, twin
 
 
 class Part(NamedTuple):
@@ -30,10 +33,21 @@ PARTS = {
     "kcat": Part(kcat, quick=True),
     "libraries": Part(libraries, quick=True),
     "java": Part(java_clients, quick=True),
+    "copier": Part(copier, quick=True),
+    "twin": Part(twin),
+    "resume": Part(resume),
+    "many-transactions": Part(many),
     "connect": Part(connect),
+    "connect-tests": Part(connect_tests),
     "streams": Part(streams),
+    "streams-smoke": Part(streams_smoke),
+    "streams-eos": Part(streams_eos),
+    "streams-tests": Part(streams_tests),
+    "flink": Part(flink),
+    "spring": Part(spring),
     "mirror-maker": Part(mirror_maker),
     "librdkafka": Part(librdkafka),
+    "librdkafka-consumer": Part(librdkafka_consumer),
     "tools": Part(tools_tests),
 }
 

@@ -15,7 +15,7 @@ from typing import NamedTuple
 from cluster import Failed, demand
 from kafka_cluster import KafkaCluster, wait_for
 from kafka_expectations import FILES, Expectations
-from kafka_jars import LOGGER, VERSION, artifact, jars, java
+from kafka_jars import LOGGER, VERSION, artifact, compiled, jars, java
 
 PACKAGE = "org/apache/kafka/tools/"
 ARTIFACTS = [*(artifact(name) for name in ("kafka-tools", "kafka-test-common-runtime", "kafka-streams")),
@@ -44,14 +44,10 @@ class Batch(NamedTuple):
 
 def compile_extension(cluster: KafkaCluster) -> str:
     """Returns the class path of the tests."""
-    classes = cluster.directory / "classes"
-    services = classes / "META-INF/services"
+    services = cluster.directory / "classes/META-INF/services"
     services.mkdir(parents=True, exist_ok=True)
     (services / "org.junit.jupiter.api.extension.Extension").write_text("AlmadiaExtension\n")
-    class_path = f"{classes}{os.pathsep}{jars(*ARTIFACTS)}"
-    cluster.spawn("javac", ["javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none", "-cp", class_path, "-d", classes,
-                            *FILES.glob("*.java")]).finish()
-    return class_path
+    return compiled(cluster.directory, jars(*ARTIFACTS), *FILES.glob("*.java"))
 
 
 def tests_by_shape(cluster: KafkaCluster, class_path: str) -> dict[str, set[str]]:

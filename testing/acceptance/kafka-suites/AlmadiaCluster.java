@@ -188,7 +188,7 @@ record AlmadiaCluster(ClusterConfig config) implements ClusterInstance {
 
   @Override
   public Set<GroupProtocol> supportedGroupProtocols() {
-    return Set.of(GroupProtocol.CLASSIC);
+    return Set.of(GroupProtocol.CLASSIC, GroupProtocol.CONSUMER);
   }
 
   @Override

@@ -93,8 +93,9 @@ class KafkaClients:
     def fast(self, topic, load, records, uncounted, options):
         """As fast as it goes: what its own load tool says."""
         warm = ["--warmup-records", str(uncounted)] if uncounted else []
+        commits = ["--transaction-duration-ms", str(load["commitMs"])] if "commitMs" in load else []
         producer = self.writer.start(
-            "org.apache.kafka.tools.ProducerPerformance", "--topic", topic, "--num-records", str(records), "--payload-file",
+            "org.apache.kafka.tools.ProducerPerformance", *commits, "--topic", topic, "--num-records", str(records), "--payload-file",
             str(self.payloads(load["record"])), "--throughput", "-1", *warm, "--bootstrap-server", self.servers(), "--command-property", *options)
         out = producer.output()
         found = PRODUCED.findall(out)
