@@ -87,7 +87,9 @@ def copier(cluster: KafkaCluster, args: argparse.Namespace) -> str:
         return lambda: tool_command(
             version, "TransactionalMessageCopier", "--broker-list", cluster.bootstrap(), "--input-topic", "copier-in",
             "--input-partition", partition, "--output-topic", "copier-out", "--consumer-group", "copier", "--transaction-size", 20,
-            "--transactional-id", f"copier-{partition}", "--enable-random-aborts")
+            "--transactional-id", f"copier-{partition}", "--enable-random-aborts",
+            # It asks for its position before it fences its predecessor, so it waits for the timeout of that one's transaction.
+            "--transaction-timeout", 15_000)
 
     cluster.launch()
     copy = Copy(cluster, "copier", [command(0, VERSION), command(1, OLDER_VERSION)])
