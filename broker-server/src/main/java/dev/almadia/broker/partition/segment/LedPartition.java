@@ -63,6 +63,7 @@ final class LedPartition {
   private final PlainRolls plainRolls;
   private boolean isBusy;
   private boolean isClosed;
+  private boolean hasFailed;
   private long retryNanos;
   private String problem = "";
 
@@ -147,6 +148,7 @@ final class LedPartition {
 
   private void ended(@Nullable Throwable thrown) {
     isBusy = false;
+    hasFailed = thrown != null;
     if (thrown != null) {
       failed(work.causeOf(thrown));
       return;
@@ -240,6 +242,10 @@ final class LedPartition {
     PartitionOfTopic placed = broker.image().partitionOf(partition.raftGroupId());
     if (placed == null) {
       return null;
+    }
+    if (hasFailed && changes.holdsUnlisted()) {
+      // No other job may be due, as when a trim has overtaken a roll.
+      return changes.commit(SegmentChange.newBuilder(), false, () -> true);
     }
     if (TopicCompaction.isOn(placed.topic().config())) {
       CompletableFuture<Ok> job = nextOfCompaction(placed);

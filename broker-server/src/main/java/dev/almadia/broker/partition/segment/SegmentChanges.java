@@ -92,6 +92,15 @@ final class SegmentChanges {
         .run();
   }
 
+  /**
+   * Whether this leader has made a segment for the next change. Only a change makes that file
+   * garbage.
+   */
+  boolean holdsUnlisted() {
+    String stamp = partition.segments().list().stamp(term);
+    return partition.segments().shelf().names().stream().anyMatch(name -> name.startsWith(stamp));
+  }
+
   private final class Change {
     private final SegmentChange change;
     private final boolean isRolled;

@@ -106,7 +106,12 @@ public final class SegmentList {
 
   /** The name of a new segment. It begins with the stamp: the term and this version. */
   public String newName(long term, int random) {
-    return term + "-" + version() + "-" + Integer.toHexString(random);
+    return stamp(term) + Integer.toHexString(random);
+  }
+
+  /** How the names for the next change of this term begin. */
+  public String stamp(long term) {
+    return term + "-" + version() + "-";
   }
 
   /** Applies a change that was made for this version. */
