@@ -3,9 +3,11 @@ package dev.almadia.simulation.workload.kafka;
 
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.internal.v1.CoordinatorServiceGrpc;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.ReadGroupsRequest;
+import dev.almadia.raft.shard.GroupView;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.ClientWorld;
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaTransactionWorkload implements Workload {
   private static final long WAIT_MILLIS_MAX = 90_000;
   private static final long RETRY_MILLIS = 100;
+  private static final long WATCH_MILLIS = 2;
   private static final List<String> NAMES = List.of("contested", "second", "third");
 
   private final ClientWorld world;
@@ -92,7 +95,28 @@ public final class KafkaTransactionWorkload implements Workload {
             Objects.requireNonNull(cluster.image().topic(TransactionLedger.TOPIC)));
     workload.producers.forEach(TransactionalClient::restart);
     workload.readers.forEach(CommittedReader::next);
+    workload.watchReplicas();
     return workload;
+  }
+
+  /**
+   * Readers rarely ask in the moment between a commit and its application, so this looks at all
+   * replicas often.
+   */
+  private void watchReplicas() {
+    for (int id : cluster.deployed()) {
+      RunningBroker broker = cluster.broker(id).running();
+      for (GroupView view : cluster.broker(id).views()) {
+        int partition = ledger.groupIds.indexOf(view.groupId());
+        if (broker != null && partition >= 0 && view.appliedIndex() < view.commitIndex()) {
+          ledger.stable(
+              partition,
+              broker.partitions().get(view.groupId()).stableEnd(view),
+              view.highWatermark());
+        }
+      }
+    }
+    caller.process().afterMillis(WATCH_MILLIS, this::watchReplicas);
   }
 
   private static void create(Caller caller, SimCluster cluster, CreateTopicRequest request) {
