@@ -8,7 +8,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.StoredBatches;
-import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.segment.KeyDigest;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
@@ -196,13 +195,13 @@ public final class Partition {
   /** Measures the records from an offset on, which must be readable. Blocks. */
   public Backlog backlog(GroupView view, long offset) {
     return segments.withList(
-        list -> {
-          if (offset >= list.endOffset()) {
-            return Backlog.behind(view, offset, reader);
-          }
-          LoggedBatch first = segments.batchAt(list, offset);
-          return new Backlog(Math.max(0, loggedBytes() - first.startBytes()), first.appendTimeMs());
-        });
+        list ->
+            Backlog.of(
+                offset >= list.endOffset()
+                    ? Backlog.batchAt(view, offset, reader)
+                    : segments.batchAt(list, offset),
+                offset,
+                loggedBytes()));
   }
 
   /** The bytes of the batches that are kept, as retention counts them. Blocks. */
