@@ -14,6 +14,7 @@ import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthResponse;
+import dev.almadia.v1.ReplicaRole;
 import dev.almadia.v1.Severity;
 import dev.almadia.v1.Upgrade;
 import java.util.ArrayList;
@@ -115,7 +116,14 @@ final class HealthCheck {
   private void checkMetadata() {
     int leader = router.leaderOf(MetadataImage.METADATA_GROUP).brokerId();
     ReplicaReport report = reports.of(leader, MetadataImage.METADATA_GROUP);
-    if (report != null
+    // The router remembers the last leader, also after it has died or stepped down.
+    boolean hasLeader =
+        (leader != 0 && report == null && context.isReachable(leader))
+            || image.metadataGroup().voterBrokers().stream()
+                .map(broker -> reports.of(broker, MetadataImage.METADATA_GROUP))
+                .anyMatch(one -> one != null && one.getRole() == ReplicaRole.REPLICA_ROLE_LEADER);
+    if (hasLeader
+        && report != null
         && InSyncReplicas.count(report, reports) < image.metadataGroup().voters().size()) {
       add(
           "UNDER_REPLICATED",
@@ -124,7 +132,7 @@ final class HealthCheck {
           "the metadata group has too few in-sync replicas",
           UNDER_REPLICATED_HINT);
     }
-    if (leader == 0) {
+    if (!hasLeader) {
       add(
           "METADATA_NO_LEADER",
           Severity.SEVERITY_CRITICAL,
