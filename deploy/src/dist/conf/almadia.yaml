@@ -50,6 +50,9 @@ initial-brokers: 1=127.0.0.1:9401
 # Partitions of a topic that is created when a Kafka client asks for it. 0 creates none.
 # kafka-auto-create-partitions: 0
 
+# Partitions of a topic that is created at its first use over gRPC or HTTP, while security is off; 0: none is created.
+# auto-create-partitions: 0
+
 # Id of broker 1 for Kafka's clients, 0 or 1; the others follow. The same on all brokers.
 # kafka-first-node-id: 1
 

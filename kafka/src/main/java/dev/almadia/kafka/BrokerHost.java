@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.routing.core.LeaderTable;
+import dev.almadia.broker.security.tls.WrongClients;
 import dev.almadia.broker.server.KafkaModule;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.broker.transport.core.Hop;
@@ -26,6 +27,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** A running broker as the port and the handlers see it. Any thread. */
 final class BrokerHost implements PortHost, ClusterView.Source {
+  private final WrongClients wrongClients = new WrongClients(WrongClients.Protocol.KAFKA);
   private final RunningBroker running;
   private final boolean isProxy;
   private final int firstNodeId;
@@ -43,6 +45,7 @@ final class BrokerHost implements PortHost, ClusterView.Source {
 
   @Override
   public Session open(Channel channel) {
+    channel.pipeline().addFirst(wrongClients.newHandler());
     if (hasTls()) {
       channel.pipeline().addFirst(running.tls().newDetector());
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import dev.almadia.broker.partition.segment.CompactionCalls;
 import dev.almadia.broker.partition.segment.SegmentCopies;
 import dev.almadia.v1.ClusterServiceGrpc;
 import io.grpc.BindableService;
@@ -22,7 +21,7 @@ public final class ControlServices {
    * shares their facts, and the recording of events and load.
    */
   public static List<BindableService> forClients(
-      ControlParts parts, TransactionLister transactions, CompactionCalls compaction) {
+      ControlParts parts, TransactionLister transactions, TopicServiceImpl topics) {
     ReplicaReports reports = new ReplicaReports(parts);
     ClusterFactsCollector collector = new ClusterFactsCollector(parts, reports);
     new ControllerLoop(parts, collector).start();
@@ -33,7 +32,7 @@ public final class ControlServices {
     BindableService cluster =
         new ClusterServiceImpl(parts, reports, collector, watches, transactions);
     return List.of(
-        new TopicServiceImpl(parts, compaction),
+        topics,
         () ->
             ServerInterceptors.intercept(
                 cluster,

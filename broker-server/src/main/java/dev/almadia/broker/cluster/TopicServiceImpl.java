@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -26,6 +27,7 @@ import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.PageBytes;
+import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.CompactPartitionRequest;
 import dev.almadia.v1.CompactPartitionResponse;
@@ -33,6 +35,7 @@ import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.DeleteTopicResponse;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetPartitionRequest;
 import dev.almadia.v1.GetPartitionResponse;
 import dev.almadia.v1.GetTopicRequest;
@@ -55,12 +58,16 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Implements TopicService. Reads use the local metadata, and changes go to the metadata leader. A
  * change made through this broker is visible here when the response is sent.
  */
-final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
+public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
+  private static final Logger LOG = LoggerFactory.getLogger(TopicServiceImpl.class);
+
   private final BrokerContext context;
   private final ControlParts.ServerFacts server;
   private final MetadataChanges changes;
@@ -72,7 +79,7 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   private final TopicLookup topics;
   private final CompactionCalls compaction;
 
-  TopicServiceImpl(ControlParts parts, CompactionCalls compaction) {
+  public TopicServiceImpl(ControlParts parts, CompactionCalls compaction) {
     this.compaction = compaction;
     this.context = parts.context();
     this.server = parts.facts();
@@ -101,27 +108,46 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
       Features.check(Feature.KAFKA, image()).require();
     }
     refuseUnknownSettings(request.getTopic());
+    Answers.sendWhenDone(out, startCreation(request));
+  }
+
+  /** Creates a topic with the defaults. */
+  public CompletableFuture<?> createAtFirstUse(String name, int partitions) {
+    return startCreation(
+            CreateTopicRequest.newBuilder()
+                .setTopic(Topic.newBuilder().setTopic(name).setPartitions(partitions))
+                .build())
+        .whenComplete(
+            (created, thrown) -> {
+              BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
+              if (thrown == null) {
+                LOG.info("created topic {} at its first use", name);
+              } else if (error != null && error.reason() != ErrorReason.ERROR_REASON_TOPIC_EXISTS) {
+                LOG.warn("cannot create topic {} at its first use: {}", name, error.message());
+              }
+            });
+  }
+
+  private CompletableFuture<CreateTopicResponse> startCreation(CreateTopicRequest request) {
     Caller caller = CallContext.current().caller();
-    Answers.sendWhenDone(
-        out,
-        changes.start(
-            new MetadataChange<>(
-                TopicServiceGrpc.getCreateTopicMethod(),
-                request,
-                image ->
-                    create(image, request)
-                        .then(command -> TopicCommands.chargeTo(caller, image, command)),
-                request.getValidateOnly(),
-                false,
-                (image, command, index) ->
-                    CreateTopicResponse.newBuilder()
-                        .setTopic(
-                            topicOr(
-                                image,
-                                request.getTopic().getTopic(),
-                                command.getCreateTopic().getTopic()))
-                        .build(),
-                (image, answer) -> shows(image, answer.getTopic()))));
+    return changes.start(
+        new MetadataChange<>(
+            TopicServiceGrpc.getCreateTopicMethod(),
+            request,
+            image ->
+                create(image, request)
+                    .then(command -> TopicCommands.chargeTo(caller, image, command)),
+            request.getValidateOnly(),
+            false,
+            (image, command, index) ->
+                CreateTopicResponse.newBuilder()
+                    .setTopic(
+                        topicOr(
+                            image,
+                            request.getTopic().getTopic(),
+                            command.getCreateTopic().getTopic()))
+                    .build(),
+            (image, answer) -> shows(image, answer.getTopic())));
   }
 
   @Override
@@ -205,6 +231,10 @@ final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBase {
   @Override
   public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> out) {
     Page<TopicImage> page = TopicQueries.list(image(), request, visibility()::seesTopic).value();
+    if (!request.getOrderBy().isEmpty()) {
+      Answers.sendWhenDone(out, TopicRanking.list(request, page.items(), sums));
+      return;
+    }
     ListTopicsResponse.Builder answer =
         ListTopicsResponse.newBuilder().setNextPageToken(page.nextPageToken());
     PageBytes bytes = new PageBytes(GrpcServers.SEND_BYTES_MAX);

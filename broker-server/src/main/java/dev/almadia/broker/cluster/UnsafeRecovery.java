@@ -256,8 +256,10 @@ final class UnsafeRecovery {
                 + ": brokers "
                 + lost
                 + " are given up with their disks; "
-                + raftGroups.size()
-                + " partitions go on with the replicas that are left")
+                + (raftGroups.size() == 1
+                    ? "1 partition goes"
+                    : raftGroups.size() + " partitions go")
+                + " on with the replicas that are left")
         .build();
   }
 
@@ -334,7 +336,13 @@ final class UnsafeRecovery {
     return NoteForced.newBuilder()
         .setGroupId(-1)
         .setMessage(
-            "unsafe recovery: " + done + " of " + raftGroups.size() + " partitions were forced")
+            "unsafe recovery: "
+                + done
+                + " of "
+                + (raftGroups.size() == 1
+                    ? "1 partition was"
+                    : raftGroups.size() + " partitions were")
+                + " forced")
         .build();
   }
 

@@ -154,7 +154,8 @@ public record BrokerConfig(
       int transactionTimeoutMaxMs,
       int maxConnections,
       int maxConnectionsPerAddress,
-      long segmentBytesPerSecond) {
+      long segmentBytesPerSecond,
+      int autoCreatePartitions) {
     /** The constructor of version 0.2.0. */
     public Limits(
         int maxPartitions,
@@ -180,7 +181,8 @@ public record BrokerConfig(
           transactionTimeoutMaxMs,
           maxConnections,
           maxConnectionsPerAddress,
-          100 << 20);
+          100 << 20,
+          0);
     }
 
     /** The reserve follows from what is stored. */

@@ -309,7 +309,8 @@ final class ConfigValues {
         (int) number(Setting.TRANSACTION_TIMEOUT_MAX_MS, 1_000, 86_400_000),
         (int) number(Setting.MAX_CLIENT_CONNECTIONS, 0, 10_000_000),
         (int) number(Setting.MAX_CONNECTIONS_PER_ADDRESS, 0, 10_000_000),
-        rate(Setting.SEGMENT_RATE));
+        rate(Setting.SEGMENT_RATE),
+        (int) number(Setting.AUTO_CREATE_PARTITIONS, 0, 1_000));
   }
 
   /** A rate so small that a single entry takes minutes would look like a replica that hangs. */

@@ -41,4 +41,22 @@ public record KafkaConfig(
   public boolean isBeyondLoopback() {
     return listen != null && !listen.isLoopback();
   }
+
+  /** The constructor of version 0.2.0. */
+  public KafkaConfig(
+      @Nullable Endpoint listen,
+      @Nullable Endpoint advertise,
+      boolean isProxy,
+      int autoCreatePartitions,
+      int firstNodeId,
+      int sessionTimeoutMinMs) {
+    this(
+        listen,
+        advertise,
+        isProxy,
+        autoCreatePartitions,
+        firstNodeId,
+        sessionTimeoutMinMs,
+        3_600_000);
+  }
 }

@@ -43,6 +43,10 @@ public enum Setting {
       "kafka-auto-create-partitions",
       "0",
       "partitions of a topic that is created when a Kafka client asks for it; 0: none is created"),
+  AUTO_CREATE_PARTITIONS(
+      "auto-create-partitions",
+      "0",
+      "partitions of a topic that is created at its first use over gRPC or HTTP, while security is off; 0: none is created"),
   KAFKA_FIRST_NODE_ID(
       "kafka-first-node-id",
       "1",
@@ -201,6 +205,7 @@ public enum Setting {
       case KAFKA_FIRST_NODE_ID,
           KAFKA_SESSION_TIMEOUT_MIN_MS,
           KAFKA_TRANSACTION_TIMEOUT_MAX_MS,
+          AUTO_CREATE_PARTITIONS,
           SEGMENT_RATE ->
           true;
       default -> false;

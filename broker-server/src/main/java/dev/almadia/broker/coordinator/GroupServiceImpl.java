@@ -7,6 +7,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.PageRules;
+import dev.almadia.broker.metadata.core.topics.Ranking;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.routing.BrokerContext;
@@ -49,16 +50,32 @@ import dev.almadia.v1.ResumeGroupRequest;
 import dev.almadia.v1.ResumeGroupResponse;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements GroupService: the operations on consumer groups that need no session. Any broker
  * answers by asking coordinators and partition leaders. Any thread; nothing blocks.
  */
 public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBase {
+  private static final Map<String, Comparator<GroupSummary>> COLUMNS =
+      Map.of(
+          "name",
+          Comparator.comparing(GroupSummary::getGroup),
+          "members",
+          Comparator.comparingInt(GroupSummary::getMembers),
+          "partitions",
+          Comparator.comparingInt(GroupSummary::getPartitions),
+          "lag_records",
+          Comparator.comparingLong(group -> group.getLag().getRecords()),
+          "lag_time",
+          Comparator.comparingLong(group -> group.getLag().getTimeMs()));
+
   private static final int MEMBER_ID_CHARS_MAX = 200;
 
   private final BrokerContext broker;
@@ -113,7 +130,11 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
         out,
         topicId
             .thenCompose(id -> groups.readAll(id, call.deadline()))
-            .thenApply(all -> page(request, all, size == 0 ? PageRules.SIZE_DEFAULT : size)));
+            .thenApply(
+                all ->
+                    request.getOrderBy().isEmpty()
+                        ? page(request, all, size == 0 ? PageRules.SIZE_DEFAULT : size)
+                        : ranked(request, all)));
   }
 
   private static BrokerException refused(String field, String value, String rule) {
@@ -131,12 +152,36 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
       if (page.getGroupsCount() == size) {
         return page.setNextPageToken(page.getGroups(size - 1).getGroup()).build();
       }
-      int coordinator = calls.coordinatorOf(group.getGroup());
-      GroupSummary summary = GroupDescriptions.summary(group, coordinator, broker.wallMillis());
-      LagSummary lag = request.getIncludeLag() ? all.lags().get(group.getGroup()) : null;
-      page.addGroups(lag == null ? summary : summary.toBuilder().setLag(lag).build());
+      page.addGroups(
+          summary(group, request.getIncludeLag() ? all.lags().get(group.getGroup()) : null));
     }
     return page.build();
+  }
+
+  private GroupSummary summary(GroupRecord group, @Nullable LagSummary lag) {
+    GroupSummary summary =
+        GroupDescriptions.summary(
+            group, calls.coordinatorOf(group.getGroup()), broker.wallMillis());
+    return lag == null ? summary : summary.toBuilder().setLag(lag).build();
+  }
+
+  private ListGroupsResponse ranked(ListGroupsRequest request, CheckedGroupCalls.Listing all) {
+    Ranking<GroupSummary> ranking =
+        Ranking.of(request.getOrderBy(), COLUMNS, request.getPageToken(), request.getPageSize())
+            .value();
+    List<GroupSummary> groups =
+        all.groups().values().stream()
+            .filter(group -> group.getGroup().contains(request.getFilter()))
+            .map(group -> summary(group, all.lags().get(group.getGroup())))
+            .toList();
+    List<GroupSummary> page = ranking.page(groups);
+    return ListGroupsResponse.newBuilder()
+        .addAllGroups(page)
+        .setNextPageToken(ranking.nextToken(page.size(), groups.size()))
+        .setTotalGroups(groups.size())
+        .setTotalMembers(groups.stream().mapToInt(GroupSummary::getMembers).sum())
+        .setTotalLagRecords(groups.stream().mapToLong(group -> group.getLag().getRecords()).sum())
+        .build();
   }
 
   @Override

@@ -113,8 +113,10 @@ public final class Errors {
                 ? "below the log start "
                     + start
                     + ": "
-                    + lost
-                    + " records were removed before they were read; go on at "
+                    + (lost == 1
+                        ? "1 record was removed before it was"
+                        : lost + " records were removed before they were")
+                    + " read; go on at "
                     + start
                 : "above the end " + end),
         "topic",

@@ -570,6 +570,11 @@ public final class Broker {
     }
   }
 
+  /** Whether the broker has stopped, was killed, or failed. */
+  public boolean hasEnded() {
+    return ended.getCount() == 0;
+  }
+
   /** Waits until the broker has stopped, was killed, or failed. */
   public void awaitStop() throws InterruptedException {
     ended.await();

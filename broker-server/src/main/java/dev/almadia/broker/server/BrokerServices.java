@@ -6,6 +6,7 @@ import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.ControlServices;
 import dev.almadia.broker.cluster.CoordinatorTopic;
 import dev.almadia.broker.cluster.KafkaAdminCalls;
+import dev.almadia.broker.cluster.TopicServiceImpl;
 import dev.almadia.broker.cluster.access.AccessServiceImpl;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.BrokerConfig;
@@ -28,6 +29,7 @@ import dev.almadia.broker.partition.segment.SegmentWork;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.server.gate.AccessGate;
+import dev.almadia.broker.server.gate.FirstUse;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.QuotaGate;
 import io.grpc.BindableService;
@@ -36,6 +38,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /** Creates all gRPC services of a broker, independent of the transport. Any thread. */
 public final class BrokerServices implements AutoCloseable {
@@ -83,8 +86,9 @@ public final class BrokerServices implements AutoCloseable {
     new RetentionLoop(running, running.partitions(), holds).start();
     CompactionCalls compaction = startSegments(config, running, leaders, holds);
     List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming, compaction));
+    TopicServiceImpl topics = new TopicServiceImpl(parts, compaction);
     for (BindableService service :
-        ControlServices.forClients(parts, transactions.lister(), compaction)) {
+        ControlServices.forClients(parts, transactions.lister(), topics)) {
       open.add(service.bindService());
     }
     open.add(
@@ -110,8 +114,16 @@ public final class BrokerServices implements AutoCloseable {
         open.stream()
             .map(service -> ServerInterceptors.intercept(service, quotas))
             .map(gate::forClients)
+            .map(withFirstUse(config, running, topics))
             .toList();
     forBrokers = internal.stream().map(gate::forBrokers).toList();
+  }
+
+  private static UnaryOperator<ServerServiceDefinition> withFirstUse(
+      BrokerConfig config, RunningBroker running, TopicServiceImpl topics) {
+    int partitions = config.limits().autoCreatePartitions();
+    FirstUse firstUse = new FirstUse(running, name -> topics.createAtFirstUse(name, partitions));
+    return service -> partitions == 0 ? service : ServerInterceptors.intercept(service, firstUse);
   }
 
   private static CompactionCalls startSegments(

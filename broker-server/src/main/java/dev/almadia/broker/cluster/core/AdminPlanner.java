@@ -241,8 +241,8 @@ public final class AdminPlanner {
             + "' cannot have "
             + replicationFactor
             + " replicas: "
-            + active
-            + " brokers are active and connected; add brokers with --join, or ask for "
+            + (active == 1 ? "1 broker is" : active + " brokers are")
+            + " active and connected; add brokers with --join, or ask for "
             + active
             + " at most",
         "topic",

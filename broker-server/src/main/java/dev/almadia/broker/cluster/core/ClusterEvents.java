@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.routing.core.LeaderTable.Leader;
+import dev.almadia.codec.text.Quantities;
 import dev.almadia.v1.ClusterEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,8 +133,8 @@ public final class ClusterEvents {
       String resource = "topics/" + topic.name();
       if (known == null || known.topicId() != topic.topicId()) {
         String what =
-            topic.partitions().size()
-                + " partitions, replication factor "
+            Quantities.count(topic.partitions().size(), "partition")
+                + ", replication factor "
                 + topic.replicationFactor();
         add("TOPIC_CREATED", resource, "topic '" + topic.name() + "' was created: " + what);
       } else if (known.changeRevision() != topic.changeRevision()) {

@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.v1.ErrorReason;
@@ -27,8 +28,8 @@ public final class GroupErrors {
         "Group '"
             + SafeText.of(group)
             + "' has "
-            + members
-            + " members; stop them first, or remove them",
+            + Quantities.count(members, "member")
+            + "; stop them first, or remove them",
         "group",
         SafeText.of(group),
         "members",

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.InitCluster;
@@ -252,8 +253,7 @@ final class BrokerChanges {
                   + known.stateName()
                   + (raftGroup.votes(id) ? ", votes on metadata" : "")
                   + " and holds "
-                  + held
-                  + " replicas",
+                  + Quantities.count(held, "replica"),
               "resource",
               "brokers/" + id,
               "affected",

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.codec.text.Quantities;
 import dev.almadia.v1.BrokerState;
 import dev.almadia.v1.ErrorReason;
 import java.util.Collection;
@@ -170,8 +171,8 @@ public final class BrokerStates {
                 + " and only "
                 + roomOfWorst
                 + " other brokers can hold its replicas ("
-                + affected
-                + " partitions in all wait for this); add "
+                + Quantities.count(affected, "partition")
+                + " waiting for this); add "
                 + missing
                 + (missing == 1 ? " broker" : " brokers")
                 + " with --join, or run 'almadia topics alter "

@@ -34,6 +34,7 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
   private final BrokerTls tls;
   private final ConnectionLimits limits;
   private final ConnectionLog log;
+  private final WrongClients wrongClients = new WrongClients(WrongClients.Protocol.GRPC);
 
   /** Null on the public port. */
   private final @Nullable PeerChannelGuard peers;
@@ -90,6 +91,7 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
       admit(context.channel(), Optional.empty());
       HandshakeCheck.negotiate(
           context, InternalProtocolNegotiators.serverPlaintext().newHandler(grpc));
+      context.pipeline().addAfter(context.name(), null, wrongClients.newHandler());
     } catch (SSLException e) {
       log.close(context.channel(), HandshakeCheck.reasonOf(e));
     }

@@ -7,6 +7,7 @@ import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.security.tls.BrokerTls;
+import dev.almadia.broker.security.tls.WrongClients;
 import dev.almadia.broker.transport.grpc.EventLoops;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import io.grpc.ServerServiceDefinition;
@@ -100,6 +101,7 @@ public final class HttpFront implements AutoCloseable {
   }
 
   private void bind(Endpoint endpoint, BrokerTls tls) throws StartupException {
+    WrongClients wrongClients = new WrongClients(WrongClients.Protocol.HTTP);
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops)
@@ -114,6 +116,7 @@ public final class HttpFront implements AutoCloseable {
                     if (tls.isEnabled()) {
                       channel.pipeline().addLast(tls.newDetector());
                     }
+                    channel.pipeline().addLast(wrongClients.newHandler());
                     HttpConnection.serve(channel, routes, capacity);
                   }
                 })

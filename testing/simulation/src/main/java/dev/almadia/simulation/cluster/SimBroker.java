@@ -280,7 +280,8 @@ public final class SimBroker implements BrokerWatch {
             TRANSACTION_MILLIS_MAX,
             0,
             0,
-            SEGMENT_BYTES_PER_SECOND),
+            SEGMENT_BYTES_PER_SECOND,
+            0),
         world.options().secure() ? SimCertificates.CONFIG : SecurityConfig.NONE,
         List.of());
   }

@@ -181,7 +181,7 @@ public final class AdvisoryRules {
     found.add(
         "GROUP_LAGGING",
         "groups/" + group,
-        "group '" + group + "' is " + behind + " behind, and the lag is rising",
+        "group '" + group + "' is " + behind + " behind, and does not catch up",
         "almadia groups describe " + ShellWords.quote(group));
   }
 

@@ -60,7 +60,7 @@ public final class WarningRules {
     endArea("disks", checkDisks());
     endArea("zones", checkZones());
     endArea("metadata", checkMetadata());
-    endArea("partitions", facts.cluster().getPartitions() + " partitions");
+    endArea("partitions", Quantities.count(facts.cluster().getPartitions(), "partition"));
     endArea("leaders", checkLeaders(facts.balancing()));
     endArea("operations", checkOperations());
     facts
@@ -244,14 +244,16 @@ public final class WarningRules {
       found.add(
           "METADATA_VOTERS_FEW",
           "metadata",
-          voters.size() + " brokers vote on metadata; " + wanted + " should",
+          (voters.size() == 1 ? "1 broker votes" : voters.size() + " brokers vote")
+              + " on metadata; "
+              + wanted
+              + " should",
           "wait some minutes; check that enough brokers are active and connected");
     }
     return "led by broker "
         + facts.cluster().getMetadataLeaderBrokerId()
         + ", "
-        + voters.size()
-        + " voters";
+        + Quantities.count(voters.size(), "voter");
   }
 
   private String checkLeaders(Balancing balancing) {
@@ -259,7 +261,10 @@ public final class WarningRules {
       found.add(
           "LEADER_MISPLACED",
           "partitions",
-          balancing.getMisplacedLeaders() + " partitions are not led by their preferred leader",
+          balancing.getMisplacedLeaders() == 1
+              ? "1 partition is not led by its preferred leader"
+              : balancing.getMisplacedLeaders()
+                  + " partitions are not led by their preferred leader",
           "wait a minute; then see: almadia cluster balance status");
     }
     if (!balancing.getLeaderBalancing()) {

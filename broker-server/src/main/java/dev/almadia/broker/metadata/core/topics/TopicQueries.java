@@ -45,7 +45,10 @@ public final class TopicQueries {
     return Decision.accept(new PartitionOfTopic(topic, topic.partitions().get(partition)));
   }
 
-  /** Topics by name. The token is the name of the last topic of the page before. */
+  /**
+   * Topics by name. The token is the name of the last topic of the page before. With order_by, all
+   * that match are returned.
+   */
   public static Decision<Page<TopicImage>> list(
       MetadataImage image, ListTopicsRequest request, Predicate<String> isVisible) {
     Decision<Ok> sizeCheck = PageRules.check(request.getPageSize());
@@ -60,9 +63,10 @@ public final class TopicQueries {
       return Decision.refuse(
           Errors.invalid("filter", request.getFilter(), "must be at most 200 characters"));
     }
-    int size = pageSize(request.getPageSize());
+    boolean isRanked = !request.getOrderBy().isEmpty();
+    int size = isRanked ? Integer.MAX_VALUE : pageSize(request.getPageSize());
     List<TopicImage> items = new ArrayList<>();
-    for (TopicImage topic : image.topics().tailMap(token, false).values()) {
+    for (TopicImage topic : image.topics().tailMap(isRanked ? "" : token, false).values()) {
       if (TopicNames.isInternal(topic.name())
           || !topic.name().contains(request.getFilter())
           || !isVisible.test(topic.name())) {

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.ErrorReason;
@@ -215,7 +216,11 @@ public final class BatchChecks {
   private static BrokerError countMismatch(int expected, int actual) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_COUNT_MISMATCH,
-        "The batch has " + actual + " records, not " + expected + " as declared",
+        "The batch has "
+            + Quantities.count(actual, "record")
+            + ", not "
+            + expected
+            + " as declared",
         "expected",
         expected,
         "actual",

@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
+import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.ErrorReason;
 
@@ -124,7 +125,10 @@ public final class TransactionErrors {
   static BrokerError countMismatch(long expected, long actual) {
     return BrokerError.of(
         ErrorReason.ERROR_REASON_COUNT_MISMATCH,
-        ("The receipts cover " + actual + " records, but record_count is " + expected)
+        ("The receipts cover "
+                + Quantities.count(actual, "record")
+                + ", but record_count is "
+                + expected)
             + ". Commit again with one receipt for each result of each write",
         "expected",
         expected,
