@@ -7,22 +7,18 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.StandardStreams;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.codec.text.Suggestions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.logging.LogManager;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
-import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
  * Entry of the {@code almadia} command.
@@ -117,7 +113,7 @@ public final class Main {
     CommandLine commandLine = commandLine(console, factory, first);
     // "-k @home" is a key and not a file of arguments, which only a broker's command line needs.
     commandLine.setExpandAtFiles(first.matches("server|@.*"));
-    return flushed(console, commandLine.execute(args));
+    return flushed(console, commandLine.execute(KafkaHabits.rewrite(commandLine, args)));
   }
 
   /** Fails the command if its output was cut short, whatever its own exit code. */
@@ -168,44 +164,19 @@ public final class Main {
 
   private int usageError(ParameterException e, String[] args) {
     CommandLine command = e.getCommandLine();
-    String name = command.getCommandSpec().qualifiedName();
     if (String.valueOf(e.getMessage()).contains("required subcommand")) {
       command.usage(console.err());
       return ExitCode.USAGE;
     }
-    StringBuilder line = new StringBuilder("almadia: ").append(picocliText(e));
-    String typed = firstUnmatched(e);
-    if (typed != null) {
-      Suggestions.near(typed, candidates(command.getCommandSpec()))
-          .ifPresent(near -> line.append("; did you mean '").append(near).append("'?"));
-    }
-    line.append("; see: ").append(name).append(" --help");
-    console.say(line.toString());
+    console.say("almadia: " + UsageErrors.line(e));
     return ExitCode.USAGE;
-  }
-
-  private static String picocliText(ParameterException e) {
-    return Errors.oneLine(String.valueOf(e.getMessage())).replace("option option", "option");
-  }
-
-  private static @Nullable String firstUnmatched(ParameterException e) {
-    if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
-      return unmatched.getUnmatched().get(0).replaceFirst("=.*", "");
-    }
-    return null;
-  }
-
-  private static List<String> candidates(CommandSpec spec) {
-    List<String> names = new ArrayList<>(spec.subcommands().keySet());
-    spec.options().forEach(option -> names.addAll(List.of(option.names())));
-    return names;
   }
 
   private int failure(Exception e, CommandLine command, ParseResult parsed) {
     console.out().flush();
     String name = command.getCommandSpec().qualifiedName().replaceFirst("^almadia ", "");
     if (e instanceof CliException cli) {
-      console.say("almadia: " + Errors.oneLine(cli.line()));
+      console.say("almadia: " + Errors.oneLine(cli.line()).replace("'?; ", "'? "));
       return cli.exitCode();
     }
     if (e instanceof AlmadiaException almadia) {

@@ -101,7 +101,8 @@ final class RootCommand {
   static CommandLine tree(CommandLine.IFactory factory, String first) {
     CommandLine root = new CommandLine(RootCommand.class, factory);
     for (Class<?> command : EVERYDAY) {
-      if (command.getAnnotation(Command.class).name().equals(first)) {
+      Command named = command.getAnnotation(Command.class);
+      if (named.name().equals(first) || List.of(named.aliases()).contains(first)) {
         return root.addSubcommand(command);
       }
     }

@@ -163,7 +163,7 @@ class CommandTest {
     assertThat(run("topics", "create", "x", "--config", "durabilty=synced").err())
         .contains("no setting 'durabilty'; did you mean 'durability'?");
     assertThat(run("topics", "list", "--timeout", "soon").exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(runPlain("topics", "list", "--server", "nowhere").err()).contains("host:port");
+    assertThat(runPlain("topics", "list", "--server", "nowhere:x").err()).contains("host:port");
     assertThat(runPlain("explain", "NO_LEDER").err()).contains("NO_LEADER");
   }
 

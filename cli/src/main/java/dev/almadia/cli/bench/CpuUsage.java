@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.oidc.LoginException;
 import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ClientOptions;
@@ -167,7 +168,7 @@ final class CpuUsage {
     if (brokers.size() > 0) {
       var unusedToo =
           table.row(
-              "CPU ms/MB of " + brokers.size() + " brokers",
+              "CPU ms/MB of " + Units.count(brokers.size(), "broker"),
               String.format(Locale.ROOT, "%.2f", all));
     }
   }

@@ -11,6 +11,7 @@ import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.common.Output;
 import dev.almadia.cli.operations.OperationRunner;
 import dev.almadia.cli.operations.WaitOptions;
+import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.Broker;
@@ -54,7 +55,10 @@ final class BrokerStateCommands {
               .run(
                   admin,
                   new OperationRunner.Request(
-                      "drain broker " + brokerId + ", which leads " + leads + " partitions",
+                      "drain broker "
+                          + brokerId
+                          + ", which leads "
+                          + Units.count(leads, "partition"),
                       () -> admin.drainBroker(brokerId, true),
                       plan -> admin.drainBroker(brokerId, false),
                       false,

@@ -85,7 +85,10 @@ final class ClusterWatchCommand extends ClientCommand {
           continue;
         }
         if (event.getSkipped() > 0) {
-          console.say(event.getSkipped() + " events were left out here: the reader was too slow");
+          console.say(
+              Units.count(event.getSkipped(), "event")
+                  + (event.getSkipped() == 1 ? " was" : " were")
+                  + " left out here: the reader was too slow");
         }
         boolean isGap = event.getType().equals(ClusterWatch.RESUMED);
         if (wanted.isEmpty() || isGap || wanted.contains(event.getType())) {

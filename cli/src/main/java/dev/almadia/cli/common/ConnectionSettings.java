@@ -11,6 +11,8 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,7 +83,7 @@ public final class ConnectionSettings {
   public static ClientOptions toClientOptions(Map<ProfileKey, String> settings) {
     ClientOptions.Builder client;
     try {
-      client = ClientOptions.to(settings.getOrDefault(ProfileKey.SERVER, ""));
+      client = ClientOptions.to(withPorts(settings.getOrDefault(ProfileKey.SERVER, "")));
     } catch (IllegalArgumentException e) {
       throw CliException.usage("--server: " + e.getMessage());
     }
@@ -94,6 +96,14 @@ public final class ConnectionSettings {
     path.apply(ProfileKey.CA).ifPresent(client::ca);
     path.apply(ProfileKey.TOKEN_FILE).map(ConnectionSettings::tokenIn).ifPresent(client::token);
     return client.build();
+  }
+
+  /** A host without a port gets the default one. A number alone is no host. */
+  private static String withPorts(String servers) {
+    return Stream.of(servers.split(",", -1))
+        .map(String::strip)
+        .map(one -> one.matches("(?!\\d+$)[\\w.-]+|\\[[^]]+]") ? one + ":9400" : one)
+        .collect(Collectors.joining(","));
   }
 
   private static TokenSource tokenIn(Path file) {

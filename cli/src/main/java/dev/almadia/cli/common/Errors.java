@@ -72,13 +72,17 @@ public final class Errors {
       line.append(line.toString().endsWith("?") ? " If not, " : "; ").append(now);
     }
     if (e.outcome() == Outcome.UNKNOWN) {
-      line.append("; outcome unknown: the write may have happened");
+      append(line, "outcome unknown: the write may have happened");
     }
     if (!e.reason().isEmpty()) {
-      line.append("; reason=").append(e.reason());
+      append(line, "reason=" + e.reason());
       line.append(" see: almadia explain ").append(e.reason());
     }
     return line.toString();
+  }
+
+  private static void append(StringBuilder line, String part) {
+    line.append(line.charAt(line.length() - 1) == '?' ? " " : "; ").append(part);
   }
 
   /** Why it failed, without what to do about it. */
@@ -157,7 +161,7 @@ public final class Errors {
       return "give --server the public gRPC address of a broker (its listen setting)";
     }
     return switch (e.code()) {
-      case UNAVAILABLE -> "is the broker running, and is --server right?";
+      case UNAVAILABLE -> "check that the broker runs, and that --server names its gRPC port";
       case DEADLINE_EXCEEDED -> "try again, with a longer --timeout or another --server";
       default -> "";
     };

@@ -82,6 +82,11 @@ public final class ConsumeCommand extends ClientCommand {
       description = "Keep waiting for new records (default if RANGE has no end)")
   private boolean follow;
 
+  @Option(
+      names = "--from-beginning",
+      description = "The same as --offset start; with -g, as --from start")
+  private boolean fromBeginning;
+
   @Option(names = "--until-end", description = "Stop at the current end")
   private boolean untilEnd;
 
@@ -110,6 +115,12 @@ public final class ConsumeCommand extends ClientCommand {
     print = printer.to(console, global);
     if (count < 1) {
       throw CliException.usage("-n must be at least 1");
+    }
+    if (fromBeginning && (range != null || reading.from != null)) {
+      throw CliException.usage("--from-beginning names the start; leave out --offset and --from");
+    }
+    if (fromBeginning && reading.group == null) {
+      range = "start";
     }
     ExitHook lineEnd = console.endsByInterrupt();
     try (lineEnd) {

@@ -5,6 +5,7 @@ import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
+import dev.almadia.cli.common.UsedTopics;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
@@ -127,7 +128,7 @@ final class GroupReader {
     for (String topic : topics) {
       // A group waits for topics that do not exist; here that would be a typing error.
       if (!isPattern(topic)) {
-        var unused = client.admin().getTopic(topic);
+        var unused = UsedTopics.get(client.admin(), topic);
       }
     }
     if (untilEnd) {

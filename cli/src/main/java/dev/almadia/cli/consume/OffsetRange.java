@@ -124,10 +124,10 @@ public record OffsetRange(Point from, @Nullable Point to) {
   }
 
   private static Optional<Point> point(String text, Instant now, boolean mayBeTime) {
-    if (text.equals("start")) {
+    if (text.equals("start") || text.equals("earliest") || text.equals("beginning")) {
       return Optional.of(start());
     }
-    if (text.equals("end")) {
+    if (text.equals("end") || text.equals("latest")) {
       return Optional.of(end());
     }
     if (text.startsWith("@")) {

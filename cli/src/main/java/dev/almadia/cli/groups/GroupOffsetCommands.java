@@ -78,7 +78,9 @@ final class GroupOffsetCommands {
                   + "' is "
                   + Units.records(sum.records)
                   + " behind"
-                  + (sum.failed > 0 ? ", and " + sum.failed + " partitions did not answer" : ""));
+                  + (sum.failed > 0
+                      ? ", and " + Units.count(sum.failed, "partition") + " did not answer"
+                      : ""));
           return ExitCode.UNHEALTHY;
         }
         return ExitCode.OK;
@@ -97,10 +99,12 @@ final class GroupOffsetCommands {
 
   @Command(
       name = "seek",
+      aliases = "reset-offsets",
       description = {
         "Move a group's committed offsets forward or back, even while it runs.",
         "By default it covers all topics with committed offsets. It first shows how"
-            + " many records would be skipped or read again, and asks before skipping any."
+            + " many records would be skipped or read again, and asks before skipping any.",
+        "As reset-offsets, it changes nothing without --execute, like Kafka's tool."
       },
       footer = {
         "  almadia groups seek billing --to @-1h --dry-run    # preview",

@@ -282,10 +282,10 @@ final class GroupTables {
       return Units.count(lag.getUnknownPartitions(), "partition") + " unknown";
     }
     if (lag.getPartitionsWithoutCommit() > 0) {
-      return (lag.getRising() ? "rising; " : "")
+      return (lag.getRising() ? "not catching up; " : "")
           + "no commit in "
           + Units.count(lag.getPartitionsWithoutCommit(), "partition");
     }
-    return lag.getRising() ? "rising" : "-";
+    return lag.getRising() ? "not catching up" : "-";
   }
 }

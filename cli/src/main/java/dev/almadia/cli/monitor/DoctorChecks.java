@@ -2,6 +2,7 @@
 package dev.almadia.cli.monitor;
 
 import dev.almadia.cli.monitor.DoctorFacts.Probe;
+import dev.almadia.cli.text.Units;
 import dev.almadia.v1.Broker;
 import dev.almadia.v1.CheckResult;
 import dev.almadia.v1.Finding;
@@ -49,7 +50,7 @@ final class DoctorChecks {
     for (String name : List.of("clocks", "disks", "zones", "metadata")) {
       check(name, summary(name));
     }
-    check("partitions", Optional.of(facts.cluster().getPartitions() + " partitions"));
+    check("partitions", Optional.of(Units.count(facts.cluster().getPartitions(), "partition")));
     check("leaders", summary("leaders"));
     check("operations", summary("operations"));
     for (CheckResult area : facts.health().getChecksList()) {

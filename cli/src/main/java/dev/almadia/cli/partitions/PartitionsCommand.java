@@ -253,8 +253,8 @@ public final class PartitionsCommand {
                 + ": "
                 + bad.size()
                 + " of "
-                + wanted.size()
-                + " partitions differ or could not be compared on all replicas; "
+                + Units.count(wanted.size(), "partition")
+                + " differ or could not be compared on all replicas; "
                 + bad.get(0));
       }
       return bad.isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;

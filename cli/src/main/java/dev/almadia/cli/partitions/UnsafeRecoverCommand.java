@@ -12,6 +12,7 @@ import dev.almadia.cli.operations.OperationView;
 import dev.almadia.cli.operations.OperationWait;
 import dev.almadia.cli.operations.WaitOptions;
 import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.Operation;
@@ -95,8 +96,8 @@ final class UnsafeRecoverCommand extends ClientCommand {
     Confirmation.ask(
         console,
         "This permanently loses the data listed above, in "
-            + plan.getPartitionsCount()
-            + " partitions.",
+            + Units.count(plan.getPartitionsCount(), "partition")
+            + ".",
         plan.getConfirm(),
         "recovery loses data, so it needs --confirm with the text that --dry-run gives");
     return plan.getConfirm();

@@ -8,6 +8,7 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.Pacer;
 import dev.almadia.cli.common.Progress;
+import dev.almadia.cli.common.UsedTopics;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.TopicConfigs;
@@ -150,7 +151,7 @@ public final class ProduceCommand extends ClientCommand {
     try (AlmadiaClient client = global.connect();
         Writer acks = acksFile == null ? Writer.nullWriter() : openAcks(acksFile)) {
       RecordInput records = input.open(console);
-      checkTopic(client.admin().getTopic(topic));
+      checkTopic(UsedTopics.get(client.admin(), topic));
       DeliveryTally tally = new DeliveryTally(acksFile == null ? null : acks);
       long startNanos = System.nanoTime();
       Duration delivery = global.timeoutOr(DELIVERY_DEFAULT);
@@ -321,7 +322,13 @@ public final class ProduceCommand extends ClientCommand {
         if (!before.isThere(target)) {
           throw new CliException(
               ExitCode.FAILED,
-              ("partition " + target + " has " + i + " records of producer '" + name + "'")
+              ("partition "
+                      + target
+                      + " has "
+                      + Units.count(i, "record")
+                      + " of producer '"
+                      + name
+                      + "'")
                   + ", which does not match this input");
         }
       }

@@ -9,6 +9,7 @@ import dev.almadia.broker.server.Broker;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.ExitCode;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -24,6 +25,7 @@ import picocli.CommandLine.Option;
       "Precedence of settings: flag, environment ALMADIA_..., --config file, default."
     },
     footer = {
+      "  almadia server --dev  # one broker for development",
       "  almadia server --broker-id 1 --data data/1 --initial-brokers 1=127.0.0.1:9401",
       "  almadia server --broker-id 4 --data data/4 --listen 127.0.0.1:9430"
           + " --internal-listen 127.0.0.1:9431 --http-listen off --join 127.0.0.1:9401 --zone b",
@@ -37,6 +39,18 @@ public final class ServerCommand extends ConsoleCommand {
       usageHelp = true,
       description = "Show this help")
   private boolean help;
+
+  @Option(
+      names = "--dev",
+      description =
+          "Run one broker for development: with the Kafka port at 9092, temporary data unless --data is given, and topics that are created at their first use")
+  private boolean dev;
+
+  @Option(
+      names = "--for-tests",
+      description =
+          "With --dev: use free ports, print their addresses as JSON when ready, and stop when standard input ends")
+  private boolean forTests;
 
   @Option(names = "--config", paramLabel = "FILE", description = "YAML file with settings")
   private @Nullable Path file;
@@ -122,27 +136,52 @@ public final class ServerCommand extends ConsoleCommand {
   @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Any other setting")
   private Map<String, String> settings = new LinkedHashMap<>();
 
+  private final DevBroker devBroker = new DevBroker();
+
   // Another one if the broker begins anew; read by the thread that stops it.
   private volatile @Nullable Broker running;
 
   @Override
-  public Integer call() throws InterruptedException {
-    BrokerConfig config;
-    try {
-      config =
-          ConfigLoader.load(
-              file, overrides(), warning -> console.say("almadia: warning: " + warning));
-    } catch (ConfigException e) {
-      throw CliException.usage(String.valueOf(e.getMessage()));
+  public Integer call() throws InterruptedException, IOException {
+    if (forTests && !dev) {
+      throw CliException.usage("--for-tests needs --dev");
     }
-    Broker broker = start(config);
+    if (dev && (file != null || join != null)) {
+      throw CliException.usage(
+          "--dev runs one broker without a file; leave out --config and --join");
+    }
     Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "almadia-stop"));
+    try {
+      run(load(dev ? devBroker.settings(overrides(), forTests) : overrides()));
+    } finally {
+      stop();
+    }
+    return ExitCode.OK;
+  }
+
+  private BrokerConfig load(Map<String, String> overrides) {
+    try {
+      return ConfigLoader.load(
+          file, overrides, warning -> console.say("almadia: warning: " + warning));
+    } catch (ConfigException e) {
+      throw CliException.usage(
+          e.getMessage()
+              + (overrides.isEmpty() && file == null
+                  ? "; to try Almadia, run: almadia server --dev"
+                  : ""));
+    }
+  }
+
+  private void run(BrokerConfig config) throws InterruptedException {
+    Broker broker = start(config);
+    if (dev) {
+      devBroker.announce(broker, console, forTests);
+    }
     broker.awaitStop();
     while (broker.beginsAnew()) {
       broker = start(config);
       broker.awaitStop();
     }
-    return ExitCode.OK;
   }
 
   private void stop() {
@@ -150,6 +189,7 @@ public final class ServerCommand extends ConsoleCommand {
     if (last != null) {
       last.stop();
     }
+    devBroker.deleteTemporaryData();
   }
 
   private Broker start(BrokerConfig config) {

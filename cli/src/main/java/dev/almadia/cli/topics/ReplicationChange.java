@@ -7,6 +7,7 @@ import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.operations.OperationRunner;
 import dev.almadia.cli.operations.WaitOptions;
+import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.ChangeReplicationFactorRequest;
@@ -49,7 +50,12 @@ final class ReplicationChange {
           .run(
               admin,
               new OperationRunner.Request(
-                  "topic '" + topic + "' from " + before + " to " + replicationFactor + " replicas",
+                  "topic '"
+                      + topic
+                      + "' from "
+                      + before
+                      + " to "
+                      + Units.count(replicationFactor, "replica"),
                   () ->
                       admin.changeReplicationFactor(
                           request.toBuilder().setValidateOnly(true).build()),

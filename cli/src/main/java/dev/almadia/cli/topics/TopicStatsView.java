@@ -8,11 +8,61 @@ import dev.almadia.v1.ListTopicsResponse;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicStats;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Prints topics with their sums. */
 final class TopicStatsView {
+  enum Column {
+    partitions,
+    records,
+    size,
+    in,
+    out
+  }
+
   private TopicStatsView() {}
+
+  /** Without a column, the topics stay in the order of their names. */
+  static ListTopicsResponse sorted(ListTopicsResponse listed, @Nullable Column column) {
+    if (column == null) {
+      return listed;
+    }
+    Comparator<Topic> order = Comparator.comparingDouble(topic -> value(listed, topic, column));
+    return listed.toBuilder()
+        .clearTopics()
+        .addAllTopics(listed.getTopicsList().stream().sorted(order.reversed()).toList())
+        .build();
+  }
+
+  private static double value(ListTopicsResponse listed, Topic topic, Column column) {
+    TopicStats stats = listed.getStatsOrDefault(topic.getTopic(), TopicStats.getDefaultInstance());
+    return switch (column) {
+      case partitions -> topic.getPartitions();
+      case records -> (double) stats.getRecords();
+      case size -> (double) stats.getBytes();
+      case in -> stats.getTraffic().getRecordsInPerSecond();
+      case out -> stats.getTraffic().getRecordsOutPerSecond();
+    };
+  }
+
+  private static void addTotals(Table table, ListTopicsResponse listed) {
+    ToDoubleFunction<Column> sum =
+        column ->
+            listed.getTopicsList().stream()
+                .mapToDouble(topic -> value(listed, topic, column))
+                .sum();
+    table.row(
+        "(" + Units.count(listed.getTopicsCount(), "topic") + ")",
+        (long) sum.applyAsDouble(Column.partitions),
+        Units.count((long) sum.applyAsDouble(Column.records)),
+        Units.bytes((long) sum.applyAsDouble(Column.size)),
+        Units.rounded(sum.applyAsDouble(Column.in)),
+        Units.rounded(sum.applyAsDouble(Column.out)),
+        "-");
+  }
 
   /** Each JSON line has the form of the whole list, with one topic. */
   static void print(ListTopicsResponse listed, Output output) {
@@ -42,6 +92,9 @@ final class TopicStatsView {
             problem(stats));
       }
       lines.add(line.build());
+    }
+    if (listed.getStatsCount() > 1) {
+      addTotals(table, listed);
     }
     output.list(listed, lines, table);
   }

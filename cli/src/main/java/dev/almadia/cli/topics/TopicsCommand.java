@@ -34,6 +34,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code topics} commands. */
 @Command(
     name = "topics",
+    aliases = "topic",
     description = "Create, list, change and delete topics.",
     footer = {
       "  almadia topics create orders --partitions 6 --replication-factor 3",
@@ -61,10 +62,11 @@ public final class TopicsCommand {
 
   @Command(
       name = "list",
-      description = "List topics by name.",
+      description = "List topics.",
       footer = {
         "  almadia topics list",
         "  almadia topics list --stats",
+        "  almadia topics list --sort size",
         "  almadia topics list --filter order -o json",
         ""
       })
@@ -77,16 +79,29 @@ public final class TopicsCommand {
         description = "Show each topic's records, size and records per second")
     private boolean stats;
 
+    @Option(
+        names = "--sort",
+        paramLabel = "COLUMN",
+        description = "Like --stats, with the largest first: partitions, records, size, in or out")
+    private TopicStatsView.@Nullable Column sort;
+
     @Override
     protected int run(Admin admin) {
-      if (stats) {
-        TopicStatsView.print(admin.monitoring().topics(filter), output());
+      if (stats || sort != null) {
+        TopicStatsView.print(
+            TopicStatsView.sorted(admin.monitoring().topics(filter), sort), output());
         return ExitCode.OK;
       }
       List<Topic> topics = admin.listTopics(filter);
       output()
           .list(
               ListTopicsResponse.newBuilder().addAllTopics(topics).build(), topics, table(topics));
+      if (topics.size() > 1) {
+        console.hint(
+            Units.count(topics.size(), "topic")
+                + ", "
+                + Units.count(topics.stream().mapToLong(Topic::getPartitions).sum(), "partition"));
+      }
       if (topics.isEmpty() && filter.isEmpty()) {
         console.hint("there are no topics yet; make one with: almadia topics create NAME");
       }
@@ -110,13 +125,13 @@ public final class TopicsCommand {
     private String topic;
 
     @Option(
-        names = "--partitions",
+        names = {"-p", "--partitions"},
         paramLabel = "N",
         description = "Number of partitions (default 1)")
     private int partitions = 1;
 
     @Option(
-        names = "--replication-factor",
+        names = {"-r", "--replication-factor"},
         paramLabel = "N",
         description = "Replicas of each partition (default: 3, or the number of brokers if lower)")
     private int replicationFactor;
@@ -392,8 +407,8 @@ public final class TopicsCommand {
           "This deletes topic '"
               + topic
               + "' with "
-              + found.getPartitions()
-              + " partitions and all records.",
+              + Units.count(found.getPartitions(), "partition")
+              + " and all records.",
           topic,
           needs);
     }

@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /** Three real brokers for the tests of one class. */
 public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
+  private final Map<String, String> settings = new HashMap<>();
   private Path folder;
   private DemoCluster cluster;
   private AlmadiaClient client;
@@ -26,6 +29,11 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
   /** Makes the brokers enforce security. The client and commands are the administrator's. */
   public RealCluster secured() {
     isSecure = true;
+    return this;
+  }
+
+  public RealCluster with(String setting, String value) {
+    settings.put(setting, value);
     return this;
   }
 
@@ -39,6 +47,7 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
     cluster = new DemoCluster(folder);
     // A slow machine must not cause elections. A kill causes one at once, by the closed connection.
     cluster.set("election-timeout-ms", "10000");
+    settings.forEach(cluster::set);
     if (isSecure) {
       cluster.secure();
     }
