@@ -193,4 +193,21 @@ const groups1000 = (user) => measureList(user, 'Groups', 1000, (name) => commit(
 /** @type {Step} */
 const topics5000 = (user) => measureList(user, 'Topics', 5000, (name) => createTopic(name, { replicationFactor: 1 }));
 
-void runSteps([records6500PerSecond, valuesOf1MiB, groups1000, topics5000]);
+/** @type {Step} */
+async function ranks5000Topics(user) {
+  const records = ORDERS.slice(0, 2000).map(({ value }) => ({ value: base64(JSON.stringify(value)) }));
+  await produce('a-4999', records);
+  await user.open('');
+  await user.sees('a-4999', user.main.locator('section', { hasText: 'Busiest topics' }));
+  await user.inspect('overview-5000');
+  await user.open('topics?filter=a-');
+  await user.sees('5,000 topics');
+  await user.click('Size');
+  await user.sees('a-4999', user.main.locator('tbody tr').first());
+  await user.inspect('topics-5000');
+  await user.open(`topics/a-4999?record=0/1&field=order=${ORDERS[1].value.order}`);
+  await user.sees(/\d match(es)? in 2,000/);
+  await user.inspect('field-5000');
+}
+
+void runSteps([records6500PerSecond, valuesOf1MiB, groups1000, topics5000, ranks5000Topics]);

@@ -143,6 +143,28 @@ async function aCertificateLogsInAndOutlastsADeletedKey(user) {
   await user.sees('spiffe://almadia/client/admin');
 }
 
+/** @type {Step} */
+async function anAdministratorManagesKeysAndRoles(user) {
+  await startAt(user, 'access');
+  await user.click('Create key');
+  await user.order({ Name: 'shop', 'Valid for days': '30' }, 'key:shop');
+  const token = await user.main.locator('.notice code').innerText();
+  const headers = { authorization: `Bearer ${token}` };
+  const write = async () => (await user.page.request.post(`${settings.url}/v1/topics/salaries/records`, { headers, data: '1' })).status();
+  await user.click('Grant role');
+  await user.order({ Principal: 'key:shop', Role: 'writer', Topics: 'salaries, billing.*' }, 'Gives key:shop the writer role');
+  await user.sees('key:shop', user.main.locator('table').first());
+  assert.equal(await write(), 200);
+  await user.inspect('access');
+  await user.click('Hide');
+  await user.click('Revoke', user.row('key:shop'));
+  await user.order({}, 'Takes the writer role');
+  await user.row('key:shop').waitFor({ state: 'detached' });
+  await user.click('Delete', user.row('shop'));
+  await user.order({ 'Type shop to confirm': 'shop' }, 'are refused');
+  assert.equal(await write(), 401);
+}
+
 async function run() {
   // The browser does not know the scenario's CA.
   const options = { ignoreHTTPSErrors: true };
@@ -159,7 +181,7 @@ async function run() {
     settings.url,
     options,
   );
-  await runSteps([aCertificateLogsInAndOutlastsADeletedKey], settings.url, {
+  await runSteps([aCertificateLogsInAndOutlastsADeletedKey, anAdministratorManagesKeysAndRoles], settings.url, {
     ...options,
     clientCertificates: [{ origin: settings.url, certPath: `${admin}.crt`, keyPath: `${admin}.key` }],
   });

@@ -30,7 +30,7 @@ async function watchesSearchesProducesAndSeesAnElection(user) {
   await user.sees(/Stored at \d+\/\d+/);
   await user.sees('hello', user.records);
 
-  await user.click('Events');
+  await user.click('Cluster events');
   /** @type {{partitions: Record<string, number>[]}} */
   const { partitions } = await call('TopicService/ListPartitions', { topic: 'orders-live' });
   if (!partitions.some((each) => each.leaderBrokerId === victim)) victim = 3;
@@ -49,13 +49,23 @@ async function readsWhatTheFailureMeans(user) {
   await user.sees('What to do', user.dialog);
   await user.inspect('explanation');
   await user.dismiss();
-  await user.click('Events');
+  await user.click('Cluster events');
   await user.inspect('events', 'light-1280');
   await user.fill({ 'Filter events': 'topic_created' });
   await user.page.getByText('LEADER_CHANGED').first().waitFor({ state: 'detached' });
   await user.open('topics/orders/partitions');
   await user.sees(`#${victim} unreachable`);
   await user.inspect('partitions');
+}
+
+/** @type {Step} */
+async function seesAnOutageCalledSo(user) {
+  for (const id of [2, 3]) tellDemo(`kill ${id}`);
+  await user.sees('The cluster is down');
+  assert.match(await user.main.locator('.badge').first().innerText(), /NO_LEADER/);
+  await user.inspect('outage');
+  for (const id of [2, 3]) tellDemo(`start ${id}`);
+  await user.sees('The cluster is healthy');
 }
 
 /** @type {Step} */
@@ -79,4 +89,4 @@ async function seesTheClusterRecover(user) {
   await user.inspect('overview', 'light-1280');
 }
 
-void runSteps([watchesSearchesProducesAndSeesAnElection, readsWhatTheFailureMeans, seesTheClusterRecover]);
+void runSteps([watchesSearchesProducesAndSeesAnElection, readsWhatTheFailureMeans, seesTheClusterRecover, seesAnOutageCalledSo]);

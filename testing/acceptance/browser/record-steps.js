@@ -119,4 +119,63 @@ async function accountsForEveryRecord(user) {
   await user.sees('n10000', user.records.first());
 }
 
-module.exports = [showsRecordsTruthfully, filtersRecords, copiesOfARecordAreEqual, accountsForEveryRecord];
+/** @type {Step} */
+async function decodesFiltersAndFolds(user) {
+  const hex = (text = '') => Buffer.from(text.replaceAll(' ', ''), 'hex').toString('base64');
+  await createTopic('typed');
+  await produce('typed', [
+    { key: hex('0000000000000100'), value: base64('{"id":9007199254740993,"items":[{"sku":"a"},{"sku":"b"}]}') },
+    // Made by @msgpack/msgpack from {id: -2, ok: true, tags: ['ü', 1.5, null], big: 2n ** 63n}.
+    { key: hex('fffffffe'), value: hex('84a26964fea26f6bc3a47461677393a2c3bccb3ff8000000000000c0a3626967cf8000000000000000') },
+    // Behind Confluent's prefix for schema 42: 1: 150, 2: "paid", 3: {1: -1}, 4: 2.5
+    { value: hex('00 0000002a 00 089601 120470616964 1a0b08ffffffffffffffffff01 210000000000000440') },
+    { value: Buffer.from('\0\0\0\0\x07{"status":"paid"}').toString('base64') },
+  ]);
+  const outcomes = {
+    'keys=integer': /^-2$/,
+    'values=msgpack': '{"id":-2,"ok":true,"tags":["ü",1.5,null],"big":9223372036854775808}',
+    'values=protobuf': '{"1":150,"2":"paid","3":{"1":-1},"4":2.5}',
+    'record=0/3': 'schema 7',
+    'field=items.sku = b': '1 match in 4',
+    'field=id=9007199254740992': '0 matches in 4',
+    'field=id=9007199254740993': '1 match in 4',
+    'field=status="paid"': '1 match in 4',
+    'field=3.1=-1&values=protobuf': '1 match in 4',
+    'field=status': 'Write a field and its value',
+  };
+  for (const [query, outcome] of Object.entries(outcomes)) {
+    await user.page.goto('about:blank');
+    await user.open(`topics/typed?${query}`);
+    await user.sees(outcome);
+  }
+  await user.open('topics/typed?values=protobuf&keys=integer&record=0/2');
+  await user.sees(/^42$/, user.detail);
+  await user.inspect('protobuf', 'light-1280');
+  await user.open('topics/typed?record=0/0');
+  await user.detail.locator('summary', { hasText: 'items' }).click();
+  assert.equal((await user.detail.locator('pre').innerText()).replace(/\s/g, ''), '{"id":9007199254740993,"items":[}');
+  await user.inspect('folded');
+}
+
+/** @type {Step} */
+async function sortsTopicsAndAddsPartitions(user) {
+  await user.open('topics/typed/partitions');
+  await user.click('Add partitions');
+  await user.order({ 'Partitions in all': '37' }, 'Adds 36 partitions');
+  await user.sees('typed/36');
+  assert.deepEqual(await user.row('typed/0').locator('[data-title$=offset]').allInnerTexts(), ['0', '3']);
+  await user.open('topics');
+  await user.click('Partitions', user.main);
+  await user.sees('typed', user.main.locator('tbody tr').first());
+  await user.sees(/^\d+ topics$/, user.main.locator('tfoot'));
+  await user.inspect('sorted');
+}
+
+module.exports = [
+  decodesFiltersAndFolds,
+  sortsTopicsAndAddsPartitions,
+  showsRecordsTruthfully,
+  filtersRecords,
+  copiesOfARecordAreEqual,
+  accountsForEveryRecord,
+];

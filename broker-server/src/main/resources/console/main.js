@@ -7,6 +7,7 @@ import { finishIssuerLogin, loginError, may, needsLogin, security } from './lib/
 import { address, hrefOf, param } from './lib/router.js';
 import { apiAccess, disconnected, knownBrokers, serverInfo, useSession } from './lib/session.js';
 import { colorScheme, onSharedChange, timeZone } from './lib/state.js';
+import { AccessScreen } from './screens/access.js';
 import { AccountScreen, accountLinks, loginScreen, missingRole } from './screens/account.js';
 import { ApiScreen } from './screens/api-explorer.js';
 import { BrokerScreen, BrokersScreen } from './screens/brokers.js';
@@ -35,14 +36,15 @@ const SECTIONS = [
   { id: 'groups', title: 'Groups', key: 'g', screen: (name) => (name ? h(GroupScreen, { name }) : h(GroupsScreen, {})) },
   { id: 'brokers', title: 'Brokers', key: 'b', screen: (id) => (id ? h(BrokerScreen, { brokerId: Number(id) }) : h(BrokersScreen, {})) },
   { id: 'operations', title: 'Operations', key: 'p', screen: (id) => (id ? h(OperationScreen, { id }) : h(OperationsScreen, {})) },
-  { id: 'events', title: 'Events', key: 'e', screen: () => h(EventsScreen, {}) },
+  { id: 'events', title: 'Cluster events', key: 'e', screen: () => h(EventsScreen, {}) },
+  { id: 'access', title: 'Access', key: 'c', screen: () => h(AccessScreen, {}) },
   { id: 'settings', title: 'Settings', key: 's', screen: () => h(SettingsScreen, {}) },
   { id: 'api', title: 'API', key: 'a', screen: (service, method) => h(ApiScreen, { service, method }) },
 ];
 const DESTINATIONS = SECTIONS.map((each) => ({ ...each, href: hrefOf([each.id]) }));
 
 /** @type {Record<string, string | undefined>} */
-const PERMISSIONS = { topics: 'TOPIC_DESCRIBE', groups: 'GROUP_DESCRIBE' };
+const PERMISSIONS = { topics: 'TOPIC_DESCRIBE', groups: 'GROUP_DESCRIBE', access: 'CLUSTER_ADMINISTER' };
 
 /** @param {string} id of a section */
 const permissionOf = (id) => PERMISSIONS[id] ?? 'CLUSTER_DESCRIBE';

@@ -55,6 +55,7 @@ export const table = element('table');
 export const tbody = element('tbody');
 export const td = element('td');
 export const textarea = element('textarea');
+export const tfoot = element('tfoot');
 export const th = element('th');
 export const thead = element('thead');
 export const tr = element('tr');

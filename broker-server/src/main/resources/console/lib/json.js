@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Formats JSON token by token. Parsing and printing it would round 64-bit numbers, reorder keys and drop repeated ones.
 
-import { span } from './dom.js';
+import { details, span, summary } from './dom.js';
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/gs;
 const INDENT_DEPTH_MAX = 20;
@@ -36,10 +36,48 @@ export function indentJson(json, enoughChars) {
 }
 
 /**
+ * Colours JSON, and lets each object and array be folded. The text may be cut off.
  * @param {string} json a result of indentJson
  * @returns {Child}
  */
-export function colorJson(json) {
+export function foldedJson(json) {
+  const lines = json.split('\n').values();
+  /** @type {(depth: number) => Child[]} the lines up to the bracket that closes this depth */
+  const block = (depth) => {
+    const children = [];
+    for (const line of lines) {
+      const opens = /[{[]$/.test(line) && depth < INDENT_DEPTH_MAX;
+      children.push(opens ? details({ open: true }, summary(colorJson(line)), block(depth + 1)) : [colorJson(line), '\n']);
+      if (depth > 0 && closes(line, depth)) break;
+    }
+    return children;
+  };
+  return block(0);
+}
+
+/** @type {(line: string, depth: number) => boolean} */
+const closes = (line, depth) => line.search(/\S/) === 2 * (depth - 1);
+
+/**
+ * Whether JSON has this value at a path. Each element of an array is tried, and numbers are compared as they are written.
+ * @param {string} json
+ * @param {string[]} path
+ * @param {string} wanted
+ */
+export function hasField(json, path, wanted) {
+  /** @type {(key: string, value: unknown, context?: {source?: string}) => unknown} */
+  const asWritten = (_, value, context) => (typeof value === 'number' && context?.source ? context.source : value);
+  try {
+    let values = [JSON.parse(json, asWritten)].flat();
+    for (const name of path) values = values.flatMap((value) => (value instanceof Object && Object.hasOwn(value, name) ? value[name] : []));
+    return values.some((value) => !(value instanceof Object) && String(value) === wanted);
+  } catch {
+    return false;
+  }
+}
+
+/** @param {string} json */
+function colorJson(json) {
   return json.split(/("[^"\\]*(?:\\.[^"\\]*)*":?|[\w.+-]+)/).map((part, index) => {
     if (index % 2 === 0) return part;
     if (part.endsWith(':')) return span({ class: 'json-name' }, part);

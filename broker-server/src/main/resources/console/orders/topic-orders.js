@@ -98,6 +98,28 @@ export function changeSetting({ topic, config, etag }, setting) {
   };
 }
 
+/**
+ * @param {Api.Topic} topic
+ * @returns {Order}
+ */
+export const addPartitions = ({ topic, partitions = 0, etag }) => ({
+  title: `Add partitions to ${topic}`,
+  verb: 'Add partitions',
+  needs: ['TOPIC_MANAGE', topic],
+  fields: [{ name: 'total', label: 'Partitions in all', required: true, help: `It has ${partitions} now.` }],
+  async plan({ total }) {
+    const count = parseWhole(total);
+    const effect = `Adds ${plural(count - partitions, 'partition')}. This cannot be undone.`;
+    const plan = await planUpdate({ topic: { topic, partitions: count }, updateMask: 'partitions', etag }, effect, {
+      partitions: count === partitions ? [] : [String(count)],
+    });
+    return {
+      ...plan,
+      detail: plan.run && notice('warn', 'Keys move to other partitions, so new records of a key can be read before its older ones.'),
+    };
+  },
+});
+
 /** @param {Record<string, string>} labels */
 export const labelLines = (labels = {}) => Object.entries(labels).map((pair) => pair.join('='));
 

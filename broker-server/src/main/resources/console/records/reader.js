@@ -8,10 +8,10 @@
 import { ApiError, asError, call, delay, failureError, stream } from '../lib/api.js';
 import { base64Size } from '../lib/bytes.js';
 import { num, sumOf } from '../lib/format.js';
-import { offsetIn, previewOf, searchFor } from './rows.js';
+import { decoded, fieldFilter, offsetIn, previewOf, searchFor } from './rows.js';
 
 /** @typedef {import('./rows.js').Row} Row */
-/** @typedef {{topic: string, partitions: number[], start?: Api.Position, filter?: Api.Filter, search: string}} Selection live without a start */
+/** @typedef {{topic: string, partitions: number[], start?: Api.Position, filter?: Api.Filter, search: string, field: string, keys: string, values: string}} Selection live without a start */
 /** @typedef {{first: number, next: number, end: number}} Cursor */
 /** @typedef {{records: number, bytes: number}} Budget for all partitions together */
 
@@ -51,9 +51,9 @@ export class RecordReader {
   /** @param {Selection} selection */
   constructor(selection) {
     this.#selection = selection;
-    this.#matches = searchFor(selection.search);
+    this.#matches = [searchFor(selection.search), fieldFilter(selection.field)];
     this.live = !selection.start;
-    this.filtered = Boolean(selection.search || selection.filter);
+    this.filtered = Boolean(selection.search || selection.field || selection.filter);
   }
 
   get scanned() {
@@ -186,9 +186,10 @@ export class RecordReader {
    */
   #take({ partition = 0, batches = [] }, cursor) {
     for (const batch of batches) {
-      for (const [index, record] of (batch.records?.records ?? []).entries()) {
-        this.#recordBytes += (base64Size(record.value) - this.#recordBytes) / 64;
-        if (!this.#matches(record)) continue;
+      for (const [index, stored] of (batch.records?.records ?? []).entries()) {
+        this.#recordBytes += (base64Size(stored.value) - this.#recordBytes) / 64;
+        const record = { ...stored, key: decoded(stored.key, this.#selection.keys), value: decoded(stored.value, this.#selection.values) };
+        if (!this.#matches.every((matches) => matches(record))) continue;
         const offset = offsetIn(batch, index);
         if (!this.live && this.rows.length + this.#pending.length === ROWS_MAX) {
           cursor.next = offset;

@@ -3,6 +3,7 @@
 
 import { BASE_URL, call, delay } from '../lib/api.js';
 import { fromBase64, lenientText, revealInvisible } from '../lib/bytes.js';
+import { decode, FORMATS, schemaId } from '../lib/decode.js';
 import { code, div, h2, header, section } from '../lib/dom.js';
 import { formatBytes, formatCount, formatInstant } from '../lib/format.js';
 import { useQuery } from '../lib/query.js';
@@ -16,7 +17,7 @@ import { facts, inRow, muted } from '../ui/layout.js';
 import { whenLoaded } from '../ui/problems.js';
 import { TextViewer, viewsOf } from '../ui/text-viewer.js';
 import { h } from '../vendor/preact.js';
-import { drawPreview, offsetIn, previewOf } from './rows.js';
+import { decoded, drawPreview, offsetIn, previewOf } from './rows.js';
 
 const FIELD_BYTES_MAX = 3072;
 const HEADERS_MAX = 100;
@@ -37,7 +38,10 @@ async function fetchRecord(topic, id, signal) {
   const record = batch?.records?.records?.[0];
   if (!record || offsetIn(batch, 0) !== offset) throw new Error(`${topic}/${partition} has no record at offset ${offset}.`);
   const bytes = fromBase64(record.value ?? '');
-  return { source: { topic, partition }, batch, record, bytes, views: viewsOf(bytes) };
+  const format = param('values');
+  // Binary formats can look like text.
+  const views = { ...viewsOf(bytes), ...(decode(bytes, format) && { [format]: FORMATS[format].title }) };
+  return { source: { topic, partition }, batch, record, bytes, views };
 }
 
 /**
@@ -65,10 +69,11 @@ const headerList = (headers) => [
  * @param {Awaited<ReturnType<typeof fetchRecord>>} fetched
  */
 function drawRecord(id, { source, batch, record, bytes, views }) {
-  const view = Object.hasOwn(views, param('view')) ? param('view') : Object.keys(views)[0];
+  const view = [param('view'), param('values')].find((each) => Object.hasOwn(views, each)) ?? Object.keys(views)[0];
   return [
     facts({
-      Key: bytesField(record.key),
+      Key: bytesField(decoded(record.key, param('keys'))),
+      'Schema id': schemaId(bytes),
       Value: bytes.length === 0 && bytesField(record.value),
       Headers: record.headers && headerList(record.headers),
       Appended: formatInstant(batch.appendTimeMs),

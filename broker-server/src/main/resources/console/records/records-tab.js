@@ -3,6 +3,7 @@
 
 import { asError } from '../lib/api.js';
 import { toBase64 } from '../lib/bytes.js';
+import { FORMATS } from '../lib/decode.js';
 import { a, div, header, progress, span } from '../lib/dom.js';
 import { formatCount, plural } from '../lib/format.js';
 import { useTask } from '../lib/query.js';
@@ -20,10 +21,12 @@ import { KeyLookup } from './key-lookup.js';
 import { RecordReader, ROWS_MAX } from './reader.js';
 import { RecordDetail } from './record-detail.js';
 import { RecordList } from './record-list.js';
+import { fieldFilter } from './rows.js';
 
 /** @typedef {import('./reader.js').Selection} Selection */
 
 const REDRAW_MS = 200;
+const SHOWN_AS = [['', 'Text'], ...Object.entries(FORMATS).map(([format, { title }]) => [format, title])];
 const STARTS = Object.entries({ '': 'Newest, live', start: 'Beginning', time: 'A time', offset: 'An offset' });
 
 /** @returns {Api.Position | undefined} */
@@ -42,7 +45,18 @@ function selectionInAddress(topic) {
   try {
     const headers = parsePairs(param('header')).map(([key, text]) => ({ key, value: toBase64(text) }));
     const filter = param('key') || headers.length > 0 ? { keyPrefix: toBase64(param('key')), headers } : undefined;
-    return { topic, partitions: [...new Set(parseWholes(param('partition')))], start: startPosition(), filter, search: param('search') };
+    const [search, field, keys, values] = ['search', 'field', 'keys', 'values'].map(param);
+    fieldFilter(field); // Throws if it is malformed.
+    return {
+      topic,
+      partitions: [...new Set(parseWholes(param('partition')))],
+      start: startPosition(),
+      filter,
+      search,
+      field,
+      keys,
+      values,
+    };
   } catch (thrown) {
     return asError(thrown);
   }
@@ -50,14 +64,23 @@ function selectionInAddress(topic) {
 
 const filterBar = () =>
   div(
-    { class: 'fields filters', role: 'search' },
-    h(ParamField, { name: 'search', label: 'Search', type: 'search', placeholder: 'Text in key, value or headers', size: 'half' }),
-    h(ParamField, { name: 'from', label: 'From', choices: STARTS, size: 'narrow' }),
-    param('from') === 'time' && h(ParamField, { name: 'time', label: 'Time', type: 'time', size: 'half' }),
-    param('from') === 'offset' && h(ParamField, { name: 'offset', label: 'Offset', placeholder: '0', size: 'narrow' }),
-    h(ParamField, { name: 'partition', label: 'Partitions', placeholder: 'all', size: 'narrow' }),
-    h(ParamField, { name: 'key', label: 'Key prefix', size: 'narrow' }),
-    h(ParamField, { name: 'header', label: 'Header', placeholder: 'name=value', size: 'narrow' }),
+    { class: 'stack', role: 'search' },
+    div(
+      { class: 'fields filters' },
+      h(ParamField, { name: 'search', label: 'Search', type: 'search', placeholder: 'Text in key, value or headers', size: 'half' }),
+      h(ParamField, { name: 'field', label: 'Field', placeholder: 'status = paid', size: 'half' }),
+      h(ParamField, { name: 'from', label: 'From', choices: STARTS, size: 'narrow' }),
+      param('from') === 'time' && h(ParamField, { name: 'time', label: 'Time', type: 'time', size: 'half' }),
+      param('from') === 'offset' && h(ParamField, { name: 'offset', label: 'Offset', placeholder: '0', size: 'narrow' }),
+    ),
+    div(
+      { class: 'fields filters' },
+      h(ParamField, { name: 'partition', label: 'Partitions', placeholder: 'all', size: 'narrow' }),
+      h(ParamField, { name: 'key', label: 'Key prefix', size: 'narrow' }),
+      h(ParamField, { name: 'header', label: 'Header', placeholder: 'name=value', size: 'narrow' }),
+      h(ParamField, { name: 'keys', label: 'Keys as', choices: SHOWN_AS, size: 'narrow' }),
+      h(ParamField, { name: 'values', label: 'Values as', choices: SHOWN_AS, size: 'narrow' }),
+    ),
   );
 
 /**

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Rows of the record list. A row keeps only the first bytes of its record; the details are fetched on demand.
 
-import { base64Size, binaryToBytes, fromBase64, lenientText, readableText, revealInvisible, toHex } from '../lib/bytes.js';
+import { base64Size, binaryToBytes, fromBase64, lenientText, readableText, revealInvisible, toBase64, toHex } from '../lib/bytes.js';
+import { decode, schemaId, withoutPrefix } from '../lib/decode.js';
 import { mark, span } from '../lib/dom.js';
 import { num } from '../lib/format.js';
+import { hasField } from '../lib/json.js';
 
 /** @typedef {{head: string, size: number} | undefined} Preview head has one character per byte; undefined is a null key or value */
 /** @typedef {{partition: number, offset: number, timeMs: number, key: Preview, value: Preview}} Row */
@@ -48,6 +50,28 @@ export function searchFor(text) {
 }
 
 /**
+ * A key or value as JSON text, if it has this format.
+ * @param {string | undefined} base64
+ * @param {string} format
+ */
+export function decoded(base64, format) {
+  const json = base64 && format && decode(fromBase64(base64), format);
+  return json ? toBase64(json) : base64;
+}
+
+/**
+ * @param {string} condition such as customer.country = ES
+ * @returns {(record: Api.Record) => boolean}
+ */
+export function fieldFilter(condition) {
+  if (!condition) return () => true;
+  const [, path, value] = /^\s*([^=]*[^=\s])\s*==?(.*)$/s.exec(condition) ?? [];
+  if (!path) throw new Error('Write a field and its value, such as status = paid or customer.country = ES.');
+  const wanted = value.trim().replace(/^(["'])(.*)\1$/s, '$2');
+  return (record) => hasField(lenientText(withoutPrefix(fromBase64(record.value ?? ''))), path.split('.'), wanted);
+}
+
+/**
  * Null, empty and binary get a tag, which no text can imitate.
  * @param {Preview} preview
  * @returns {Child}
@@ -56,6 +80,17 @@ export function drawPreview(preview, search = '') {
   if (!preview?.size) return span({ class: 'tag' }, preview ? 'empty' : 'null');
   const bytes = binaryToBytes(preview.head);
   const cut = preview.size > bytes.length;
+  const schema = schemaId(bytes, preview.size);
+  if (schema) return [span({ class: 'tag' }, `schema ${schema}`), ' ', drawBytes(bytes.subarray(5), cut, search)];
+  return drawBytes(bytes, cut, search);
+}
+
+/**
+ * @param {Uint8Array} bytes
+ * @param {boolean} cut
+ * @param {string} search
+ */
+function drawBytes(bytes, cut, search) {
   const text = readableText(bytes, cut);
   if (text === undefined) return [span({ class: 'tag' }, 'binary'), ' ', toHex(bytes), cut && '…'];
   const line = revealInvisible(text).replaceAll('\n', '↵');

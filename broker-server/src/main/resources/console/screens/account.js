@@ -87,21 +87,20 @@ export function missingRole(title, permission, name = '*') {
   );
 }
 
-/** @param {Api.Binding[]} bindings */
-function roleTable(bindings) {
-  /**
-   * @param {Api.Binding} binding
-   * @param {string[] | undefined} patterns
-   */
-  const covered = ({ role }, patterns) => (patterns ? code(patterns.join(', ')) : muted(isClusterWide(role) ? 'all' : 'none'));
-  return dataTable(bindings, [
-    ['Role', (row) => roleName(row.role)],
-    ['Granted to', (row) => row.principal],
-    ['Topics', (row) => covered(row, row.topicPatterns)],
-    ['Groups', (row) => covered(row, row.groupPatterns)],
-    ['Producers', (row) => covered(row, row.producerPatterns)],
-  ]);
-}
+/**
+ * @param {Api.Binding} binding
+ * @param {string[] | undefined} patterns
+ */
+const covered = ({ role }, patterns) => (patterns ? code(patterns.join(', ')) : muted(isClusterWide(role) ? 'all' : 'none'));
+
+/** @type {import('../ui/table.js').Column<Api.Binding>[]} */
+export const ROLE_COLUMNS = [
+  ['Role', (row) => roleName(row.role)],
+  ['Granted to', (row) => row.principal],
+  ['Topics', (row) => covered(row, row.topicPatterns)],
+  ['Groups', (row) => covered(row, row.groupPatterns)],
+  ['Producers', (row) => covered(row, row.producerPatterns)],
+];
 
 export function AccountScreen() {
   const { principal, groupPrincipals = [], bindings, expireTimeMs } = caller.get();
@@ -122,7 +121,7 @@ export function AccountScreen() {
           }),
         ),
       ),
-      bindings ? card({ title: 'Roles' }, roleTable(bindings)) : missingRole('You have no role yet', 'TOPIC_DESCRIBE'),
+      bindings ? card({ title: 'Roles' }, dataTable(bindings, ROLE_COLUMNS)) : missingRole('You have no role yet', 'TOPIC_DESCRIBE'),
     ],
     !(principal && byToken) && card({ title: principal ? 'Use other credentials' : 'Log in' }, h(LoginForm, { error: loginError.get() })),
   ];

@@ -3,7 +3,7 @@
 
 import { call } from '../lib/api.js';
 import { a, div, small } from '../lib/dom.js';
-import { enumWords, formatBytes, formatCount, formatDuration, formatRate, num } from '../lib/format.js';
+import { enumWords, formatBytes, formatCount, formatDuration, formatRate, num, plural, sumOf } from '../lib/format.js';
 import { addSample, trafficSample, useHistory } from '../lib/history.js';
 import { useCall, useQuery } from '../lib/query.js';
 import { hrefOf } from '../lib/router.js';
@@ -12,7 +12,7 @@ import { orderButton } from '../orders/order.js';
 import { Chart, latencyChart, trafficChart } from '../ui/chart.js';
 import { badge, figures, inRow, linkTo, pageHead, panel } from '../ui/layout.js';
 import { whenLoaded } from '../ui/problems.js';
-import { dataTable } from '../ui/table.js';
+import { dataTable, sorted } from '../ui/table.js';
 import { h } from '../vendor/preact.js';
 import { findingsOf } from './health.js';
 
@@ -48,7 +48,16 @@ const clockOffset = ({ reachable, clockOffsetMs }) =>
   reachable ? `${num(clockOffsetMs) > 0 ? '+' : ''}${formatCount(clockOffsetMs)} ms` : '–';
 
 /** @param {Api.Broker} broker */
-const whereabouts = ({ endpoint, zone }) => (zone ? `${endpoint} · zone ${zone}` : endpoint);
+const whereabouts = ({ endpoint, kafkaEndpoint, zone }) =>
+  [endpoint, kafkaEndpoint && `Kafka ${kafkaEndpoint}`, zone && `zone ${zone}`].filter(Boolean).join(' · ');
+
+/** @satisfies {Record<string, (broker: Api.Broker) => number | undefined>} */
+const ORDERS = {
+  leaders: (broker) => broker.leaders,
+  replicas: (broker) => broker.replicas,
+  in: (broker) => broker.traffic?.recordsInPerSecond,
+  disk: (broker) => 1 - num(broker.freeBytes) / num(broker.diskBytes) || 0,
+};
 
 export function BrokersScreen() {
   return [
@@ -59,16 +68,26 @@ export function BrokersScreen() {
     findingsOf('brokers'),
     panel(
       whenLoaded(useCall('ClusterService/ListBrokers', {}), ({ brokers = [] }) =>
-        dataTable(brokers, [
-          ['Broker', (row) => [linkTo('brokers', row.brokerId, `Broker ${row.brokerId}`), small(whereabouts(row))]],
-          ['State', brokerBadge],
-          ['Leaders', (row) => formatCount(row.leaders), 'number'],
-          ['Replicas', (row) => formatCount(row.replicas), 'number'],
-          ['In', (row) => (row.reachable ? formatRate(row.traffic?.recordsInPerSecond) : '–'), 'number'],
-          ['Disk', (row) => [diskUse(row), small(diskOutlook(row))], 'number'],
-          ['Clock', clockOffset, 'number'],
-          ['Actions', (row) => brokerActions(row, 'small'), 'actions'],
-        ]),
+        dataTable(
+          sorted(brokers, ORDERS),
+          [
+            ['Broker', (row) => [linkTo('brokers', row.brokerId, `Broker ${row.brokerId}`), small(whereabouts(row))], undefined, 'name'],
+            ['State', brokerBadge],
+            ['Leaders', (row) => formatCount(row.leaders), 'number', 'leaders'],
+            ['Replicas', (row) => formatCount(row.replicas), 'number', 'replicas'],
+            ['In', (row) => (row.reachable ? formatRate(row.traffic?.recordsInPerSecond) : '–'), 'number', 'in'],
+            ['Disk', (row) => [diskUse(row), small(diskOutlook(row))], 'number', 'disk'],
+            ['Clock', clockOffset, 'number'],
+            ['Actions', (row) => brokerActions(row, 'small'), 'actions'],
+          ],
+          [
+            plural(brokers.length, 'broker'),
+            '',
+            formatCount(sumOf(brokers, ORDERS.leaders)),
+            formatCount(sumOf(brokers, ORDERS.replicas)),
+            formatRate(sumOf(brokers, ORDERS.in)),
+          ],
+        ),
       ),
     ),
   ];

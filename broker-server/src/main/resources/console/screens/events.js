@@ -100,7 +100,10 @@ export function EventsScreen() {
     [formatInstant(timeMs), type, resourceName(resource), text].join(' ').toLowerCase().includes(wanted);
   return [
     pageHead(
-      { title: 'Events', about: `Up to ${formatCount(EVENTS_MAX)} events that this broker has seen since its start.` },
+      {
+        title: 'Cluster events',
+        about: `Elections, moves and changes of topics: up to ${formatCount(EVENTS_MAX)} that this broker has seen since its start.`,
+      },
       h(ParamField, { name: 'internal', label: 'Internal topics', choices: INTERNAL_CHOICES, size: 'bare' }),
       filterField('Filter events'),
     ),

@@ -6,7 +6,7 @@ import { a, div, small } from '../lib/dom.js';
 import { enumWords, formatAmount, formatCount, formatDuration, formatTime, num, partitionName, plural, sumOf } from '../lib/format.js';
 import { addSample, useHistory } from '../lib/history.js';
 import { useQuery } from '../lib/query.js';
-import { hrefOf } from '../lib/router.js';
+import { hrefOf, param } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
 import { deleteGroup, pauseGroup, removeMember, resetOffsets, resumeGroup } from '../orders/group-orders.js';
 import { orderButton } from '../orders/order.js';
@@ -14,7 +14,7 @@ import { Chart } from '../ui/chart.js';
 import { commandBox } from '../ui/controls.js';
 import { badge, card, emptyState, figures, inRow, muted, pageHead } from '../ui/layout.js';
 import { whenLoaded } from '../ui/problems.js';
-import { dataTable, PAGE_SIZE, paged } from '../ui/table.js';
+import { dataTable, PAGE_SIZE, paged, sorted } from '../ui/table.js';
 import { h } from '../vendor/preact.js';
 import { groupBadge } from './groups.js';
 import { findingsOf } from './health.js';
@@ -85,8 +85,8 @@ const partitionTable = (rows, members) =>
     ['Owner', (row) => ownerCell(row, members), 'wide'],
     ['Committed', (row) => (row.committedOffset ? formatCount(row.committedOffset) : 'no commit'), 'number'],
     ['End', ({ lag }) => (lag?.failure ? '–' : formatCount(lag?.highWatermark)), 'number'],
-    ['Lag', ({ lag }) => (lag?.failure ? badge(lag.failure.reason, 'bad') : formatCount(lag?.records)), 'number'],
-    ['Behind by', ({ lag }) => (lag?.timeMs ? formatDuration(lag.timeMs) : '–'), 'number'],
+    ['Lag', ({ lag }) => (lag?.failure ? badge(lag.failure.reason, 'bad') : formatCount(lag?.records)), 'number', 'lag'],
+    ['Behind by', ({ lag }) => (lag?.timeMs ? formatDuration(lag.timeMs) : '–'), 'number', 'behind'],
   ]);
 
 /**
@@ -138,8 +138,10 @@ export function GroupScreen({ name }) {
         h(Chart, { title: 'Lag in seconds', lines: { lag: series('lag_seconds') }, format: formatAmount }),
       ),
       card(
-        { title: partitions.length > PAGE_SIZE ? 'Partitions by lag' : 'Partitions' },
-        paged('partitions', partitions, (rows) => partitionTable(rows, members)),
+        { title: partitions.length > PAGE_SIZE && !param('order') ? 'Partitions by lag' : 'Partitions' },
+        paged('partitions', sorted(partitions, { lag: (row) => row.lag?.records, behind: (row) => row.lag?.timeMs }), (rows) =>
+          partitionTable(rows, members),
+        ),
       ),
       card(
         { title: 'Members' },

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The list of consumer groups.
 
-import { enumWords, formatCount, formatDuration } from '../lib/format.js';
+import { enumWords, formatCount, formatDuration, plural } from '../lib/format.js';
 import { useCall } from '../lib/query.js';
 import { param } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
 import { commandBox, filterField } from '../ui/controls.js';
 import { badge, emptyState, linkTo, muted, pageHead, panel } from '../ui/layout.js';
 import { whenLoaded } from '../ui/problems.js';
-import { dataTable, PAGE_SIZE, pager } from '../ui/table.js';
+import { dataTable, orderBy, PAGE_SIZE, pager } from '../ui/table.js';
 import { h } from '../vendor/preact.js';
 
 /** @type {Record<string, Tone>} */
@@ -22,7 +22,7 @@ export const groupBadge = ({ state, kafkaProtocolType }) =>
 function lagCell({ lag }) {
   if (!lag) return muted('measuring');
   return [
-    lag.rising && badge('rising', 'warn'),
+    lag.rising && badge('not catching up', 'warn'),
     lag.unknownPartitions ? ' at least ' : ' ',
     formatCount(lag.records),
     lag.partitionsWithoutCommit ? [' ', badge('no commit', 'warn')] : '',
@@ -49,21 +49,27 @@ export function GroupList({ topic }) {
     filter: param('filter'),
     pageToken: param('page'),
     pageSize: PAGE_SIZE,
-    includeLag: true,
+    orderBy: orderBy(),
   });
   return panel(
-    whenLoaded(query, ({ groups }) => {
+    whenLoaded(query, ({ groups, totalGroups, totalMembers, totalLagRecords }) => {
       if (!groups)
         return param('filter') || param('page')
           ? emptyState('No group matches', 'The filter looks for a part of the name.')
           : noGroups(topic);
-      return dataTable(groups, [
-        ['Group', (row) => linkTo('groups', row.group)],
-        ['State', groupBadge],
-        ['Members', (row) => formatCount(row.members), 'number'],
-        ['Partitions', (row) => formatCount(row.partitions), 'number'],
-        ...LAG_COLUMNS,
-      ]);
+      const [lag, behind] = LAG_COLUMNS;
+      return dataTable(
+        groups,
+        [
+          ['Group', (row) => linkTo('groups', row.group), undefined, 'name'],
+          ['State', groupBadge],
+          ['Members', (row) => formatCount(row.members), 'number', 'members'],
+          ['Partitions', (row) => formatCount(row.partitions), 'number', 'partitions'],
+          [lag[0], lag[1], 'number', 'lag_records'],
+          [behind[0], behind[1], 'number', 'lag_time'],
+        ],
+        [plural(totalGroups, 'group'), '', formatCount(totalMembers), '', formatCount(totalLagRecords)],
+      );
     }),
     pager(query.data?.nextPageToken),
   );

@@ -8,11 +8,11 @@ import { icon } from '../ui/icons.js';
 import { badge, inRow, muted, panel } from '../ui/layout.js';
 import { findingList, findingTone, whenLoaded } from '../ui/problems.js';
 
-/** Everything that needs attention, most severe first. An unreachable broker leads, because it usually causes the rest. */
+/** Everything that needs attention, most severe first. An unreachable broker leads the warnings, because it usually causes them. */
 export function currentProblems() {
   const { findings = [], warnings = [], advisories = [] } = clusterHealth.get().data ?? {};
   /** @param {Api.Finding} finding */
-  const rank = (finding) => (finding.code === 'BROKER_UNREACHABLE' ? 0 : 1);
+  const rank = (finding) => (findingTone(finding) === 'bad' ? 0 : finding.code === 'BROKER_UNREACHABLE' ? 1 : 2);
   return [...findings, ...warnings, ...advisories].sort((x, y) => rank(x) - rank(y));
 }
 
@@ -31,8 +31,16 @@ export function healthBadge() {
  */
 function verdict({ healthy, findings = [] }) {
   if (healthy) return ['good', 'The cluster is healthy', 'Every partition has a leader and all its replicas.'];
+  const has = (code = '') => findings.some((finding) => finding.code === code);
+  if (has('METADATA_NO_LEADER'))
+    return [
+      'bad',
+      'The cluster is down',
+      'Too few brokers can be reached. Partitions without a majority take no writes and serve no reads.',
+    ];
+  if (has('NO_LEADER')) return ['bad', 'Some partitions are down', 'They take no writes and serve no reads.'];
   if (findings.some((finding) => findingTone(finding) === 'bad'))
-    return ['bad', 'The cluster needs attention now', 'Some requests may fail.'];
+    return ['bad', 'The cluster needs attention now', 'Some requests fail, or data is at risk.'];
   return ['warn', 'The cluster works, with less safety or speed', 'Producers and consumers are still served.'];
 }
 

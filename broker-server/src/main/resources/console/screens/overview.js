@@ -20,22 +20,20 @@ import { noTopics, topicRows } from './topics.js';
 
 const LIST_ROWS = 6;
 const RECENT_EVENTS = 100;
-/** The overview ranks the first topics and groups by name, so that its cost does not grow with the cluster. */
-const RANKED_TOPICS = 100;
-const RANKED_GROUPS = 1000;
 
 /** @param {string} kind */
 const seeAll = (kind) => a({ href: hrefOf([kind]) }, `All ${kind}`);
 
 function BusiestTopics() {
-  const query = useCall('TopicService/ListTopics', { pageSize: RANKED_TOPICS, includeStats: true }, 2 * POLL_MS);
-  const title = query.data?.nextPageToken ? `Busiest of the first ${RANKED_TOPICS} topics` : 'Busiest topics';
+  const query = useCall('TopicService/ListTopics', { pageSize: LIST_ROWS, orderBy: 'records_in desc' }, 2 * POLL_MS);
+
   return card(
-    { title, action: seeAll('topics') },
+    { title: 'Busiest topics', action: seeAll('topics') },
     whenLoaded(query, (page) => {
-      const rows = topicRows(page).sort((x, y) => num(y.traffic?.recordsInPerSecond) - num(x.traffic?.recordsInPerSecond));
+      const rows = topicRows(page);
       if (rows.length === 0) return noTopics();
-      return dataTable(rows.slice(0, LIST_ROWS), [
+      const used = rows.filter((row) => row.records || row.traffic?.recordsInPerSecond);
+      return dataTable(used.length > 0 ? used : rows, [
         ['Topic', (row) => inRow(linkTo('topics', row.topic), num(row.traffic?.recordsInPerSecond) > 0 && badge('live', 'good'))],
         ['Records', (row) => formatCount(row.records), 'number'],
         ['In', (row) => formatRate(row.traffic?.recordsInPerSecond), 'number'],
@@ -45,20 +43,19 @@ function BusiestTopics() {
 }
 
 function SlowestGroups() {
-  const query = useCall('GroupService/ListGroups', { pageSize: RANKED_GROUPS, includeLag: true }, SLOW_POLL_MS);
-  const title = query.data?.nextPageToken ? `Most lag of the first ${formatCount(RANKED_GROUPS)} groups` : 'Groups by lag';
+  const query = useCall('GroupService/ListGroups', { pageSize: LIST_ROWS, orderBy: 'lag_time desc' }, SLOW_POLL_MS);
+
   return card(
-    { title, action: seeAll('groups') },
-    whenLoaded(query, ({ groups = [] }) => {
-      const rows = groups.toSorted((x, y) => num(y.lag?.timeMs) - num(x.lag?.timeMs)).slice(0, LIST_ROWS);
-      return rows.length > 0 ? dataTable(rows, [['Group', (row) => linkTo('groups', row.group)], ...LAG_COLUMNS]) : noGroups();
-    }),
+    { title: 'Groups by lag', action: seeAll('groups') },
+    whenLoaded(query, ({ groups }) =>
+      groups ? dataTable(groups, [['Group', (row) => linkTo('groups', row.group)], ...LAG_COLUMNS]) : noGroups(),
+    ),
   );
 }
 
 function RecentEvents() {
   return card(
-    { title: 'Recent events', action: seeAll('events') },
+    { title: 'Recent cluster events', action: seeAll('events') },
     whenLoaded(useEvents(RECENT_EVENTS), (events) => eventList(withoutInternal(events).slice(0, LIST_ROWS))),
   );
 }

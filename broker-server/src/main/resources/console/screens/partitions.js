@@ -75,6 +75,9 @@ const partitionActions = (row, config) =>
     orderButton('Trim', () => trimPartition(row), 'small'),
   );
 
+/** @param {Api.Partition} row */
+const hasRecords = (row) => num(row.highWatermark) > num(row.logStartOffset);
+
 /** @param {{topic: Api.Topic}} props */
 export function PartitionsTab({ topic: { topic, config } }) {
   const query = useCall('TopicService/ListPartitions', { topic, pageSize: PAGE_SIZE, pageToken: param('page') });
@@ -86,6 +89,8 @@ export function PartitionsTab({ topic: { topic, config } }) {
           ['Partition', (row) => a({ href: hrefOf(['topics', topic], { partition: num(row.partition) }) }, partitionName(row))],
           ['Replicas by broker', (row) => inRow(!row.leaderBrokerId && badge('no leader', 'bad'), row.replicas?.map(replicaBadge)), 'wide'],
           ['Term', (row) => num(row.term), 'number'],
+          ['First offset', (row) => (hasRecords(row) ? formatCount(row.logStartOffset) : '–'), 'number'],
+          ['Last offset', (row) => (hasRecords(row) ? formatCount(num(row.highWatermark) - 1) : '–'), 'number'],
           [isCompacted(config) ? 'Offsets' : 'Records', (row) => formatCount(num(row.highWatermark) - num(row.logStartOffset)), 'number'],
           ['Size', (row) => (row.leaderBrokerId ? formatBytes(row.logBytes) : '–'), 'number'],
           ['Actions', (row) => partitionActions(row, config), 'actions'],

@@ -12,7 +12,7 @@ import { changeReplication } from '../orders/cluster-orders.js';
 import { orderButton } from '../orders/order.js';
 import { produceRecord } from '../orders/record-orders.js';
 import { isCompacted, RETENTION_TIME, settingText, TOPIC_SETTINGS } from '../orders/topic-config.js';
-import { changeLabels, changeSetting, deleteTopic, labelLines } from '../orders/topic-orders.js';
+import { addPartitions, changeLabels, changeSetting, deleteTopic, labelLines } from '../orders/topic-orders.js';
 import { RecordsTab } from '../records/records-tab.js';
 import { trafficChart } from '../ui/chart.js';
 import { badge, muted, pageHead, panel } from '../ui/layout.js';
@@ -59,6 +59,13 @@ function settingsTab(topic) {
       value: settingText(setting, topic.config),
       order: () => changeSetting(topic, setting),
     })),
+    {
+      key: 'partitions',
+      fallback: '',
+      about: 'You can add partitions, but not remove any.',
+      value: String(topic.partitions),
+      order: () => addPartitions(topic),
+    },
     {
       key: 'replication factor',
       fallback: '',
@@ -127,6 +134,7 @@ export function TopicScreen({ name, tab }) {
   return [
     pageHead(
       { title: name, parent: 'Topics', about: topic && topicSummary(topic, stats), status: stats && topicBadge(stats) },
+      topic && current.id === 'partitions' && orderButton('Add partitions', () => addPartitions(topic)),
       topic && orderButton('Produce', () => produceRecord(topic), 'primary'),
     ),
     whenLoaded(query, () => [

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The list of topics.
 
-import { formatBytes, formatCount, formatRate } from '../lib/format.js';
+import { formatBytes, formatCount, formatRate, plural } from '../lib/format.js';
 import { may } from '../lib/login.js';
 import { useCall } from '../lib/query.js';
 import { param } from '../lib/router.js';
@@ -11,7 +11,7 @@ import { createTopic } from '../orders/topic-orders.js';
 import { commandBox, filterField } from '../ui/controls.js';
 import { badge, emptyState, inRow, linkTo, pageHead, panel } from '../ui/layout.js';
 import { whenLoaded } from '../ui/problems.js';
-import { dataTable, PAGE_SIZE, pager } from '../ui/table.js';
+import { dataTable, orderBy, PAGE_SIZE, pager } from '../ui/table.js';
 
 /**
  * @param {Api.ListTopicsResponse} page
@@ -43,15 +43,28 @@ export function topicBadge({ partitionsWithoutLeader, partitionsUnderReplicated 
 function topicTable(page) {
   if (!page.topics)
     return param('filter') || param('page') ? emptyState('No topic matches', 'The filter looks for a part of the name.') : noTopics();
-  return dataTable(topicRows(page), [
-    ['Topic', (row) => inRow(linkTo('topics', row.topic), topicBadge(row))],
-    ['Partitions', (row) => formatCount(row.partitions), 'number'],
-    ['Replicas', (row) => row.replicationFactor, 'number'],
-    ['Records', (row) => formatCount(row.records), 'number'],
-    ['Size', topicSize, 'number'],
-    ['In', (row) => formatRate(row.traffic?.recordsInPerSecond), 'number'],
-    ['Out', (row) => formatRate(row.traffic?.recordsOutPerSecond), 'number'],
-  ]);
+  const total = page.totalStats ?? {};
+  return dataTable(
+    topicRows(page),
+    [
+      ['Topic', (row) => inRow(linkTo('topics', row.topic), topicBadge(row)), undefined, 'name'],
+      ['Partitions', (row) => formatCount(row.partitions), 'number', 'partitions'],
+      ['Replicas', (row) => row.replicationFactor, 'number', 'replication_factor'],
+      ['Records', (row) => formatCount(row.records), 'number', 'records'],
+      ['Size', topicSize, 'number', 'bytes'],
+      ['In', (row) => formatRate(row.traffic?.recordsInPerSecond), 'number', 'records_in'],
+      ['Out', (row) => formatRate(row.traffic?.recordsOutPerSecond), 'number', 'records_out'],
+    ],
+    [
+      plural(page.totalTopics, 'topic'),
+      formatCount(page.totalPartitions),
+      '',
+      formatCount(total.records),
+      topicSize(total),
+      formatRate(total.traffic?.recordsInPerSecond),
+      formatRate(total.traffic?.recordsOutPerSecond),
+    ],
+  );
 }
 
 export function TopicsScreen() {
@@ -59,7 +72,7 @@ export function TopicsScreen() {
     filter: param('filter'),
     pageToken: param('page'),
     pageSize: PAGE_SIZE,
-    includeStats: true,
+    orderBy: orderBy(),
   });
   return [
     pageHead({ title: 'Topics' }, filterField('Filter topics'), orderButton('Create topic', createTopic, 'primary')),

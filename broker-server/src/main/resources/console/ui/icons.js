@@ -11,6 +11,7 @@ const PATHS = {
   operations: 'M3 6.5h13M13 3l3.5 3.5L13 10M17 13.5H4M7 10l-3.5 3.5L7 17',
   events: 'M2 10h3.5L8 4l4 12 2.5-6H18',
   settings: 'M3 6h8m4 0h2M3 14h2m4 0h8M13 4a2 2 0 100 4 2 2 0 000-4M7 12a2 2 0 100 4 2 2 0 000-4',
+  access: 'M4.5 9h11v8h-11zM7 9V6a3 3 0 016 0v3M10 12v2',
   api: 'M6 6l-4 4 4 4M14 6l4 4-4 4M11.5 4l-3 12',
   check: 'M4.5 10.5l3.5 3.5 7.5-8',
   warning: 'M10 3l8 13.5H2zM10 8.5v3M10 14v.1',

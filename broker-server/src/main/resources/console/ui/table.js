@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tables and their pages. On a narrow screen, each row becomes a block of labelled values.
 
-import { a, button, footer, span, table, tbody, td, th, thead, tr } from '../lib/dom.js';
+import { a, button, footer, span, table, tbody, td, tfoot, th, thead, tr } from '../lib/dom.js';
 import { hrefWith, param } from '../lib/router.js';
 import { muted } from './layout.js';
 
@@ -10,19 +10,54 @@ const TOKENS_MAX = 1000;
 
 /**
  * @template T
- * @typedef {[title: string, cell: (row: T) => Child, style?: 'number' | 'wide' | 'actions']} Column
+ * @typedef {[title: string, cell: (row: T) => Child, style?: 'number' | 'wide' | 'actions', order?: string]} Column order is a value of order_by
  */
+
+/** The order_by of the list on this screen. */
+export const orderBy = () => param('order') || 'name';
+
+/**
+ * A click sorts numbers with the largest first, and a second one turns the order round.
+ * @template T
+ * @param {Column<T>} column
+ */
+function heading([title, , style, order]) {
+  if (!order) return th({ class: style, scope: 'col' }, span(title));
+  const [first, second] = style === 'number' ? [`${order} desc`, order] : [order, `${order} desc`];
+  const direction = orderBy() === order ? 'ascending' : 'descending';
+  return th(
+    { class: style, scope: 'col', 'aria-sort': [first, second].includes(orderBy()) ? direction : undefined },
+    a({ href: hrefWith({ order: orderBy() === first ? second : first, page: '' }) }, title),
+  );
+}
 
 /**
  * @template T
  * @param {T[]} rows
  * @param {Column<T>[]} columns
+ * @param {Child[]} [totals] one for each column
  */
-export const dataTable = (rows, columns) =>
-  table(
-    thead(tr(columns.map(([title, , style]) => th({ class: style, scope: 'col' }, span(title))))),
-    tbody(rows.map((row) => tr(columns.map(([title, cell, style]) => td({ class: style, 'data-title': title }, cell(row)))))),
+export function dataTable(rows, columns, totals) {
+  /** @param {(column: Column<T>, at: number) => Child} content */
+  const line = (content) => tr(columns.map((column, at) => td({ class: column[2], 'data-title': column[0] }, content(column, at))));
+  return table(
+    thead(tr(columns.map(heading))),
+    tbody(rows.map((row) => line(([, cell]) => cell(row)))),
+    totals && tfoot(line((_, at) => totals[at])),
   );
+}
+
+/**
+ * Sorts a list that is loaded whole, as a broker would. Without a chosen order it stays as it is.
+ * @template T
+ * @param {T[]} rows
+ * @param {Record<string, (row: T) => number | string | undefined>} keys numbers, by order_by
+ */
+export function sorted(rows, keys) {
+  const [name, descending] = orderBy().split(' ');
+  const ascending = Object.hasOwn(keys, name) ? rows.toSorted((x, y) => Number(keys[name](x) ?? 0) - Number(keys[name](y) ?? 0)) : rows;
+  return descending ? ascending.toReversed() : ascending;
+}
 
 /**
  * @param {string} text
@@ -37,14 +72,18 @@ const previousPages = new Map();
  * Links to the neighbours of a page that the broker sent.
  * @param {string | undefined} nextToken
  */
-export function pager(nextToken) {
-  const token = param('page');
+export function pager(nextToken, name = 'page') {
+  const token = param(name);
   if (!token && !nextToken) return null;
   const here = hrefWith({});
-  const next = nextToken && hrefWith({ page: nextToken });
+  const next = nextToken && hrefWith({ [name]: nextToken });
   if (previousPages.size > TOKENS_MAX) previousPages.clear();
   if (next && next !== here) previousPages.set(next, here);
-  return footer(pageLink('First', token && hrefWith({ page: '' })), pageLink('Previous', previousPages.get(here)), pageLink('Next', next));
+  return footer(
+    pageLink('First', token && hrefWith({ [name]: '' })),
+    pageLink('Previous', previousPages.get(here)),
+    pageLink('Next', next),
+  );
 }
 
 /**

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+// Who has which role, and the API keys.
+
+import { call } from '../lib/api.js';
+import { code } from '../lib/dom.js';
+import { formatTime } from '../lib/format.js';
+import { isClusterWide, roleName, security } from '../lib/login.js';
+import { useCall } from '../lib/query.js';
+import { param } from '../lib/router.js';
+import { almadiaLine } from '../lib/shell.js';
+import { parseWhole } from '../lib/units.js';
+import { orderButton } from '../orders/order.js';
+import { actionButton, commandBox } from '../ui/controls.js';
+import { card, emptyState, notice, pageHead, panel, stack } from '../ui/layout.js';
+import { whenLoaded } from '../ui/problems.js';
+import { dataTable, PAGE_SIZE, pager } from '../ui/table.js';
+import { useState } from '../vendor/hooks.js';
+import { h } from '../vendor/preact.js';
+import { ROLE_COLUMNS } from './account.js';
+
+const ROLES = ['viewer', 'reader', 'writer', 'owner', 'operator', 'admin'].map((name) => [`ACCESS_ROLE_${name.toUpperCase()}`, name]);
+const DAY_MS = 86_400_000;
+/** @type {Pick<Order, 'needs'>} */
+const ADMIN = { needs: ['CLUSTER_ADMINISTER'] };
+
+/**
+ * @param {string} verb
+ * @param {Api.Binding} binding
+ */
+const accessLine = (verb, { principal = '', role, topicPatterns, groupPatterns, producerPatterns }) =>
+  almadiaLine(`access ${verb}`, [principal, roleName(role)], { topic: topicPatterns, group: groupPatterns, producer: producerPatterns });
+
+/** @returns {Order} */
+const grantRole = () => ({
+  ...ADMIN,
+  title: 'Grant a role',
+  verb: 'Grant',
+  fields: [
+    { name: 'principal', label: 'Principal', placeholder: 'key:shop', required: true, size: 'half' },
+    { name: 'role', label: 'Role', choices: ROLES, size: 'half' },
+    ...['Topics', 'Groups', 'Producers'].map((label) => ({
+      name: label,
+      label,
+      placeholder: 'names, or prefixes such as billing.*; separated by commas',
+      when: (/** @type {Values} */ { role }) => !isClusterWide(role),
+    })),
+  ],
+  plan(values) {
+    const role = /** @type {Api.AccessRole} */ (values.role);
+    const patterns = (name = '') =>
+      isClusterWide(role)
+        ? []
+        : values[name]
+            .split(',')
+            .map((each) => each.trim())
+            .filter(Boolean);
+    const principal = values.principal.includes(':') ? values.principal : `spiffe://almadia/client/${values.principal}`;
+    const binding = {
+      principal,
+      role,
+      topicPatterns: patterns('Topics'),
+      groupPatterns: patterns('Groups'),
+      producerPatterns: patterns('Producers'),
+    };
+    return {
+      effect: `Gives ${principal} the ${roleName(role)} role.`,
+      command: accessLine('grant', binding),
+      run: () => call('AccessService/GrantRole', { binding }).then(() => 'Granted.'),
+    };
+  },
+});
+
+/**
+ * @param {Api.Binding} binding
+ * @returns {Order}
+ */
+const revokeRole = (binding) => ({
+  ...ADMIN,
+  title: 'Revoke a role',
+  verb: 'Revoke',
+  dangerous: true,
+  plan: () => ({
+    effect: `Takes the ${roleName(binding.role)} role from ${binding.principal}. Its streams that need the role end.`,
+    command: accessLine('revoke', binding),
+    run: () => call('AccessService/RevokeRole', { binding }).then(() => 'Revoked.'),
+  }),
+});
+
+/**
+ * @param {(token?: string) => void} showToken
+ * @returns {Order}
+ */
+const createKey = (showToken) => ({
+  ...ADMIN,
+  title: 'Create an API key',
+  verb: 'Create key',
+  fields: [
+    { name: 'name', label: 'Name', required: true, size: 'half' },
+    { name: 'days', label: 'Valid for days', placeholder: 'for ever', size: 'half' },
+  ],
+  plan({ name, days }) {
+    const lifetimeMs = parseWhole(days || '0') * DAY_MS;
+    return {
+      effect: `Creates a key for the principal key:${name}.`,
+      command: almadiaLine('keys create', [name], { valid: lifetimeMs > 0 && `${lifetimeMs / DAY_MS}d` }),
+      async run() {
+        showToken((await call('AccessService/CreateApiKey', { name, lifetimeMs: String(lifetimeMs) })).token);
+        return `Created ${name}.`;
+      },
+    };
+  },
+});
+
+/**
+ * @param {Api.ApiKey} key
+ * @returns {Order}
+ */
+const deleteKey = ({ name = '', id }) => ({
+  ...ADMIN,
+  title: `Delete a key of ${name}`,
+  verb: 'Delete key',
+  dangerous: true,
+  confirmation: name,
+  plan: () => ({
+    effect: `Clients with the key ${id} are refused from now on. The roles of key:${name} stay.`,
+    command: almadiaLine('keys delete', [name], { id }),
+    run: () => call('AccessService/DeleteApiKey', { name, id }).then(() => 'Deleted.'),
+  }),
+});
+
+function RolesAndKeys() {
+  const [token, setToken] = useState(/** @type {string | undefined} */ (undefined));
+  const roles = useCall('AccessService/ListBindings', { pageSize: PAGE_SIZE, pageToken: param('page') });
+  const keys = useCall('AccessService/ListApiKeys', { pageSize: PAGE_SIZE, pageToken: param('keys') });
+  return [
+    token &&
+      notice(
+        'good',
+        stack('Copy this token now. It is never shown again.', commandBox(token)),
+        actionButton('Hide', () => setToken(undefined), 'small'),
+      ),
+    card(
+      { title: 'Roles', action: orderButton('Grant role', grantRole, 'small') },
+      whenLoaded(roles, ({ bindings }) =>
+        bindings
+          ? dataTable(bindings, [...ROLE_COLUMNS, ['Actions', (row) => orderButton('Revoke', () => revokeRole(row), 'small'), 'actions']])
+          : emptyState('No roles yet', 'Only those in the setting admins have access.'),
+      ),
+      pager(roles.data?.nextPageToken),
+    ),
+    card(
+      { title: 'API keys', action: orderButton('Create key', () => createKey(setToken), 'small') },
+      whenLoaded(keys, (page) =>
+        page.keys
+          ? dataTable(page.keys, [
+              ['Name', (row) => row.name],
+              ['Id', (row) => code(row.id)],
+              ['Created', (row) => formatTime(row.createTimeMs), 'number'],
+              ['Expires', (row) => (row.expireTimeMs ? formatTime(row.expireTimeMs) : 'never'), 'number'],
+              ['Actions', (row) => orderButton('Delete', () => deleteKey(row), 'small'), 'actions'],
+            ])
+          : emptyState('No keys yet', 'A key logs a program in. It can do nothing until it has a role.'),
+      ),
+      pager(keys.data?.nextPageToken, 'keys'),
+    ),
+  ];
+}
+
+export const AccessScreen = () => [
+  pageHead({ title: 'Access' }),
+  security.get()
+    ? h(RolesAndKeys, {})
+    : panel(
+        emptyState(
+          'Security is off',
+          'Everybody may do everything. Roles and keys need brokers with certificates: see “almadia certs --help”.',
+        ),
+      ),
+];
