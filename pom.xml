@@ -26,6 +26,7 @@
     <module>broker-server</module>
     <module>kafka</module>
     <module>clients/java</module>
+    <module>clients/testkit</module>
     <module>testing/history</module>
     <module>testing/simulation</module>
     <module>testing/chaos</module>
