@@ -35,6 +35,11 @@ def python_environment(folder):
     return find_python(), {**os.environ, "PYTHONPATH": str(stubs)}
 
 
+def package_environment() -> tuple[str, dict[str, str]]:
+    """A Python that has gRPC, or the one that PYTHON names, and an environment in which it finds the package `almadia`."""
+    return os.environ.get("PYTHON") or find_python(), {**os.environ, "PYTHONPATH": str(TOP / "clients/python/src")}
+
+
 def find_python(modules="grpc, google.protobuf", packages="python3-grpcio python3-protobuf"):
     """The first Python that has the modules: a version manager's may stand before the system's and lack them."""
     for each in ("python3", "/usr/bin/python3"):
@@ -47,10 +52,8 @@ def find_python(modules="grpc, google.protobuf", packages="python3-grpcio python
 def node_environment():
     """An environment in which Node finds the libraries of the examples."""
     tool("node", "Node 18 or newer")
-    modules = TOP / "examples/node/node_modules"
-    if not modules.is_dir():
-        run("npm", "--prefix", modules.parent, "ci", "--loglevel=error")
-    return {**os.environ, "NODE_PATH": str(modules)}
+    run(TOP / "clients/build")
+    return {**os.environ, "NODE_PATH": str(TOP / "examples/node/node_modules")}
 
 
 def install_js_tools(library):

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Connection } from './connection';
+import { type AlmadiaError, ofFailure } from './errors';
+import * as pb from './generated/v1';
+import { type ReadRecord, recordsOf } from './records';
+import { positionOf, Source, type SourceOptions, type Start } from './source';
+
+export interface ReaderOptions extends SourceOptions {
+  /** A map has the first offset of some partitions; the others are read from their earliest record, which is the default. */
+  start?: Start | Map<number, number>;
+  /** The default is all, also those that are added later. */
+  partitions?: number[];
+  /** Stops at the records that exist now. */
+  untilEnd?: boolean;
+}
+
+/** Reads a topic without a group: each record once and in order, across failovers. */
+export class Reader extends Source<pb.SubscribeRequest, pb.SubscribeResponse> {
+  private readonly offsets = new Map<number, bigint>();
+  private ends?: Map<number, bigint>;
+  /** Partitions that are to be read from their earliest record, which retention may still move. */
+  private readonly unread = new Set<number>();
+
+  constructor(
+    connection: Connection,
+    private readonly topic: string,
+    private readonly options: ReaderOptions,
+  ) {
+    super(connection, options);
+  }
+
+  protected async open() {
+    const { start, untilEnd, partitions: chosen = [] } = this.options;
+    if (untilEnd) this.ends ??= await this.resolve(positionOf('latest'));
+    const isFirst = this.offsets.size === 0;
+    if (isFirst || this.unread.size > 0) {
+      const position = positionOf(start instanceof Map ? 'earliest' : start);
+      for (const [partition, offset] of await this.resolve(position)) {
+        const given = start instanceof Map ? start.get(partition) : undefined;
+        if (isFirst && position.earliest && given === undefined) this.unread.add(partition);
+        if (isFirst || this.unread.has(partition)) this.offsets.set(partition, given === undefined ? offset : BigInt(given));
+      }
+    }
+    const count = [...this.offsets.keys()].reduce((most, partition) => Math.max(most, partition + 1), 0);
+    const partitions = [...(this.ends?.keys() ?? (chosen.length > 0 ? chosen : Array(count).keys()))];
+    const startOffsets = partitions.map((partition) => this.offsets.get(partition) ?? 0n);
+    const stopOffsets = [...(this.ends?.values() ?? [])].map((end, at) => BigInt(Math.max(Number(end), Number(startOffsets[at]))));
+    const request = {
+      topic: this.topic,
+      partitions,
+      startOffsets,
+      stopOffsets,
+      followGrowth: chosen.length === 0,
+      onDataLoss: this.onDataLoss,
+    };
+    const stream = await this.connection.stream(pb.ConsumerServiceService.subscribe, pb.SubscribeRequest.create(request), 2);
+    stream.finish();
+    return stream;
+  }
+
+  protected mayRetry(error: AlmadiaError): boolean {
+    return (error.reason === 'OFFSET_OUT_OF_RANGE' && this.unread.has(Number(error.metadata.partition))) || super.mayRetry(error);
+  }
+
+  protected take(): ReadRecord | undefined {
+    return this.isStopped ? undefined : this.records.next().value;
+  }
+
+  protected async advance(): Promise<ReadRecord | undefined> {
+    for (;;) {
+      const record = this.take();
+      if (record || this.isStopped || !this.handle(this.receive())) return record;
+    }
+  }
+
+  protected async handleInbox(): Promise<void> {
+    this.handle(this.receive());
+  }
+
+  private handle(answer: pb.SubscribeResponse | undefined): boolean {
+    const part = answer?.records ?? answer?.progress ?? answer?.dataLoss;
+    if (!answer || !part) return answer !== undefined;
+    this.offsets.set(part.partition, part.nextOffset);
+    this.unread.delete(part.partition);
+    if (answer.records) this.records = recordsOf(this.topic, part.partition, answer.records.batches);
+    if (answer.dataLoss)
+      this.connection.warn(`${answer.dataLoss.lostRecords} records of '${this.topic}', partition ${part.partition}, were removed unread`);
+    if (answer.progress?.done && this.ends?.delete(part.partition)) this.isStopped ||= this.ends.size === 0;
+    return true;
+  }
+
+  private async resolve(position: pb.Position): Promise<Map<number, bigint>> {
+    const request = { topic: this.topic, partitions: this.options.partitions ?? [], position };
+    for (;;) {
+      const { offsets } = await this.connection.call(pb.ConsumerServiceService.resolveOffsets, request);
+      const failure = offsets.find((each) => each.failure)?.failure;
+      if (!failure) return new Map(offsets.map((each) => [each.partition, each.offset]));
+      this.recover(ofFailure(failure));
+      await this.pause();
+    }
+  }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// Records that count together, or not at all.
+import type { Connection } from './connection';
+import { AlmadiaError } from './errors';
+import * as pb from './generated/v1';
+import { BATCH_BYTES } from './producer';
+import { batchOf, type Compression, type Data, messageOf, type SendOptions, sizeOf } from './records';
+
+// These answers to a commit hold for its earlier attempts too.
+const FINAL = ['TRANSACTION_EXPIRED', 'TRANSACTION_FENCED', 'TOPIC_NOT_FOUND'];
+const SERVICE = pb.TransactionServiceService;
+
+export interface TransactionOptions {
+  /** A client's first transaction with this id fences all earlier instances of that producer. */
+  producerId?: string;
+  /** 60 s by default. */
+  timeoutMs?: number;
+  compression?: Compression;
+}
+
+/** Stages the records of one transaction in batches, and keeps the receipts. */
+export class Staging {
+  readonly receipts: Buffer[] = [];
+  recordCount = 0n;
+  private begun?: Promise<pb.BeginTransactionResponse>;
+  private targets = new Map<string, { partition: number | undefined; records: pb.Record[] }>();
+  private bytes = 0;
+  /** Flushes run one after the other. After one has failed, all later ones fail. */
+  private flushed: Promise<void> = Promise.resolve();
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly request: Partial<pb.BeginTransactionRequest>,
+    private readonly compression: Compression = 'none',
+  ) {}
+
+  begin(): Promise<pb.BeginTransactionResponse> {
+    this.begun ??= this.connection.call(SERVICE.beginTransaction, pb.BeginTransactionRequest.create(this.request));
+    return this.begun;
+  }
+
+  async add(topic: string, value: Data, options: SendOptions): Promise<void> {
+    const [record, { partition }] = [messageOf(value, options), options];
+    // A topic has one open batch, so its records keep their order whether or not they name partitions.
+    const isDue = this.bytes >= 4 * BATCH_BYTES || (this.targets.get(topic) ?? { partition }).partition !== partition;
+    const flushed = isDue && this.flush();
+    const target = this.targets.get(topic) ?? { partition, records: [] };
+    this.targets.set(topic, target);
+    target.records.push(record);
+    this.bytes += sizeOf(record);
+    this.recordCount++;
+    await flushed;
+  }
+
+  /** Returns the handle. */
+  async flush(): Promise<Buffer> {
+    const { targets } = this;
+    this.targets = new Map();
+    this.bytes = 0;
+    this.flushed = this.flushed.then(async () => {
+      const { transaction } = await this.begin();
+      for (const [topic, { partition, records }] of targets)
+        await this.stage(pb.ProduceRequest.create({ topic, partition, transaction }), records);
+    });
+    await this.flushed;
+    return (await this.begin()).transaction;
+  }
+
+  private async stage(request: pb.ProduceRequest, records: pb.Record[]): Promise<void> {
+    if (records.length === 1 || records.reduce((sum, record) => sum + sizeOf(record), 0) <= 2 * BATCH_BYTES) {
+      try {
+        const answer = await this.connection.call(pb.ProducerServiceService.produce, {
+          ...request,
+          batch: batchOf(records, this.compression),
+        });
+        for (const result of answer.results) this.receipts.push(result.receipt);
+        return;
+      } catch (error) {
+        if (!(error instanceof AlmadiaError)) throw error;
+        if (error.reason !== 'BATCH_TOO_LARGE' || records.length === 1) throw error.withOutcome(false);
+      }
+    }
+    await this.stage(request, records.slice(0, records.length >> 1));
+    await this.stage(request, records.slice(records.length >> 1));
+  }
+}
+
+export class Transaction {
+  /** The id that `almadia transactions` shows. */
+  readonly id: string;
+  /** With a producerId: the note of its last commit. Set it to commit another one, such as the position in a source. */
+  note: string;
+  private isOver = false;
+
+  private constructor(
+    private readonly staging: Staging,
+    begun: pb.BeginTransactionResponse,
+  ) {
+    this.id = begun.transactionId;
+    this.note = begun.note;
+  }
+
+  /** @internal */
+  static async run<T>(connection: Connection, work: (transaction: Transaction) => T | Promise<T>, options: TransactionOptions): Promise<T> {
+    const { producerId = '', timeoutMs, compression } = options;
+    const staging = new Staging(connection, { producerId, producerEpoch: connection.epochs.get(producerId), timeoutMs }, compression);
+    const begun = await staging.begin();
+    connection.epochs.set(producerId, begun.producerEpoch);
+    const transaction = new Transaction(staging, begun);
+    let result: T;
+    try {
+      result = await work(transaction);
+      transaction.isOver = true;
+      await staging.flush();
+    } catch (error) {
+      transaction.isOver = true;
+      // If the abort fails, the deadline does the same.
+      await connection
+        .call(SERVICE.abortTransaction, pb.AbortTransactionRequest.create({ transaction: begun.transaction }), 5_000)
+        .catch(() => {});
+      throw error;
+    }
+    const { receipts, recordCount } = staging;
+    try {
+      await connection.call(
+        SERVICE.commitTransaction,
+        pb.CommitTransactionRequest.create({ transaction: begun.transaction, receipts, recordCount, note: transaction.note }),
+      );
+    } catch (error) {
+      if (error instanceof AlmadiaError && (FINAL.includes(error.reason) || error.metadata.state === 'aborted'))
+        throw error.withOutcome(false);
+      // The next transaction fences this one, so it gets the final note.
+      if (error instanceof AlmadiaError && error.outcome === 'UNKNOWN') connection.epochs.delete(producerId);
+      throw error;
+    }
+    return result;
+  }
+
+  /** Adds a record. Nobody can read it before the commit. */
+  async send(topic: string, value: Data, options: SendOptions = {}): Promise<void> {
+    if (this.isOver) throw new Error('the transaction is over');
+    await this.staging.add(topic, value, options);
+  }
+}

@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One implementation for threads and asyncio: an operation is a generator that yields what it waits for."""
+
+import asyncio
+import contextlib
+import functools
+import queue
+from typing import Any, Awaitable, Callable, Coroutine, Generator, NamedTuple, ParamSpec, Protocol, TypeVar
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+class Completion(Protocol):
+    def add_done_callback(self, fn: Callable[[Any], object]) -> None: ...
+
+
+class Wait(NamedTuple):
+    """Ends when the future is done or the time has passed."""
+    future: Completion | None
+    seconds: float | None = None
+
+
+Steps = Generator[Wait | Awaitable[object], None, T]
+
+
+def run(steps: Steps[T]) -> T:
+    try:
+        while True:
+            wait = next(steps)
+            if not isinstance(wait, Wait):
+                raise TypeError("an async callback needs almadia.aio.Client")
+            _block(wait)
+    except StopIteration as end:
+        result: T = end.value
+        return result
+    finally:
+        steps.close()
+
+
+async def run_async(steps: Steps[T]) -> T:
+    try:
+        while True:
+            wait = next(steps)
+            await (_suspend(wait) if isinstance(wait, Wait) else wait)
+    except StopIteration as end:
+        result: T = end.value
+        return result
+    finally:
+        steps.close()
+
+
+def _block(wait: Wait) -> None:
+    # Unlike an Event, this queue may be used by a signal handler that interrupts the wait.
+    done: queue.SimpleQueue[object] = queue.SimpleQueue()
+    if wait.future is not None:
+        wait.future.add_done_callback(done.put)
+    with contextlib.suppress(queue.Empty):
+        done.get(timeout=None if wait.seconds is None else max(0.0, wait.seconds))
+
+
+async def _suspend(wait: Wait) -> None:
+    loop, event = asyncio.get_running_loop(), asyncio.Event()
+
+    def wake(_: object) -> None:
+        with contextlib.suppress(RuntimeError):  # The loop has ended, so nobody waits.
+            loop.call_soon_threadsafe(event.set)
+
+    if wait.future is not None:
+        wait.future.add_done_callback(wake)
+    timer = None if wait.seconds is None else loop.call_later(wait.seconds, event.set)
+    try:
+        await event.wait()
+    finally:
+        if timer:
+            timer.cancel()
+
+
+def blocking(operation: Callable[P, Steps[T]]) -> Callable[P, T]:
+    @functools.wraps(operation)
+    def method(*args: P.args, **kwargs: P.kwargs) -> T:
+        return run(operation(*args, **kwargs))
+    return method
+
+
+def awaitable(operation: Callable[P, Steps[T]]) -> Callable[P, Coroutine[Any, Any, T]]:
+    @functools.wraps(operation)
+    async def method(*args: P.args, **kwargs: P.kwargs) -> T:
+        return await run_async(operation(*args, **kwargs))
+    return method

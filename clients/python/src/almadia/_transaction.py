@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Records that count together, or not at all."""
+
+import contextlib
+
+from ._connection import Connection
+from ._producer import BATCH_BYTES
+from ._records import Compression, Data, Headers, batch_of, serialize
+from ._steps import Steps
+from .errors import AlmadiaError
+from .v1 import transaction_service_pb2 as pb
+from .v1.producer_service_pb2 import ProduceRequest, ProduceResponse
+
+# These answers to a commit hold for its earlier attempts too.
+FINAL = ("TRANSACTION_EXPIRED", "TRANSACTION_FENCED", "TOPIC_NOT_FOUND")
+
+
+class Staging:
+    """Stages the records of one transaction in batches, and keeps the receipts."""
+
+    def __init__(self, connection: Connection, begin: pb.BeginTransactionRequest, compression: Compression) -> None:
+        self._connection, self._begin, self._compression = connection, begin, compression
+        self._begun: pb.BeginTransactionResponse | None = None
+        self._target: dict[str, tuple[int | None, list[bytes]]] = {}
+        self._bytes = self.record_count = 0
+        self.receipts: list[bytes] = []
+
+    def begin(self) -> Steps[pb.BeginTransactionResponse]:
+        if self._begun is None:
+            self._begun = yield from self._connection.call("TransactionService/BeginTransaction", self._begin, pb.BeginTransactionResponse)
+        return self._begun
+
+    def add(self, topic: str, partition: int | None, record: bytes) -> Steps[None]:
+        # A topic has one open batch, so its records keep their order whether or not they name partitions.
+        if self._bytes >= 4 * BATCH_BYTES or self._target.get(topic, (partition,))[0] != partition:
+            yield from self.flush()
+        self._target.setdefault(topic, (partition, []))[1].append(record)
+        self._bytes += len(record)
+        self.record_count += 1
+
+    def flush(self) -> Steps[bytes]:
+        """Returns the handle. Records of an interrupted flush lack their receipts, and record_count then fails the commit."""
+        handle = (yield from self.begin()).transaction
+        targets, self._target, self._bytes = self._target, {}, 0
+        for topic, (partition, records) in targets.items():
+            yield from self._stage(ProduceRequest(topic=topic, partition=partition, transaction=handle), records)
+        return handle
+
+    def _stage(self, request: ProduceRequest, records: list[bytes]) -> Steps[None]:
+        if len(records) == 1 or sum(map(len, records)) <= 2 * BATCH_BYTES:
+            request.batch.CopyFrom(batch_of(records, self._compression))
+            try:
+                answer = yield from self._connection.call("ProducerService/Produce", request, ProduceResponse)
+                self.receipts += [result.receipt for result in answer.results]
+                return
+            except AlmadiaError as error:
+                if error.reason != "BATCH_TOO_LARGE" or len(records) == 1:
+                    raise error.with_outcome(False) from None
+        yield from self._stage(request, records[:len(records) // 2])
+        yield from self._stage(request, records[len(records) // 2:])
+
+
+class TransactionCore:
+    """One thread or task at a time."""
+
+    id = ""
+    """The id that `almadia transactions` shows."""
+    note = ""
+    """With a producer_id: the note of its last commit. Set it to commit another one, such as the position in a source."""
+
+    def __init__(self, connection: Connection, *, producer_id: str = "", timeout: float = 60, compression: Compression = "none") -> None:
+        """A `with` block commits at its end, or aborts after an exception.
+
+        A client's first transaction with a `producer_id` fences all earlier instances of that producer.
+        """
+        self._connection, self._producer_id = connection, producer_id
+        begin = pb.BeginTransactionRequest(producer_id=producer_id, producer_epoch=connection.epochs.get(producer_id, 0),
+                                           timeout_ms=int(timeout * 1000))
+        self._staging = Staging(connection, begin, compression)
+        self._is_over = False
+
+    def _begin(self) -> Steps[None]:
+        if self._is_over:
+            raise ValueError("the transaction is over")
+        if not self.id:
+            begun = yield from self._staging.begin()
+            self.id, self.note = begun.transaction_id, self.note or begun.note
+            self._connection.epochs[self._producer_id] = begun.producer_epoch
+
+    def _send(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
+              timestamp_ms: int = 0, record_id: Data = None) -> Steps[None]:
+        """Adds a record. Nobody can read it before the commit."""
+        yield from self._begin()
+        yield from self._staging.add(topic, partition, serialize(value, key, headers, timestamp_ms, record_id))
+
+    def _commit(self) -> Steps[None]:
+        """Returns when the transaction is committed. After an error with the outcome NOT_APPLIED, none of it counts."""
+        yield from self._begin()
+        self._is_over = True
+        request = pb.CommitTransactionRequest(transaction=(yield from self._staging.flush()), receipts=self._staging.receipts,
+                                              record_count=self._staging.record_count, note=self.note)
+        try:
+            yield from self._connection.call("TransactionService/CommitTransaction", request, pb.CommitTransactionResponse)
+        except AlmadiaError as error:
+            if error.reason in FINAL or error.metadata.get("state") == "aborted":
+                raise error.with_outcome(False) from None
+            if error.outcome == "UNKNOWN":
+                self._connection.epochs[self._producer_id] = 0  # The next transaction fences this one, so it gets the final note.
+            raise
+
+    def _abort(self) -> Steps[None]:
+        """Drops the records."""
+        was_open, self._is_over = self.id and not self._is_over, True
+        if was_open:
+            request = pb.AbortTransactionRequest(transaction=(yield from self._staging.begin()).transaction)
+            with contextlib.suppress(AlmadiaError):  # The deadline does the same.
+                yield from self._connection.call("TransactionService/AbortTransaction", request, pb.AbortTransactionResponse, 5)
+
+    def _end(self, has_failed: bool) -> Steps[None]:
+        if not self._is_over:
+            yield from self._abort() if has_failed else self._commit()

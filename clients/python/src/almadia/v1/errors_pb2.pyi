@@ -1,0 +1,103 @@
+from google.protobuf import descriptor_pb2 as _descriptor_pb2
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+ERROR_REASON_ACCESS_CHANGE_REFUSED: ErrorReason
+ERROR_REASON_ACCESS_DENIED: ErrorReason
+ERROR_REASON_BATCH_TOO_LARGE: ErrorReason
+ERROR_REASON_BROKER_DECOMMISSIONED: ErrorReason
+ERROR_REASON_BROKER_DRAINING: ErrorReason
+ERROR_REASON_BROKER_ID_IN_USE: ErrorReason
+ERROR_REASON_BROKER_NOT_FOUND: ErrorReason
+ERROR_REASON_BROKER_STARTING: ErrorReason
+ERROR_REASON_BROKER_STOPPING: ErrorReason
+ERROR_REASON_CHECKSUM_MISMATCH: ErrorReason
+ERROR_REASON_CODEC_NOT_ALLOWED: ErrorReason
+ERROR_REASON_COMMIT_STALE: ErrorReason
+ERROR_REASON_CONFIRMATION_NEEDED: ErrorReason
+ERROR_REASON_COUNT_MISMATCH: ErrorReason
+ERROR_REASON_CREDENTIALS_EXPIRED: ErrorReason
+ERROR_REASON_DATA_CORRUPTION: ErrorReason
+ERROR_REASON_DATA_PUT_BACK: ErrorReason
+ERROR_REASON_DISK_FULL: ErrorReason
+ERROR_REASON_ETAG_MISMATCH: ErrorReason
+ERROR_REASON_EXPECTED_OFFSET_MISMATCH: ErrorReason
+ERROR_REASON_FEATURE_NOT_ENABLED: ErrorReason
+ERROR_REASON_GROUP_KIND: ErrorReason
+ERROR_REASON_GROUP_LIMIT: ErrorReason
+ERROR_REASON_GROUP_NOT_EMPTY: ErrorReason
+ERROR_REASON_GROUP_NOT_FOUND: ErrorReason
+ERROR_REASON_HTTP_ACCESS_DENIED: ErrorReason
+ERROR_REASON_INTERNAL: ErrorReason
+ERROR_REASON_INVALID_ARGUMENT: ErrorReason
+ERROR_REASON_KEY_REQUIRED: ErrorReason
+ERROR_REASON_MALFORMED_RECORDS: ErrorReason
+ERROR_REASON_MEMBER_FENCED: ErrorReason
+ERROR_REASON_MEMBER_NOT_FOUND: ErrorReason
+ERROR_REASON_NOT_COMPACTED: ErrorReason
+ERROR_REASON_NOT_ENOUGH_BROKERS: ErrorReason
+ERROR_REASON_NOT_LEADER: ErrorReason
+ERROR_REASON_NO_LEADER: ErrorReason
+ERROR_REASON_OFFSET_OUT_OF_RANGE: ErrorReason
+ERROR_REASON_OPERATION_IN_PROGRESS: ErrorReason
+ERROR_REASON_OPERATION_NOT_FOUND: ErrorReason
+ERROR_REASON_OUTCOME_UNKNOWN: ErrorReason
+ERROR_REASON_PARTITION_LIMIT: ErrorReason
+ERROR_REASON_PARTITION_NOT_FOUND: ErrorReason
+ERROR_REASON_PRODUCER_FENCED: ErrorReason
+ERROR_REASON_PRODUCER_LIMIT: ErrorReason
+ERROR_REASON_PRODUCER_NUMBERING_MIXED: ErrorReason
+ERROR_REASON_QUORUM_AT_RISK: ErrorReason
+ERROR_REASON_QUORUM_LOST: ErrorReason
+ERROR_REASON_QUOTA_EXCEEDED: ErrorReason
+ERROR_REASON_READ_TIMEOUT: ErrorReason
+ERROR_REASON_RECORD_ID_LIMIT: ErrorReason
+ERROR_REASON_RECORD_ID_TOO_LONG: ErrorReason
+ERROR_REASON_RECORD_TOO_LARGE: ErrorReason
+ERROR_REASON_SEGMENT_PENDING: ErrorReason
+ERROR_REASON_SEQUENCE_GAP: ErrorReason
+ERROR_REASON_SEQUENCE_REGRESSED: ErrorReason
+ERROR_REASON_SIZE_MISMATCH: ErrorReason
+ERROR_REASON_THROTTLED: ErrorReason
+ERROR_REASON_TLS_REQUIRED: ErrorReason
+ERROR_REASON_TOPIC_EXISTS: ErrorReason
+ERROR_REASON_TOPIC_NOT_FOUND: ErrorReason
+ERROR_REASON_TRANSACTION_EXPIRED: ErrorReason
+ERROR_REASON_TRANSACTION_FENCED: ErrorReason
+ERROR_REASON_TRANSACTION_LIMIT: ErrorReason
+ERROR_REASON_TRANSACTION_OVER: ErrorReason
+ERROR_REASON_UNAUTHENTICATED: ErrorReason
+ERROR_REASON_UNKNOWN_PRODUCER_EPOCH: ErrorReason
+ERROR_REASON_UNSPECIFIED: ErrorReason
+ERROR_REASON_VALUE_NOT_FOUND: ErrorReason
+ERROR_REASON_VERSION_TOO_OLD: ErrorReason
+ERROR_REASON_WRONG_CLUSTER: ErrorReason
+ERROR_REASON_WRONG_INCARNATION: ErrorReason
+REASON_FIELD_NUMBER: _ClassVar[int]
+RETRY_CLASS_BACKOFF: RetryClass
+RETRY_CLASS_IF_IDEMPOTENT: RetryClass
+RETRY_CLASS_NO: RetryClass
+RETRY_CLASS_OPERATOR: RetryClass
+RETRY_CLASS_REDIRECT: RetryClass
+RETRY_CLASS_REREAD: RetryClass
+RETRY_CLASS_UNSPECIFIED: RetryClass
+reason: _descriptor.FieldDescriptor
+
+class ReasonInfo(_message.Message):
+    __slots__ = ["grpc_code", "outcome", "retry"]
+    GRPC_CODE_FIELD_NUMBER: _ClassVar[int]
+    OUTCOME_FIELD_NUMBER: _ClassVar[int]
+    RETRY_FIELD_NUMBER: _ClassVar[int]
+    grpc_code: int
+    outcome: str
+    retry: RetryClass
+    def __init__(self, grpc_code: _Optional[int] = ..., retry: _Optional[_Union[RetryClass, str]] = ..., outcome: _Optional[str] = ...) -> None: ...
+
+class RetryClass(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+
+class ErrorReason(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
