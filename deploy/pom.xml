@@ -27,7 +27,7 @@
 
   <build>
     <plugins>
-      <!-- rocksdbjni carries 15 native libraries, 92 MB, and zstd-jni 17, 16 MB; the distribution is for Linux on x86_64 and
+      <!-- rocksdbjni carries 15 native libraries, 92 MB, and zstd-jni 17, 16 MB; the distribution is for Linux and macOS on x86_64 and
            aarch64. -->
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
@@ -43,12 +43,12 @@
                 <zip destfile="${project.build.directory}/trimmed/rocksdbjni-${rocksdb.version}.jar"
                      modificationtime="${project.build.outputTimestamp}" whenempty="fail">
                   <zipfileset src="${org.rocksdb:rocksdbjni:jar}"
-                              excludes="*.dll,*.jnilib,*ppc64le*,*s390x*,*riscv64*,*linux32*,*musl*"/>
+                              excludes="*.dll,*ppc64le*,*s390x*,*riscv64*,*linux32*,*musl*"/>
                 </zip>
                 <zip destfile="${project.build.directory}/trimmed/zstd-jni-${zstd.version}.jar"
                      modificationtime="${project.build.outputTimestamp}" whenempty="fail">
                   <zipfileset src="${com.github.luben:zstd-jni:jar}"
-                              excludes="aix/,darwin/,freebsd/,win/,linux/arm/,linux/i386/,linux/loongarch64/,linux/mips64/,linux/ppc64/,linux/ppc64le/,linux/riscv64/,linux/s390x/"/>
+                              excludes="aix/,freebsd/,win/,linux/arm/,linux/i386/,linux/loongarch64/,linux/mips64/,linux/ppc64/,linux/ppc64le/,linux/riscv64/,linux/s390x/"/>
                 </zip>
               </target>
             </configuration>

@@ -36,6 +36,7 @@
   testing/acceptance/run.py quotas                          rates hold, and other principals stay fast
   testing/acceptance/run.py console-load                    response times and memory of the console under four loads
   testing/acceptance/run.py kafka [--quick] [--only a,b]    Kafka's clients, tools and test suites against the Kafka port
+  testing/acceptance/run.py packages                        what tools/release builds, installed outside the checkout
   testing/acceptance/run.py all
 
 Each scenario ends with one line, `NAME: ok …` with its figures, or `NAME: FAILED …` and exit code 1.
@@ -66,6 +67,7 @@ from idempotent import idempotent
 from kafka_suites import kafka
 from locales import locales
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
+from packages import packages
 from payload_files import payload_files
 from quotas import quotas
 from releases import RELEASES
@@ -341,7 +343,7 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "compaction": compaction, "new-voter": new_voter,
              "payload-files": payload_files, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales,
-             "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka}
+             "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka, "packages": packages}
 
 
 def main():

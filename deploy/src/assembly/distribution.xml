@@ -37,6 +37,49 @@
       <outputDirectory>monitoring</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
+    <fileSet>
+      <directory>src/dist</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes>
+        <include>almadia</include>
+      </includes>
+      <fileMode>0755</fileMode>
+    </fileSet>
+    <fileSet>
+      <directory>src/dist</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes>
+        <include>README.md</include>
+      </includes>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <fileSet>
+      <directory>systemd</directory>
+      <outputDirectory>systemd</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <!-- These keep their places, so that the manual's links and commands hold. -->
+    <fileSet>
+      <directory>..</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes>
+        <include>docs/**</include>
+        <include>deploy/README.md</include>
+        <include>proto/src/main/proto/almadia/v1/*</include>
+        <include>examples/**</include>
+        <include>clients/*/README.md</include>
+        <include>clients/python/pyproject.toml</include>
+        <include>clients/python/src/**</include>
+      </includes>
+      <excludes>
+        <exclude>examples/run</exclude>
+        <exclude>**/node_modules/**</exclude>
+        <exclude>**/__pycache__/**</exclude>
+        <exclude>**/*.egg-info/**</exclude>
+        <exclude>**/target/**</exclude>
+      </excludes>
+      <fileMode>0644</fileMode>
+    </fileSet>
   </fileSets>
   <files>
     <file>

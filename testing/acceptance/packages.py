@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What tools/release builds, used outside the checkout as its manual says."""
+
+import argparse
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tarfile
+
+from cluster import TOP, Cluster, demand
+from kafka_cluster import Program, wait_for
+from languages import package_environment, run
+
+RELEASE = TOP / "target/release"
+
+
+def commands(page: pathlib.Path) -> list[list[str]]:
+    """The page's blocks of commands, each as its lines."""
+    blocks = re.findall(r"(?:^    .*\n)+", page.read_text().replace("\\\n", ""), re.M)
+    return [[line.strip() for line in block.splitlines()] for block in blocks]
+
+
+def follow_page(cluster: Cluster, home: pathlib.Path, page: str) -> int:
+    """Runs each command in one shell. Brokers run in the background, as they would in terminals of their own."""
+    script, count = ["set -e", "trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT"], 0
+    healthy = "./almadia cluster health --wait --timeout 90s"
+    for line in (line for block in commands(home / page) for line in block):
+        count += 1
+        if line.startswith("almadia server --broker-id 1"):
+            script += ["kill $!; wait $! || true"]
+        if "demo" in line:
+            script += [f"{line} </dev/null >demo.log 2>&1 &", "until grep -q 'records a second' demo.log; do sleep 1; done"]
+        elif " server " in line:
+            script += [f"{line} &", *([healthy] if "--dev" in line or "--broker-id 3" in line else [])]
+            script += [f"second=$!; again='{line}'"] if "--broker-id 2" in line else []
+        elif line.startswith("pkill"):
+            script += ["kill -9 $second"]  # The page's pattern could match processes that are not ours.
+        elif "after you have started broker 2 again" in line:
+            script += ["$again &", line]
+        else:
+            script += [f"{line} || (($? == 10))" if line == "almadia cluster health" else line]
+    environment = {name: value for name, value in os.environ.items() if name not in ("ALMADIA_SERVER", "ALMADIA_CLASS_PATH")}
+    Program(cluster.directory, pathlib.Path(page).stem, ["bash", "-c", "\n".join(script)], cwd=home, env=environment).finish(600)
+    return count
+
+
+def outlives_a_broker(cluster: Cluster, home: pathlib.Path, name: str, *command: object) -> None:
+    events = (home / "examples/data/orders.jsonl").read_bytes().splitlines(keepends=True)
+    program = Program(cluster.directory, name, [*command, name], stdin=subprocess.PIPE,
+                      env={**os.environ, "ALMADIA_SERVER": cluster.servers()})
+    cluster.helpers.append(program.process)
+    consume = "consume", name, "--from-beginning", "--until-end", "-f", "%k %v\n"
+    assert program.process.stdin
+    with program.process.stdin as source:
+        source.writelines(events[:2500])
+        source.flush()
+        wait_for(lambda: cluster.cli(*consume, "-n", "1", check=False).stdout, "it writes", program)
+        source.writelines(events[2500:3500])
+        source.flush()
+        cluster.kill(1)
+        source.writelines(events[3500:])
+    read = program.finish()
+    stored = cluster.cli(*consume, server=cluster.endpoint(2)).stdout.splitlines()
+    demand(len(set(stored)) == len(stored) == len(set(read)) == len(events), f"{name}: {len(stored)} stored and {len(read)} read")
+    cluster.start(1)
+    cluster.wait_healthy()
+
+
+def packages(cluster: Cluster, _: argparse.Namespace) -> str:
+    work = cluster.directory
+    subprocess.run([TOP / "tools/release"], stdin=subprocess.DEVNULL, check=True, timeout=1200)
+    with tarfile.open(next(RELEASE.glob("almadia-*.tar.gz"))) as archive:
+        archive.extractall(work / "archive")
+    home = next((work / "archive").iterdir())
+    count = sum(follow_page(cluster, home, page) for page in ("README.md", "docs/quick-start.md"))
+
+    cluster.start()
+    cluster.wait_healthy()
+    sources = {"wheel": next(RELEASE.glob("*.whl")), "git": f"git+file://{TOP}#subdirectory=clients/python",
+               "archive": home / "clients/python"}
+    for name, source in sources.items():
+        python = work / f"venv-{name}/bin/python"
+        run(package_environment()[0], "-m", "venv", "--system-site-packages", "--without-pip", python.parents[1])
+        run(python, "-m", "pip", "install", "--quiet", "--no-index", "--no-build-isolation", source)
+        outlives_a_broker(cluster, home, f"python-{name}", python, home / "examples/python/orders.py")
+    run(python, "-m", "pytest", "-q", shutil.copytree(TOP / "clients/python/tests", work / "tests"), "-k", "null_empty", cwd=work,
+        env={**os.environ, "ALMADIA": str(home / "almadia")})
+    run("npm", "install", "--loglevel=error", next(RELEASE.glob("almadia-[0-9]*.tgz")), cwd=home / "examples/node")
+    outlives_a_broker(cluster, home, "node", "node", home / "examples/node/orders.js")
+    cluster.stop()
+
+    maven = Program(work, "maven", ["mvn", "-B", "test", f"-Dalmadia.release={RELEASE}"], cwd=home / "examples/testing")
+    ready = [line for line in maven.finish(600) if line.startswith("ready after")]
+    return f"{count} commands of the archive's pages work; four installations outlive a broker; the testkit's broker was {ready[0]}"
