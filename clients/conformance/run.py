@@ -110,9 +110,12 @@ class Trial:
         self.start("process", self.source, self.copy)
         self.start("transact", self.first, self.second)
 
+    def printing(self) -> list[Program]:
+        return [self.started[verb][-1] for verb in ("produce", "read", "consume", "transact")]
+
     def go_on(self) -> None:
         copied = self.count(self.copy)
-        self.wait_for_progress(*(self.started[verb][-1] for verb in ("produce", "read", "consume", "transact")))
+        self.wait_for_progress(*self.printing())
         self.wait("the copy grows", lambda: self.count(self.copy) > copied)
 
     def restart(self) -> None:
@@ -164,6 +167,19 @@ def check_order(stored: list[str]) -> None:
         demand([homes.setdefault(number % 150, partition), "2", partition][number % 3] == partition, f"{value} is in partition {partition}")
 
 
+def disturb(cluster: Cluster, broker: int, turn: int, trials: list[Trial]) -> None:
+    """Of four brokers, two are killed, one stops gracefully, and one is silent until all clients have gone on without it."""
+    if turn % 4 == 2:
+        cluster.pause(broker)
+        for trial in trials:
+            for _ in range(2):  # The first lines may have been on their way.
+                trial.wait_for_progress(*trial.printing())
+        cluster.resume(broker)
+    else:
+        cluster.terminate(broker) if turn % 4 == 3 else cluster.kill(broker)
+        cluster.start(broker)
+
+
 def try_clients(cluster: Cluster, clients: list[str], kills: int) -> None:
     trials = [Trial(cluster, client) for client in clients]
     for trial in trials:
@@ -172,9 +188,7 @@ def try_clients(cluster: Cluster, clients: list[str], kills: int) -> None:
         broker = cluster.ids[turn % len(cluster.ids)]
         for trial in trials:
             trial.go_on()
-        # Every fourth broker stops gracefully.
-        cluster.terminate(broker) if turn % 4 == 3 else cluster.kill(broker)
-        cluster.start(broker)
+        disturb(cluster, broker, turn, trials)
         for trial in trials if turn == 0 else []:
             trial.restart()
         cluster.wait_healthy()

@@ -45,6 +45,13 @@ export function pauseAfter(failures: number, error: AlmadiaError): number {
   return Math.max(error.retryAfterMs, Math.min(1000, 20 * 2 ** failures) * (0.5 + Math.random() / 2));
 }
 
+function bearer(text: string): string {
+  const token = text.trim().replace(/^Bearer /, '');
+  // gRPC's own error would show the secret.
+  if (!/^[!-~]+$/.test(token)) throw new TypeError('the token is empty, or has spaces or characters outside ASCII');
+  return `Bearer ${token}`;
+}
+
 function credentialsOf({ tls, ca, certs, token }: ClientOptions): grpc.ChannelCredentials {
   if (!tls && !ca && !certs) {
     if (token !== undefined) throw new TypeError('a token needs TLS: set tls, ca or certs');
@@ -128,7 +135,7 @@ export class Connection {
   private async prepare() {
     const headers = new grpc.Metadata();
     const { token } = this.options;
-    if (token !== undefined) headers.set('authorization', `Bearer ${(typeof token === 'string' ? token : await token()).trim()}`);
+    if (token !== undefined) headers.set('authorization', bearer(typeof token === 'string' ? token : await token()));
     if (this.isClosed) throw new Error('the client is closed');
     const channel = this.channels.get(this.server) ?? new grpc.Client(this.server, this.credentials, CHANNEL);
     this.channels.set(this.server, channel);

@@ -90,6 +90,7 @@ export class Consumer extends Source<pb.ConsumeRequest, pb.ConsumeResponse> {
 
   /** Commits all records that you have received, and waits for the answer. After an error they may be delivered again. */
   async commit(): Promise<void> {
+    if (!this.connection.children.has(this)) throw new Error('the consumer is closed: commit inside the loop');
     this.putDown();
     await this.commitProcessed();
   }

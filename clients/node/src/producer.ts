@@ -224,7 +224,7 @@ class Lane {
   }
 
   private handle({ opened, ack, goingAway, partitions }: pb.ProduceStreamResponse): void {
-    this.partitions = Math.max(this.partitions, partitions, opened?.partitions ?? 0);
+    this.partitions = Math.max(partitions, opened?.partitions ?? this.partitions);
     if (goingAway) this.connection.learn(goingAway.endpoints);
     if (opened) {
       this.connection.learn(opened.leaders.map((leader) => leader.endpoint));

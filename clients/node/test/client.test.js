@@ -127,6 +127,7 @@ test('the record at which a loop is left comes again, unless it was committed', 
     await consumer.commit();
     break;
   }
+  await assert.rejects(consumer.commit(), /inside the loop/);
   assert.equal((await first(client.consumer('work', 'work'))).offset, 5);
 });
 
@@ -178,6 +179,11 @@ test('nothing was applied where nobody listens', async () => {
   for (const attempt of [() => lonely.producer().send('t', ''), () => lonely.consumer('g', 't'), () => lonely.getTopic('t')])
     await assert.rejects(attempt, (error) => error instanceof UnavailableError && error.outcome === 'NOT_APPLIED');
   await lonely.close();
+});
+
+test('a malformed token is not shown', async () => {
+  const refused = await new Client(broker.server, { tls: true, token: 'top\nsecret' }).listTopics().catch(String);
+  assert.match(refused, /^TypeError: the token is empty/);
 });
 
 test('a token is never sent without TLS', () => {

@@ -6,6 +6,8 @@ import datetime
 import itertools
 import os
 import socket
+import subprocess
+import sys
 import uuid
 
 import pytest
@@ -194,6 +196,26 @@ def test_nothing_was_applied_where_nobody_listens():
                 with pytest.raises(almadia.UnavailableError, match="gRPC port") as failed:
                     attempt()
                 assert failed.value.outcome == "NOT_APPLIED"
+
+
+def test_records_of_a_producer_that_is_never_closed_are_stored(client, almadia_broker):
+    program = f"import almadia; p = almadia.Client({almadia_broker.server!r}).producer(); [p.send('t', str(n)) for n in range(50_000)]"
+    subprocess.run([sys.executable, "-c", program], check=True)
+    assert numbers(client.reader("t", until_end=True)) == list(range(50_000))
+
+
+def test_a_closed_consumer_does_not_pretend_to_commit(client):
+    fill(client, "t", 1)
+    with client.consumer("g", "t") as consumer:
+        next(consumer)
+    with pytest.raises(ValueError, match="closed"):
+        consumer.commit()
+
+
+def test_a_malformed_token_is_not_shown(almadia_broker):
+    with pytest.raises(ValueError) as refused, almadia.Client(almadia_broker.server, tls=True, token="top\nsecret") as client:
+        client.list_topics()
+    assert "secret" not in str(refused.value)
 
 
 def test_a_token_is_never_sent_without_tls():

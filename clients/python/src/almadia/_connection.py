@@ -5,6 +5,7 @@ import collections
 import logging
 import queue
 import random
+import re
 import threading
 import time
 from concurrent.futures import Future
@@ -61,7 +62,12 @@ class Connection:
             return server, self._channels[server]
 
     def headers(self) -> list[tuple[str, str]]:
-        return [("authorization", f"Bearer {self._token().strip()}")] if self._token else []
+        if self._token is None:
+            return []
+        token = self._token().strip().removeprefix("\ufeff").removeprefix("Bearer ")
+        if not re.fullmatch("[!-~]+", token):  # gRPC's own error would show the secret.
+            raise ValueError("the token is empty, or has spaces or characters outside ASCII")
+        return [("authorization", f"Bearer {token}")]
 
     def learn(self, servers: Iterable[str]) -> None:
         with self._lock:

@@ -274,6 +274,8 @@ class ConsumerCore(Source):
 
     def _commit(self) -> Steps[None]:
         """Commits all records that you have received, and waits for the answer. After an error they may be delivered again."""
+        if self not in self._connection.children:
+            raise ValueError("the consumer is closed")
         self._put_down()
         yield from self._commit_processed()
 

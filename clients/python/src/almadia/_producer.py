@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """An idempotent producer. Each lane is one stream under a new random name, so no restart can reuse a sequence."""
 
+import atexit
 import collections
 import random
 import threading
@@ -172,7 +173,7 @@ class Lane:
                 self._connection.leave(stream.server)
 
     def _handle(self, answer: pb.ProduceStreamResponse) -> None:
-        self.partitions = max(self.partitions, answer.partitions, answer.opened.partitions)
+        self.partitions = max(answer.partitions, answer.opened.partitions or self.partitions)
         if answer.HasField("opened"):
             self._connection.learn(leader.endpoint for leader in answer.opened.leaders)
             if not self._epoch and not self._is_routed:
@@ -259,6 +260,7 @@ class ProducerCore:
         """Batches records, and stores each once and in order, across failovers."""
         self._connection, self._compression = connection, compression
         connection.children.add(self)
+        atexit.register(self._close_at_exit)
         self._lock = threading.Lock()
         self._lanes: dict[tuple[str, bool], Lane] = {}
         self._unacked: dict[Batch, None] = {}
@@ -303,11 +305,15 @@ class ProducerCore:
     def _close(self) -> Steps[None]:
         """Flushes, and ends the streams."""
         self._connection.children.discard(self)
+        atexit.unregister(self._close_at_exit)
         with self._lock:
             self._is_closed = True
             for lane in self._lanes.values():
                 lane.wake()
         yield from self._flush()
+
+    def _close_at_exit(self) -> None:
+        run(self._close())
 
     def _settle(self, batch: Batch) -> None:
         del self._unacked[batch]

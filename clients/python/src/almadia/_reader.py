@@ -75,7 +75,6 @@ class ReaderCore(Source):
         return None if self._is_stopped else next(self._records, None)
 
     def _advance(self) -> Steps[Record | None]:
-        yield from ()
         while (record := self._take()) is None and (answer := self._receive()) is not None:
             kind = answer.WhichOneof("message")
             if kind is None:
@@ -89,7 +88,8 @@ class ReaderCore(Source):
                 LOG.warning("%d records of %r, partition %d, were removed unread", part.lost_records, self._topic, part.partition)
             elif part.done and self._ends is not None:
                 del self._ends[part.partition]
-                self._is_stopped |= not self._ends
+                if not self._ends:
+                    yield from self._close()
         return record
 
     def _close(self) -> Steps[None]:
