@@ -164,6 +164,10 @@ async function sortsTopicsAndAddsPartitions(user) {
   await user.order({ 'Partitions in all': '37' }, 'Adds 36 partitions');
   await user.sees('typed/36');
   assert.deepEqual(await user.row('typed/0').locator('[data-title$=offset]').allInnerTexts(), ['0', '3']);
+  await user.click('Partition', user.main.locator('thead'));
+  await user.sees('typed/36', user.main.locator('tbody tr').first());
+  await user.click('Records', user.main.locator('thead'));
+  await user.sees('typed/0', user.main.locator('tbody tr').first());
   await user.open('topics');
   await user.click('Partitions', user.main);
   await user.sees('typed', user.main.locator('tbody tr').first());

@@ -101,14 +101,16 @@ class GetTopicResponse(_message.Message):
     def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ...) -> None: ...
 
 class ListPartitionsRequest(_message.Message):
-    __slots__ = ["page_size", "page_token", "topic"]
+    __slots__ = ["order_by", "page_size", "page_token", "topic"]
+    ORDER_BY_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    order_by: str
     page_size: int
     page_token: str
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., order_by: _Optional[str] = ...) -> None: ...
 
 class ListPartitionsResponse(_message.Message):
     __slots__ = ["next_page_token", "partitions"]

@@ -16,7 +16,7 @@ import { actionButton, commandBox } from '../ui/controls.js';
 import { badge, inRow, notice, panel, stack } from '../ui/layout.js';
 import { openDialog } from '../ui/overlays.js';
 import { errorNotice, whenLoaded } from '../ui/problems.js';
-import { dataTable, PAGE_SIZE, pager } from '../ui/table.js';
+import { dataTable, orderBy, PAGE_SIZE, pager } from '../ui/table.js';
 import { h } from '../vendor/preact.js';
 import { findingsOf } from './health.js';
 
@@ -80,19 +80,19 @@ const hasRecords = (row) => num(row.highWatermark) > num(row.logStartOffset);
 
 /** @param {{topic: Api.Topic}} props */
 export function PartitionsTab({ topic: { topic, config } }) {
-  const query = useCall('TopicService/ListPartitions', { topic, pageSize: PAGE_SIZE, pageToken: param('page') });
+  const query = useCall('TopicService/ListPartitions', { topic, pageSize: PAGE_SIZE, pageToken: param('page'), orderBy: orderBy() });
   return [
     findingsOf(`topics/${topic}`),
     panel(
       whenLoaded(query, ({ partitions = [] }) =>
         dataTable(partitions, [
-          ['Partition', (row) => a({ href: hrefOf(['topics', topic], { partition: num(row.partition) }) }, partitionName(row))],
+          ['Partition', (row) => a({ href: hrefOf(['topics', topic], { partition: num(row.partition) }) }, partitionName(row)), undefined, 'name'],
           ['Replicas by broker', (row) => inRow(!row.leaderBrokerId && badge('no leader', 'bad'), row.replicas?.map(replicaBadge)), 'wide'],
-          ['Term', (row) => num(row.term), 'number'],
-          ['First offset', (row) => (hasRecords(row) ? formatCount(row.logStartOffset) : '–'), 'number'],
-          ['Last offset', (row) => (hasRecords(row) ? formatCount(num(row.highWatermark) - 1) : '–'), 'number'],
-          [isCompacted(config) ? 'Offsets' : 'Records', (row) => formatCount(num(row.highWatermark) - num(row.logStartOffset)), 'number'],
-          ['Size', (row) => (row.leaderBrokerId ? formatBytes(row.logBytes) : '–'), 'number'],
+          ['Term', (row) => num(row.term), 'number', 'term'],
+          ['First offset', (row) => (hasRecords(row) ? formatCount(row.logStartOffset) : '–'), 'number', 'log_start_offset'],
+          ['Last offset', (row) => (hasRecords(row) ? formatCount(num(row.highWatermark) - 1) : '–'), 'number', 'high_watermark'],
+          [isCompacted(config) ? 'Offsets' : 'Records', (row) => formatCount(num(row.highWatermark) - num(row.logStartOffset)), 'number', 'records'],
+          ['Size', (row) => (row.leaderBrokerId ? formatBytes(row.logBytes) : '–'), 'number', 'bytes'],
           ['Actions', (row) => partitionActions(row, config), 'actions'],
         ]),
       ),

@@ -266,7 +266,14 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
         imageWith(request.getTopic())
             .thenApply(
                 image -> TopicQueries.listPartitions(image, request, visible::seesTopic).value())
-            .thenCompose(page -> reported(page.items(), found -> list(page, found))));
+            .thenCompose(
+                page ->
+                    reported(
+                        page.items(),
+                        found ->
+                            request.getOrderBy().isEmpty()
+                                ? list(page, found)
+                                : PartitionRanking.list(request, page.items(), found))));
   }
 
   private ListPartitionsResponse list(Page<PartitionOfTopic> page, ReplicaReports.Reports reports) {

@@ -82,7 +82,7 @@ public final class TopicQueries {
 
   /**
    * Partitions by topic and number. The token is topic and number of the last one of the page
-   * before, with a slash between.
+   * before, with a slash between. With order_by, all that match are returned.
    */
   public static Decision<Page<PartitionOfTopic>> listPartitions(
       MetadataImage image, ListPartitionsRequest request, Predicate<String> isVisible) {
@@ -90,7 +90,8 @@ public final class TopicQueries {
     if (sizeCheck.isRefused()) {
       return Decision.refuse(sizeCheck.error());
     }
-    PartitionCursor after = PartitionCursor.parse(request.getPageToken());
+    boolean isRanked = !request.getOrderBy().isEmpty();
+    PartitionCursor after = PartitionCursor.parse(isRanked ? "" : request.getPageToken());
     if (after == null) {
       return Decision.refuse(PageRules.badToken(request.getPageToken()));
     }
@@ -103,7 +104,8 @@ public final class TopicQueries {
       }
       topics = List.of(one.value());
     }
-    return Decision.accept(page(topics, after, pageSize(request.getPageSize()), isVisible));
+    int size = isRanked ? Integer.MAX_VALUE : pageSize(request.getPageSize());
+    return Decision.accept(page(topics, after, size, isVisible));
   }
 
   private static Page<PartitionOfTopic> page(

@@ -116,6 +116,15 @@ final class TableReader {
             batch.getRecords().getRecords(i));
       }
     }
+    table.check(
+        "a read's end covers the records that replaced the removed ones",
+        () ->
+            response.getCompactedBefore() <= response.getHighWatermark()
+                ? null
+                : "compacted before "
+                    + response.getCompactedBefore()
+                    + ", the end is "
+                    + response.getHighWatermark());
     compactedBefore = Math.min(compactedBefore, response.getCompactedBefore());
     mayHaveMissed |= response.getDeletesRemovedBefore() > Math.max(compactedBefore, nextOffset);
     take(read, response.getNextOffset(), response.getHighWatermark());
