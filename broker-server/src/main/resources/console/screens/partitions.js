@@ -86,12 +86,22 @@ export function PartitionsTab({ topic: { topic, config } }) {
     panel(
       whenLoaded(query, ({ partitions = [] }) =>
         dataTable(partitions, [
-          ['Partition', (row) => a({ href: hrefOf(['topics', topic], { partition: num(row.partition) }) }, partitionName(row)), undefined, 'name'],
+          [
+            'Partition',
+            (row) => a({ href: hrefOf(['topics', topic], { partition: num(row.partition) }) }, partitionName(row)),
+            undefined,
+            'name',
+          ],
           ['Replicas by broker', (row) => inRow(!row.leaderBrokerId && badge('no leader', 'bad'), row.replicas?.map(replicaBadge)), 'wide'],
           ['Term', (row) => num(row.term), 'number', 'term'],
           ['First offset', (row) => (hasRecords(row) ? formatCount(row.logStartOffset) : '–'), 'number', 'log_start_offset'],
           ['Last offset', (row) => (hasRecords(row) ? formatCount(num(row.highWatermark) - 1) : '–'), 'number', 'high_watermark'],
-          [isCompacted(config) ? 'Offsets' : 'Records', (row) => formatCount(num(row.highWatermark) - num(row.logStartOffset)), 'number', 'records'],
+          [
+            isCompacted(config) ? 'Offsets' : 'Records',
+            (row) => formatCount(num(row.highWatermark) - num(row.logStartOffset)),
+            'number',
+            'records',
+          ],
           ['Size', (row) => (row.leaderBrokerId ? formatBytes(row.logBytes) : '–'), 'number', 'bytes'],
           ['Actions', (row) => partitionActions(row, config), 'actions'],
         ]),
