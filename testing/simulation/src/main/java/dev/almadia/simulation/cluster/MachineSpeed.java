@@ -11,6 +11,7 @@ public final class MachineSpeed {
   private final ClusterOptions options;
   private long diskPauseMillis;
   private long turnPauseMillis;
+  private long nextReadMillis;
 
   MachineSpeed(ClusterOptions options) {
     this.options = options;
@@ -26,12 +27,20 @@ public final class MachineSpeed {
     turnPauseMillis = millis;
   }
 
+  /** The next task of the read pool waits so long, while later ones overtake it. */
+  public void delayNextRead(long millis) {
+    nextReadMillis = millis;
+  }
+
   long writeNanos(SimRandom random) {
     return jitter(random, options.syncMicrosMax() * NANOS_PER_MICRO, diskPauseMillis);
   }
 
   long readNanos(SimRandom random) {
-    return jitter(random, options.syncMicrosMax() * NANOS_PER_MICRO / 2, diskPauseMillis);
+    long delayNanos = nextReadMillis * NANOS_PER_MILLI;
+    nextReadMillis = 0;
+    return delayNanos
+        + jitter(random, options.syncMicrosMax() * NANOS_PER_MICRO / 2, diskPauseMillis);
   }
 
   long turnNanos(SimRandom random) {

@@ -125,6 +125,11 @@ public final class CompactionWorkload implements Workload {
     new Pace(caller, 150, () -> lookUp(random.pick(tables))).start();
     new Pace(caller, 1_500, () -> operate(random.pick(tables))).start();
     new Pace(caller, 3_000, () -> refuseFiles(random.pick(tables))).start();
+    if (random.chance(0.3)) {
+      // A pass may then overtake a read that has its view already.
+      new Pace(caller, 300, () -> random.pick(cluster.brokers()).speed().delayNextRead(2_500))
+          .start();
+    }
     if (flipsBits) {
       new Pace(caller, 2_000, () -> flipBit(random.pick(tables))).start();
     }
