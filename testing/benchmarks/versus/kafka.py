@@ -26,6 +26,11 @@ QUICK = ["-Xmx256M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:aut
 # These are set to an hour, so that a paused cluster continues with the same leaders and in-sync replicas.
 PAUSE_TIMEOUTS = ("broker.session.timeout.ms", "replica.lag.time.max.ms", "controller.quorum.fetch.timeout.ms")
 
+# What Kafka's operators set: the system sizes the sockets' buffers, and followers fetch more at once.
+TUNED_BROKER = ["socket.send.buffer.bytes=-1", "socket.receive.buffer.bytes=-1", "replica.socket.receive.buffer.bytes=-1",
+                "replica.fetch.max.bytes=8388608"]
+TUNED_CLIENT = ["send.buffer.bytes=-1", "receive.buffer.bytes=-1"]
+
 CLUSTER_ID = "YWxtYWRpYS12ZXJzdXMtMQ"
 PAYLOADS = 1000
 PRODUCED = re.compile(r"(\d+) (?:steady state )?records sent, ([\d.]+) records/sec \(([\d.]+) MB/sec\), ([\d.]+) ms avg latency, "
@@ -47,7 +52,8 @@ def fetch():
 class KafkaClients:
     """Kafka's tools, against the brokers at the first three ports."""
 
-    def __init__(self, directory, ports, clients):
+    def __init__(self, directory, ports, clients, tuned):
+        self.tuned = tuned
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True)
         self.class_path = fetch()
@@ -80,6 +86,7 @@ class KafkaClients:
     def produce(self, topic, load, records, uncounted=0):
         """Without the first records."""
         options = ["acks=all", "enable.idempotence=true", f"batch.size={load['batch']}", f"linger.ms={load.get('linger', 5)}"]
+        options += TUNED_CLIENT if self.tuned else []
         return (self.paced if "rate" in load else self.fast)(topic, load, records, uncounted, options)
 
     def paced(self, topic, load, records, uncounted, options):
@@ -108,7 +115,7 @@ class KafkaClients:
     def consumer(self, topic, records, group):
         return self.reader.start(
             "org.apache.kafka.tools.ConsumerPerformance", "--bootstrap-server", self.servers(), "--topic", topic, "--num-records",
-            str(records), "--group", group, "--timeout", "30000", "--hide-header")
+            str(records), "--group", group, "--timeout", "30000", "--hide-header", *(["--socket-buffer-size", "-1"] if self.tuned else []))
 
     @staticmethod
     def consumed(consumer, records):
@@ -135,8 +142,8 @@ class KafkaClients:
 
 
 class Kafka(KafkaClients):
-    def __init__(self, directory):
-        super().__init__(directory, free_ports(6), [WarmClient(fetch()), WarmClient(fetch())])
+    def __init__(self, directory, tuned=False):
+        super().__init__(directory, free_ports(6), [WarmClient(fetch()), WarmClient(fetch())], tuned)
         self.admin = WarmClient(fetch())
         self.processes = []
 
@@ -161,7 +168,7 @@ class Kafka(KafkaClients):
                 "default.replication.factor=3", "auto.create.topics.enable=false",
                 # So that the disk is free again soon, and a consumer begins at once: neither changes what is measured.
                 "log.segment.delete.delay.ms=1000", "group.initial.rebalance.delay.ms=0",
-                *(f"{name}=3600000" for name in PAUSE_TIMEOUTS), ""]))
+                *(f"{name}=3600000" for name in PAUSE_TIMEOUTS), *(TUNED_BROKER if self.tuned else []), ""]))
             self.run("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(settings))
             log = open(self.directory / f"{b}.log", "ab")
             self.processes.append(subprocess.Popen(self.java(BROKER, "kafka.Kafka", str(settings)), stdout=log, stderr=log))

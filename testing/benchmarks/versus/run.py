@@ -26,11 +26,13 @@ from chart import bars  # noqa: E402
 from kafka import Kafka  # noqa: E402
 from kafka_port import KafkaPort  # noqa: E402
 from measure import KIB, MIB, WARM, median, table  # noqa: E402
-from turns import COMPILER_CPU_MAX, LATENCY_ROUNDS_MORE, LOADS, Turns  # noqa: E402
+from turns import COMPILER_CPU_MAX, LATENCY_ROUNDS_MORE, LOADS, UNSYNCED, Turns  # noqa: E402
 from warm_client import use_java  # noqa: E402
 
 PORT = "almadia-kafka-port"
-MAIN = ("almadia", PORT, "kafka")
+TUNED = "kafka-tuned"
+QUICK = ("1KiB-16p-128KiB", "1KiB-1p-128KiB", "1KiB-1000p-128KiB", "cached-16p", "cached-1p", "cached-1000p", "500/s-1p", "5000/s-16p")
+QUICK_WARM_SECONDS = 60
 # These loads are measured again after the soak.
 REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16p", "cached-16p")
 # The report opens with these loads: name, description, figure.
@@ -58,7 +60,9 @@ SETTINGS = """\
   producer, one consumer.
 - **almadia** syncs each record on a quorum before it acknowledges it, which is its default. **kafka** does not sync, which is its
   default and what its documentation recommends. **kafka-synced** syncs each append (`flush.messages=1`).
-- **almadia-kafka-port** is the same Almadia cluster, also synced, driven through its Kafka port by the same clients, tools and settings as Kafka.
+- **kafka-tuned** has socket buffers of -1 on brokers, replicas and clients, and a `replica.fetch.max.bytes` of 8 MiB. Targets compare with the
+  better of both Kafkas. `--quick` runs only the tuned one.
+- **almadia-kafka-port** is the same Almadia cluster, also synced, driven through its Kafka port by the same clients, tools and settings as the tuned Kafka.
 - Kafka uses the JVM options of its start scripts and its default settings, with these exceptions. `batch.size` follows the load. `linger.ms` is 0
   at fixed rates, except for `5ms`. Deleted topics are removed after a second, consumers join without delay, and a pause changes no
   leader (`log.segment.delete.delay.ms`, `group.initial.rebalance.delay.ms`, `broker.session.timeout.ms`, `replica.lag.time.max.ms`,
@@ -95,26 +99,36 @@ def log_store(directory):
     return {int(size) * int(count) // KIB: float(ratio) for size, count, ratio in ratios}, done.stdout
 
 
+def best_kafka(systems, field):
+    """The better median of the Kafkas that do not sync."""
+    return (max if field == "rate" else min)(median(systems[who], field) for who in UNSYNCED if who in systems)
+
+
 def headlines(results):
     """The report's opening: a few loads in plain words."""
-    rows = [[text, *(f"{round(median(results[load][who], field), -3):,.0f}/s" if field == "rate" else f"{median(results[load][who], field):.1f} ms"
-                     for who in MAIN)] for load, text, field in HEADLINES if load in results]
-    return ["Three warm brokers and their client share one machine. Almadia syncs every record on a quorum. Kafka has its default settings, so it "
-            "does not sync. Records have 1 KiB.", table(["load", "Almadia", "Almadia with Kafka's client", "Kafka"], rows)]
+    def shown(systems, field):
+        figures = [median(systems["almadia"], field), median(systems[PORT], field), best_kafka(systems, field)]
+        return [f"{round(figure, -3):,.0f}/s" if field == "rate" else f"{figure:.1f} ms" for figure in figures]
+
+    rows = [[text, *shown(results[load], field)] for load, text, field in HEADLINES if load in results]
+    kafka = "The last column has the better of a default and a tuned Kafka" if "kafka" in next(iter(results.values())) else "Kafka is tuned"
+    return [f"Three warm brokers and their client share one machine. Almadia syncs every record on a quorum, and Kafka does not sync. {kafka}. "
+            "Records have 1 KiB.", table(["load", "Almadia", "Almadia with Kafka's client", "Kafka"], rows)]
 
 
 def demands(results, ratios):
     """What is demanded of Almadia, what came out, and whether that is enough; only what was measured."""
     rows = []
 
-    def demand(text, load, field, limit, against="kafka", most=False, who="almadia"):
-        if load in results and against in results[load]:
-            ratio = median(results[load][who], field) / max(median(results[load][against], field), 1e-9)
+    def demand(text, load, field, limit, against="", most=False, who="almadia"):
+        if load in results:
+            kafkas = median(results[load][against], field) if against else best_kafka(results[load], field)
+            ratio = median(results[load][who], field) / max(kafkas, 1e-9)
             rows.append((text.format(load), f"{ratio:.2f}×", f"{'at most' if most else 'at least'} {limit}×",
                          "yes" if (ratio <= limit if most else ratio >= limit) else "**no**"))
 
     for load in ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "100B-1p-128KiB", "100B-16p-128KiB", "1KiB-1000p-128KiB"):
-        demand("produce {}, synced, against Kafka unsynced", load, "rate", 1.2)
+        demand("produce {}, synced, against Kafka unsynced", load, "rate", 1.5)
         demand("brokers' processor time, produce {}", load, "brokerMsPerMb", 1, most=True)
     for load in ("1KiB-1p-16KiB", "1KiB-16p-16KiB"):
         demand("produce {}, against Kafka synced", load, "rate", 3, "kafka-synced")
@@ -128,15 +142,16 @@ def demands(results, ratios):
                      "yes" if ratio <= 3 else "**no**"))
     for load in (name for name in results if LOADS[name]["kind"] in ("follow", "cached", "read")):
         demand("consume {}, against Kafka", load, "rate", 1)
-        demand("brokers' processor time, consume {}", load, "brokerMsPerMb", 1.5, most=True)
+        demand("brokers' processor time, consume {}", load, "brokerMsPerMb", 2, most=True)
+        demand("Kafka port: brokers' processor time, {}", load, "brokerMsPerMb", 1.5, most=True, who=PORT)
     if {"1KiB-16p-128KiB", "1KiB-1000p-128KiB"} <= set(results):
         ratio = median(results["1KiB-1000p-128KiB"]["almadia"], "rate") / median(results["1KiB-16p-128KiB"]["almadia"], "rate")
-        rows.append(("produce to 1,000 partitions, against 16", f"{ratio:.2f}×", "at least 0.8×", "yes" if ratio >= 0.8 else "**no**"))
+        rows.append(("produce to 1,000 partitions, against 16", f"{ratio:.2f}×", "at least 0.85×", "yes" if ratio >= 0.85 else "**no**"))
     for load in results:
         if LOADS[load]["kind"] == "latency":
             demand("Kafka port: p99 at {}, against Kafka unsynced", load, "p99", 1, most=True, who=PORT)
         else:
-            demand("Kafka port: {}, against Kafka unsynced", load, "rate", 1, who=PORT)
+            demand("Kafka port: {}, against Kafka unsynced", load, "rate", 1.5 if LOADS[load]["kind"] == "produce" else 1, who=PORT)
     if 128 in ratios:
         rows.append(("log store: synced appends of 128 KiB, against a plain file", f"{ratios[128]:.2f}×", "at least 0.6×",
                      "yes" if ratios[128] >= 0.6 else "**no**"))
@@ -209,7 +224,8 @@ def report(facts, results, soak, warm_up, store, args):
     soaked, later = soak
     files = charts(results)
     text = ["# Almadia compared with Kafka", *headlines(results), measure.facts(facts),
-            f"Medians of {args.rounds} runs of about {args.seconds} s each, in turns; {args.rounds + LATENCY_ROUNDS_MORE} runs at fixed rates. "
+            f"Medians of {args.rounds} runs of about {args.seconds} s each, in turns"
+            + (". " if args.quick else f"; {args.rounds + LATENCY_ROUNDS_MORE} runs at fixed rates. ") +
             "A load's name is the size of its records, the number of partitions and the size of batches.",
             "Profiles and analysis: [performance](../../broker-server/design/performance.md)."]
     for kind, title in TITLES.items():
@@ -236,6 +252,7 @@ def report(facts, results, soak, warm_up, store, args):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--quick", action="store_true", help="the main loads against the tuned Kafka, with short warm-ups and no soak")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load and system")
     parser.add_argument("--seconds", type=int, default=4, help="length of a run, about")
     parser.add_argument("--warm", type=int, default=300, help="longest warm-up of each system, in seconds")
@@ -246,30 +263,35 @@ def main():
     parser.add_argument("--no-log-store", dest="log_store", action="store_false", help="without the log store beside a plain file")
     parser.add_argument("--out", help="directory for the report, its charts and all figures")
     args = parser.parse_args()
+    if args.quick:
+        args.load, args.soak, args.log_store = args.load or QUICK, 0, False
+        args.warm, args.seconds = min(args.warm, QUICK_WARM_SECONDS), min(args.seconds, 3)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     subprocess.run([measure.ALMADIA, "--version"], check=True)  # Builds with the usual JDK.
     use_java(args.java)
     begun = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="almadia-versus-") as directory:
         measure.need_space(directory, 50)
-        kafka, almadia = Kafka(f"{directory}/kafka"), Almadia(f"{directory}/almadia", args.prepared)
-        turns = Turns({"almadia": almadia, "kafka": kafka, PORT: KafkaPort(almadia, kafka), "kafka-synced": kafka}, args.rounds, args.seconds)
+        kafka, almadia = Kafka(f"{directory}/tuned", tuned=True), Almadia(f"{directory}/almadia", args.prepared)
+        clusters = {"almadia": almadia, TUNED: kafka, **({} if args.quick else {"kafka": Kafka(f"{directory}/kafka")})}
+        compared = {**clusters, PORT: KafkaPort(almadia, kafka)}
+        turns = Turns({**compared, "kafka-synced": kafka}, args.rounds, args.seconds, args.quick)
         facts = {**measure.machine(directory), "Kafka": kafka.version()}
         print(measure.facts(facts), flush=True)
         soaked, later = [], {}
         try:
-            almadia.start()
-            kafka.start()
-            warm_up = {who: turns.warm(who, args.warm) for who in ("almadia", "kafka", PORT)}
-            results = {name: turns.run(name, LOADS[name], [*MAIN, *LOADS[name].get("also", ())]) for name in args.load or LOADS}
+            for cluster in clusters.values():
+                cluster.start()
+            warm_up = {who: turns.warm(who, args.warm) for who in compared}
+            results = {name: turns.run(name, LOADS[name], [*compared, *LOADS[name].get("also", ())]) for name in args.load or LOADS}
             if args.soak:
                 if args.out:  # A failed soak must not cost the figures so far.
                     measure.write(args.out, report(facts, results, ([], {}), warm_up, ({}, ""), args))
                 soaked = turns.soak("almadia", args.soak)
-                later = {name: turns.run(name, LOADS[name], ["almadia", "kafka"]) for name in REPEATED if name in results}
+                later = {name: turns.run(name, LOADS[name], ["almadia", TUNED]) for name in REPEATED if name in results}
         finally:
-            almadia.stop()
-            kafka.stop()
+            for cluster in clusters.values():
+                cluster.stop()
         store = log_store(directory) if args.log_store else ({}, "")
     print(f"took {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
     files = report(facts, results, (soaked, later), warm_up, store, args)

@@ -18,6 +18,7 @@ Figures = dict[str, float]
 
 BIG, SMALL = 128 * KIB, 16 * KIB
 SYNCED = ["kafka-synced"]
+UNSYNCED = ("kafka", "kafka-tuned")
 
 # guess: records/s of a small machine; it only sets the length of the first run.
 # rate: records/s that are sent, one by one, or as many at once as burst says.
@@ -65,7 +66,9 @@ SOAK_RETENTION_BYTES = 64 * MIB
 class Turns:
     """Systems have the methods of `almadia.Almadia`. Several names may share the processes of one cluster."""
 
-    def __init__(self, systems: dict[str, Any], rounds: int, seconds: int) -> None:
+    def __init__(self, systems: dict[str, Any], rounds: int, seconds: int, quick: bool = False) -> None:
+        """A quick run warms up once before each load, and has no more rounds at fixed rates."""
+        self.quick = quick
         self.systems = systems
         self.rounds = rounds
         self.seconds = seconds
@@ -96,11 +99,11 @@ class Turns:
         system = self.switch_to(who)
         self.topics_made += 1
         self.topics[who], self.topic_bytes[who] = f"load-{self.topics_made}", 0
-        system.create(self.topics[who], load["partitions"], who != "kafka")
+        system.create(self.topics[who], load["partitions"], who not in UNSYNCED)
         if "records" in load:
             self.page_cache.fill()
             system.produce(self.topics[who], load, load["records"])
-            if load.get("rolled") and who != "kafka":
+            if load.get("rolled") and who not in UNSYNCED:
                 system.roll(self.topics[who])
 
     def delete(self, who: str) -> None:
@@ -128,11 +131,11 @@ class Turns:
 
     def run(self, name: str, load: Load, names: Sequence[str]) -> dict[str, list[Figures]]:
         for who in names:
-            end, quiet = self.busy_seconds(who) + LOAD_WARM_SECONDS, 0
+            end, quiet = self.busy_seconds(who) + (0.01 if self.quick else LOAD_WARM_SECONDS), 0
             while quiet < QUIET_RUNS and self.busy_seconds(who) < end:
                 quiet = quiet + 1 if self.once("warm-up", who, load)["compilerCpu"] <= COMPILER_CPU_MAX else 0
         results: dict[str, list[Figures]] = {who: [] for who in names}
-        for _ in range(self.rounds + (LATENCY_ROUNDS_MORE if load["kind"] == "latency" else 0)):
+        for _ in range(self.rounds + (LATENCY_ROUNDS_MORE if load["kind"] == "latency" and not self.quick else 0)):
             for who in names:
                 results[who].append(self.once(name, who, load))
         for who in list(self.topics):
