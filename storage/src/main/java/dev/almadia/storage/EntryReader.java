@@ -4,6 +4,7 @@ package dev.almadia.storage;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.NewerVersionException;
+import dev.almadia.raft.store.ReadBuffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,8 +40,8 @@ final class EntryReader {
    *
    * @param maxBytes bound on their cost; the first one is read even so
    */
-  List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes) {
-    try (PayloadReader payloads = new PayloadReader(files.journalFolder());
+  List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers into) {
+    try (PayloadReader payloads = new PayloadReader(files.journalFolder(), into);
         HeaderTable headers = new HeaderTable(files, groupId);
         LogRows rows = new LogRows(groupId, toIndex)) {
       List<Entry> entries = new ArrayList<>();
@@ -180,7 +181,7 @@ final class EntryReader {
 
   /** The checked entry whose payload is at this place. */
   static Entry load(long groupId, EntryHeader header, JournalPlace place, PayloadReader payloads) {
-    byte[] payload = payloads.read(groupId, header.index(), place, header.payloadBytes());
+    ByteBuffer payload = payloads.read(groupId, header.index(), place, header.payloadBytes());
     return checked(groupId, new Entry(header, payload));
   }
 
@@ -191,7 +192,7 @@ final class EntryReader {
     return entry;
   }
 
-  private static byte[] payloadOf(
+  private static ByteBuffer payloadOf(
       ByteBuffer row, long groupId, long index, PayloadReader payloads) {
     if (row.remaining() < HeaderCodec.HEADER_BYTES) {
       throw StoreErrors.corrupt(groupId, index, "row of " + row.remaining() + " bytes");
@@ -200,16 +201,16 @@ final class EntryReader {
     if (place != null) {
       return payloads.read(groupId, index, place, HeaderCodec.payloadBytes(row));
     }
-    byte[] payload = new byte[row.remaining() - HeaderCodec.HEADER_BYTES];
-    row.get(row.position() + HeaderCodec.HEADER_BYTES, payload);
-    return payload;
+    ByteBuffer payload = payloads.buffers().take(row.remaining() - HeaderCodec.HEADER_BYTES);
+    return payload.put(
+        payload.position(), row, row.position() + HeaderCodec.HEADER_BYTES, payload.remaining());
   }
 
   /** The checked entry of a row. */
   private static Entry decode(ByteBuffer row, long groupId, long index, PayloadReader payloads) {
     Entry entry;
     int start = row.position();
-    byte[] payload = payloadOf(row, groupId, index, payloads);
+    ByteBuffer payload = payloadOf(row, groupId, index, payloads);
     try {
       entry = new Entry(HeaderCodec.get(row, index), payload);
     } catch (NewerVersionException e) {

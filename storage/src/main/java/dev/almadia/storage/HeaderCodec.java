@@ -94,7 +94,7 @@ final class HeaderCodec {
   }
 
   /** Whether a row of log is what was written, also if a newer version did it. */
-  static boolean isIntact(ByteBuffer row, byte[] payload, long groupId, long index) {
+  static boolean isIntact(ByteBuffer row, ByteBuffer payload, long groupId, long index) {
     EntryId id = new EntryId(row.getLong(), index);
     long nextOffset = row.getLong();
     long maxTimestampMs = row.getLong();
@@ -102,7 +102,7 @@ final class HeaderCodec {
     int crc = row.getInt();
     int kind = Byte.toUnsignedInt(row.get());
 
-    return payloadBytes == payload.length
+    return payloadBytes == payload.remaining()
         && crc == Entry.checksum(groupId, id, kind, nextOffset, maxTimestampMs, payload);
   }
 

@@ -2,6 +2,7 @@
 package dev.almadia.storage;
 
 import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import java.util.ArrayList;
@@ -182,7 +183,7 @@ final class PayloadCollector implements AutoCloseable {
     long bytes = 0;
     for (PayloadShare share : PayloadShare.inFile(files, file)) {
       long groupId = share.groupId();
-      try (PayloadReader payloads = new PayloadReader(files.journalFolder())) {
+      try (PayloadReader payloads = new PayloadReader(files.journalFolder(), ReadBuffers.NEW)) {
         for (long index = census.firstNeededIndex(share);
             index <= share.lastIndex() && !isClosed;
             index++) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
+import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import java.io.IOException;
@@ -13,24 +14,30 @@ import org.jspecify.annotations.Nullable;
 /** Reads payloads from the journal's files, and keeps the last file open. One thread only. */
 final class PayloadReader implements AutoCloseable {
   private final Path folder;
+  private final ReadBuffers buffers;
   private @Nullable FileChannel channel;
   private long openFile;
 
-  PayloadReader(Path folder) {
+  PayloadReader(Path folder, ReadBuffers buffers) {
     this.folder = folder;
+    this.buffers = buffers;
+  }
+
+  ReadBuffers buffers() {
+    return buffers;
   }
 
   /** The caller checks the bytes against the entry's checksum. */
-  byte[] read(long groupId, long index, JournalPlace place, int bytes) {
+  ByteBuffer read(long groupId, long index, JournalPlace place, int bytes) {
     try {
       FileChannel file = channelOf(place.file());
-      ByteBuffer payload = ByteBuffer.allocate(bytes);
+      ByteBuffer payload = buffers.take(bytes).slice();
       while (payload.hasRemaining()) {
         if (file.read(payload, (long) place.position() + payload.position()) < 0) {
           throw StoreErrors.corrupt(groupId, index, nameOf(place) + " is too short");
         }
       }
-      return payload.array();
+      return payload.flip();
     } catch (NoSuchFileException e) {
       throw StoreErrors.corrupt(groupId, index, nameOf(place) + " is missing");
     } catch (IOException e) {

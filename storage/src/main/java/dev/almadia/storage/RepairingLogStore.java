@@ -4,6 +4,7 @@ package dev.almadia.storage;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.store.LogStore;
+import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
@@ -287,6 +288,12 @@ public final class RepairingLogStore implements LogStore {
   @Override
   public List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes) {
     return with(used -> used.read(groupId, fromIndex, toIndex, maxBytes));
+  }
+
+  @Override
+  public List<Entry> read(
+      long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers buffers) {
+    return with(used -> used.read(groupId, fromIndex, toIndex, maxBytes, buffers));
   }
 
   @Override

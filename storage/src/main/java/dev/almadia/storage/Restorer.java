@@ -5,6 +5,7 @@ import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.RestoredLog;
+import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
@@ -258,7 +259,8 @@ final class Restorer {
           commitNextOffset,
           commitTimestampMs,
           commitIndex < state.lastIndex()
-              ? reader.read(groupId, commitIndex + 1, state.lastIndex(), Long.MAX_VALUE)
+              ? reader.read(
+                  groupId, commitIndex + 1, state.lastIndex(), Long.MAX_VALUE, ReadBuffers.NEW)
               : List.of(),
           checkpointOf(groupId, meta));
     }

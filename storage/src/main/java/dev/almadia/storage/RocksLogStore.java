@@ -4,6 +4,7 @@ package dev.almadia.storage;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.store.LogStore;
+import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
@@ -209,7 +210,13 @@ public final class RocksLogStore implements LogStore {
 
   @Override
   public List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes) {
-    return whileOpen(() -> reader.read(groupId, fromIndex, toIndex, maxBytes));
+    return read(groupId, fromIndex, toIndex, maxBytes, ReadBuffers.NEW);
+  }
+
+  @Override
+  public List<Entry> read(
+      long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers buffers) {
+    return whileOpen(() -> reader.read(groupId, fromIndex, toIndex, maxBytes, buffers));
   }
 
   @Override

@@ -128,15 +128,21 @@ public final class SegmentDirectory implements SegmentFiles {
 
   @Override
   public byte[] read(long groupId, String name, long position, int length) {
-    Path file = pathOf(groupId, name, SUFFIX);
     ByteBuffer bytes = ByteBuffer.allocate(length);
+    read(groupId, name, position, bytes);
+    return bytes.array();
+  }
+
+  @Override
+  public void read(long groupId, String name, long position, ByteBuffer into) {
+    Path file = pathOf(groupId, name, SUFFIX);
+    ByteBuffer bytes = into.slice();
     try (FileChannel channel = FileChannel.open(file)) {
       while (bytes.hasRemaining()) {
         if (channel.read(bytes, position + bytes.position()) < 0) {
           throw new StoreException(Reason.CORRUPT, file + " ends at byte " + channel.size());
         }
       }
-      return bytes.array();
     } catch (NoSuchFileException e) {
       throw new StoreException(Reason.NOT_FOUND, file + " does not exist", e);
     } catch (IOException e) {

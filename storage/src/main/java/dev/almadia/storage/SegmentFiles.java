@@ -2,6 +2,7 @@
 package dev.almadia.storage;
 
 import dev.almadia.raft.store.StoreException;
+import java.nio.ByteBuffer;
 import java.util.Map;
 
 /**
@@ -32,6 +33,11 @@ public interface SegmentFiles {
    * @throws StoreException NOT_FOUND if there is no such file; CORRUPT if it ends earlier
    */
   byte[] read(long groupId, String name, long position, int length);
+
+  /** Fills a buffer with a range of a file, and fails in the same ways. Its position stays. */
+  default void read(long groupId, String name, long position, ByteBuffer into) {
+    into.put(into.position(), read(groupId, name, position, into.remaining()));
+  }
 
   /** Deletes a file if it exists. A power cut may bring it back. */
   void delete(long groupId, String name);

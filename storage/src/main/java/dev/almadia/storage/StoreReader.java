@@ -3,6 +3,7 @@ package dev.almadia.storage;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
+import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import java.util.List;
@@ -29,7 +30,7 @@ final class StoreReader {
     this.reader = new EntryReader(files);
   }
 
-  List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes) {
+  List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers buffers) {
     return reading(
         groupId,
         state -> {
@@ -38,7 +39,7 @@ final class StoreReader {
           if (last < fromIndex) {
             throw new IllegalArgumentException("read from " + fromIndex + " to " + toIndex);
           }
-          List<Entry> entries = reader.read(groupId, fromIndex, last, maxBytes);
+          List<Entry> entries = reader.read(groupId, fromIndex, last, maxBytes, buffers);
           long bytes = 0;
           for (Entry entry : entries) {
             bytes += entry.header().payloadBytes();

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.store.GroupWrite;
+import dev.almadia.raft.store.ReadBuffers;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +30,7 @@ class EntryReaderTest {
       byte[] oldHeader = files.db().get(files.headers(), key);
       store.write(synced(new GroupWrite(1, null, false, null, 3, entries(1, 2, 3, 3, 100), 0)));
       EntryReader reader = new EntryReader(files);
-      assertThat(reader.read(1, 1, 3, Long.MAX_VALUE))
+      assertThat(reader.read(1, 1, 3, Long.MAX_VALUE, ReadBuffers.NEW))
           .extracting(Entry::term)
           .containsExactly(1L, 1L, 2L);
 
@@ -37,7 +38,7 @@ class EntryReaderTest {
         files.db().put(files.headers(), options, key, oldHeader);
       }
 
-      assertThatThrownBy(() -> reader.read(1, 1, 3, Long.MAX_VALUE))
+      assertThatThrownBy(() -> reader.read(1, 1, 3, Long.MAX_VALUE, ReadBuffers.NEW))
           .hasMessageContaining("different terms");
     }
   }

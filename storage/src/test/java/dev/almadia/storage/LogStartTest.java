@@ -20,6 +20,7 @@ import dev.almadia.raft.core.log.TermRun;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.LogReset;
 import dev.almadia.raft.store.NewReplica;
+import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.testing.PlainLogs;
@@ -271,7 +272,9 @@ class LogStartTest {
 
     store.write(synced(startAtStored(60)));
 
-    assertThat(new EntryReader(store.files()).read(1, 60, 60, 1)).as("left behind").hasSize(1);
+    assertThat(new EntryReader(store.files()).read(1, 60, 60, 1, ReadBuffers.NEW))
+        .as("left behind")
+        .hasSize(1);
     assertNotFound(60);
     assertThat(reopened().prev().index()).isEqualTo(60);
     assertThat(store.read(1, 61, 1_000, Long.MAX_VALUE)).hasSize(940);

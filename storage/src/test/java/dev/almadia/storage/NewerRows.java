@@ -93,7 +93,7 @@ public final class NewerRows {
                 content.kind(),
                 nextOffset,
                 maxTimestampMs,
-                payload))
+                ByteBuffer.wrap(payload)))
         .put((byte) content.kind())
         .put(payload)
         .array();

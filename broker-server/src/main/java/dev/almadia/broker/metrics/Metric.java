@@ -101,6 +101,12 @@ public enum Metric {
   SHARD_GROUPS(Kind.GAUGE, "almadia.shard.groups", "groups", "Raft groups of the shard", "shard"),
   SHARD_LED_GROUPS(
       Kind.GAUGE, "almadia.shard.led.groups", "groups", "Raft groups led by this broker", "shard"),
+  SHARD_SLEEPING_GROUPS(
+      Kind.GAUGE,
+      "almadia.shard.sleeping.groups",
+      "groups",
+      "Idle Raft groups, which send no heartbeats",
+      "shard"),
   SHARD_MAILBOX_DEPTH(
       Kind.GAUGE,
       "almadia.shard.mailbox.depth",
@@ -265,6 +271,11 @@ public enum Metric {
 
   CACHE_BYTES(
       Kind.GAUGE, "almadia.cache.bytes", "bytes", "Recent entries in memory (tail-cache-bytes)"),
+  READ_ALLOCATED_BYTES(
+      Kind.COUNTER,
+      "almadia.read.allocated.bytes",
+      "bytes",
+      "Memory for reads from the disk that no earlier read had left free"),
   RAFT_LOADING_BYTES(
       Kind.GAUGE,
       "almadia.raft.loading.bytes",

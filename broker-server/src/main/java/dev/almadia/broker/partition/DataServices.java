@@ -216,7 +216,7 @@ public final class DataServices implements AutoCloseable {
 
   private ServerServiceDefinition consumer(ConsumeHandler consumes, CompactionCalls compaction) {
     return ServerServiceDefinition.builder(DataMethods.consumerService())
-        .addMethod(DataMethods.FETCH, Answers.unary(fetches::fetch))
+        .addMethod(DataMethods.FETCH, ServerCalls.asyncUnaryCall(fetches::serve))
         .addMethod(
             DataMethods.SUBSCRIBE,
             ServerCalls.asyncServerStreamingCall(

@@ -2,6 +2,8 @@
 package dev.almadia.kafka.data;
 
 import dev.almadia.broker.partition.kafka.FetchMemory;
+import dev.almadia.broker.partition.log.Lease;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -41,6 +43,14 @@ final class ResponseMemory {
     private long ownBytes;
     private long paceBytes = Integer.MAX_VALUE;
     private long readyNanos;
+    private List<Lease> leases = List.of();
+
+    @Override
+    public void own(List<Lease> ofResponse) {
+      synchronized (ResponseMemory.this) {
+        leases = ofResponse;
+      }
+    }
 
     @Override
     public int floorBytes() {
@@ -76,6 +86,8 @@ final class ResponseMemory {
     /** The response has left or was dropped. */
     void release() {
       synchronized (ResponseMemory.this) {
+        leases.forEach(Lease::release);
+        leases = List.of();
         long tookNanos = nanoTime.getAsLong() - readyNanos;
         if (ownBytes > 0) {
           paceBytes =

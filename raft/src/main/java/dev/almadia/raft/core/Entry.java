@@ -2,6 +2,7 @@
 package dev.almadia.raft.core;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
@@ -13,7 +14,8 @@ public final class Entry {
   private static final int FIXED_COST_BYTES = 64;
 
   private final EntryHeader header;
-  private final byte[] payload;
+  private final byte[] array;
+  private final int offset;
 
   /**
    * Takes a header and payload as read or received, unchecked.
@@ -21,12 +23,18 @@ public final class Entry {
    * @throws IllegalArgumentException if the payload's size is not the header's
    */
   public Entry(EntryHeader header, byte[] payload) {
-    if (header.payloadBytes() != payload.length) {
+    this(header, ByteBuffer.wrap(payload));
+  }
+
+  /** Takes a payload that is a part of an array. The entry is valid as long as that part is. */
+  public Entry(EntryHeader header, ByteBuffer payload) {
+    if (header.payloadBytes() != payload.remaining()) {
       throw new IllegalArgumentException(
-          "payload has " + payload.length + " bytes, header says " + header.payloadBytes());
+          "payload has " + payload.remaining() + " bytes, header says " + header.payloadBytes());
     }
     this.header = header;
-    this.payload = payload;
+    this.array = payload.array();
+    this.offset = payload.arrayOffset() + payload.position();
   }
 
   /** Makes a new entry with its checksum; the leader's append is the only place for it. */
@@ -57,7 +65,8 @@ public final class Entry {
       long nextOffset,
       long maxTimestampMs,
       byte[] payload) {
-    return checksum(groupId, id, kind.number(), nextOffset, maxTimestampMs, payload);
+    return checksum(
+        groupId, id, kind.number(), nextOffset, maxTimestampMs, ByteBuffer.wrap(payload));
   }
 
   /** Computes the checksum of an entry whose kind this version may not know. */
@@ -67,20 +76,26 @@ public final class Entry {
       int kindNumber,
       long nextOffset,
       long maxTimestampMs,
-      byte[] payload) {
+      ByteBuffer payload) {
     ByteBuffer head = ByteBuffer.allocate(CHECKED_HEADER_BYTES);
     head.putLong(groupId).putLong(id.index()).putLong(id.term()).putLong(kindNumber);
     head.putLong(nextOffset).putLong(maxTimestampMs);
     CRC32C crc = new CRC32C();
     crc.update(head.array(), 0, CHECKED_HEADER_BYTES);
-    crc.update(payload, 0, payload.length);
+    crc.update(payload.array(), payload.arrayOffset() + payload.position(), payload.remaining());
     return (int) crc.getValue();
   }
 
   /** Whether the checksum matches this entry in this group. */
   public boolean isIntact(long groupId) {
     return header.crc32c()
-        == checksum(groupId, id(), kind(), header.nextOffset(), header.maxTimestampMs(), payload);
+        == checksum(
+            groupId,
+            id(),
+            kind().number(),
+            header.nextOffset(),
+            header.maxTimestampMs(),
+            payloadView());
   }
 
   /** Everything but the payload. */
@@ -88,9 +103,16 @@ public final class Entry {
     return header;
   }
 
-  /** The content; not to be changed. */
+  /** The content; not to be changed. It is a copy if the entry has only a part of an array. */
   public byte[] payload() {
-    return payload;
+    return array.length == header.payloadBytes()
+        ? array
+        : Arrays.copyOfRange(array, offset, offset + header.payloadBytes());
+  }
+
+  /** The content, never copied; not to be changed. */
+  public ByteBuffer payloadView() {
+    return ByteBuffer.wrap(array, offset, header.payloadBytes());
   }
 
   public EntryId id() {
@@ -117,7 +139,7 @@ public final class Entry {
 
   /** Bytes counted in windows, caches and limits: the payload plus a fixed overhead. */
   public int costBytes() {
-    return costBytes(payload.length);
+    return costBytes(header.payloadBytes());
   }
 
   /** The {@link #costBytes()} of an entry with a payload of this size. */
@@ -127,6 +149,13 @@ public final class Entry {
 
   @Override
   public String toString() {
-    return header.term() + "/" + header.index() + " " + header.kind() + "(" + payload.length + ")";
+    return header.term()
+        + "/"
+        + header.index()
+        + " "
+        + header.kind()
+        + "("
+        + header.payloadBytes()
+        + ")";
   }
 }

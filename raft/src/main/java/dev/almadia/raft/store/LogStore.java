@@ -63,6 +63,18 @@ public interface LogStore extends AutoCloseable {
    */
   List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes);
 
+  /** Reads the same entries, with their payloads in the caller's memory. */
+  default List<Entry> read(
+      long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers buffers) {
+    return read(groupId, fromIndex, toIndex, maxBytes).stream()
+        .map(
+            entry ->
+                new Entry(
+                    entry.header(),
+                    buffers.take(entry.payload().length).slice().put(entry.payload()).flip()))
+        .toList();
+  }
+
   /**
    * The entry's header, without reading its payload.
    *

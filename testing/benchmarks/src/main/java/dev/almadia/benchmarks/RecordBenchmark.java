@@ -79,7 +79,8 @@ public class RecordBenchmark {
   @Benchmark
   public ByteString fetchWhole() {
     StoredBatches.Stored stored = StoredBatches.read(payload);
-    return UnsafeByteOperations.unsafeWrap(payload, 0, StoredBatches.publicBytes(payload, stored));
+    return UnsafeByteOperations.unsafeWrap(
+        payload, 0, StoredBatches.publicBytes(ByteSlice.of(payload), stored));
   }
 
   /** A fetch that starts inside a batch must slice it. */

@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator.session;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.internal.v1.OpaqueConsumeRecords;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueStoredBatch;
@@ -25,6 +26,7 @@ final class BufferedBatches {
    * @param recordsEnd offset after the last record
    * @param nextOffset start of the next piece, and the offset to commit once this one is processed
    * @param compaction has only the fields that tell of compaction
+   * @param lease to release once it is sent; that of the whole read if this is its last piece
    */
   record Piece(
       List<ByteString> batches,
@@ -32,15 +34,18 @@ final class BufferedBatches {
       long nextOffset,
       long records,
       long bytes,
-      OpaqueConsumeRecords compaction) {}
+      OpaqueConsumeRecords compaction,
+      Lease lease) {}
 
   private final Deque<Batch> batches = new ArrayDeque<>();
   private final long nextOffset;
   private final OpaqueConsumeRecords compaction;
+  private final Lease lease;
   private long bytes;
 
   /** Buffers a response that has at least one batch. */
-  BufferedBatches(OpaqueFetchResponse answer) {
+  BufferedBatches(OpaqueFetchResponse answer, Lease lease) {
+    this.lease = lease;
     nextOffset = answer.getNextOffset();
     compaction =
         OpaqueConsumeRecords.newBuilder()
@@ -70,7 +75,14 @@ final class BufferedBatches {
     } while (!batches.isEmpty() && takenRecords < recordsMax && takenBytes < bytesMax);
     bytes -= takenBytes;
     long next = batches.isEmpty() ? nextOffset : batches.element().firstOffset();
-    return new Piece(taken, end, next, takenRecords, takenBytes, compaction);
+    return new Piece(
+        taken,
+        end,
+        next,
+        takenRecords,
+        takenBytes,
+        compaction,
+        batches.isEmpty() ? lease : Lease.NONE);
   }
 
   boolean isEmpty() {

@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator.session;
 
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
+import dev.almadia.raft.core.Invariant;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -37,6 +38,12 @@ final class Outbox {
     waiting.add(new Waiting(sessionId, message));
     waitingBytes += message.getSerializedSize();
     flush();
+  }
+
+  /** Copies a message to the transport. The caller has just found the outbox open. */
+  void sendNow(OpaqueConsumeResponse message) {
+    Invariant.check(waiting.isEmpty(), "records overtake {} messages", waiting.size());
+    Answers.quietly(() -> out.onNext(message));
   }
 
   /** Sends queued messages while the transport is ready. */

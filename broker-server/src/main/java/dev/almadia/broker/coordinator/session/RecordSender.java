@@ -233,11 +233,13 @@ final class RecordSender {
     }
 
     @Override
-    public void onRead(OpaqueFetchResponse response) {
+    public void onRead(PartitionReader.Fetched fetched) {
+      OpaqueFetchResponse response = fetched.response();
       partition.updateHighWatermark(response.getHighWatermark());
       if (response.getBatchesCount() == 0) {
         partition.skipTo(response.getNextOffset());
-      } else if (!buffer(partition, new BufferedBatches(response))) {
+      } else if (!buffer(partition, new BufferedBatches(response, fetched.lease()))) {
+        fetched.lease().release();
         // Read again when there is room.
         waiting.add(partition);
         return;
@@ -352,7 +354,8 @@ final class RecordSender {
     bufferedBytes -= piece.bytes();
     partition.delivered(piece, context.nanoTime());
     delivered.increment((double) piece.records());
-    outbox.send(partition.sessionId(), ConsumeResponses.records(partition, piece));
+    outbox.sendNow(ConsumeResponses.records(partition, piece));
+    piece.lease().release();
   }
 
   /** Queues the partition's next piece, or starts its next read. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.kafka;
 
+import dev.almadia.broker.partition.log.Lease;
+import java.util.List;
+
 /** The memory of one Kafka fetch. One thread at a time. */
 public interface FetchMemory {
   /** For a forwarded fetch, whose sender has bounded it. */
@@ -24,6 +27,9 @@ public interface FetchMemory {
    * @return the bytes that may be read
    */
   int reserve(int wantedBytes);
+
+  /** Takes over the memory of the results, to release it when they are sent. */
+  default void own(List<Lease> leases) {}
 
   /** The bytes that may be read without a reservation. */
   int floorBytes();

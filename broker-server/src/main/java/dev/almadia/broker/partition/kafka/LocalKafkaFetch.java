@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.log.Scan;
@@ -72,6 +73,7 @@ final class LocalKafkaFetch {
   private final List<KafkaReadResult> results = new ArrayList<>();
   private final Map<Long, Predicate<GroupView>> wakers = new LinkedHashMap<>();
   private final List<Runnable> traffic = new ArrayList<>();
+  private final List<Lease> leases = new ArrayList<>();
   private long bytes;
   private int reservedBytes;
   private boolean isFull;
@@ -111,6 +113,7 @@ final class LocalKafkaFetch {
     }
     if (isDue || bytes >= request.getMinBytes() || isOver()) {
       traffic.forEach(Runnable::run);
+      memory.own(leases);
       done.complete(results);
       return;
     }
@@ -119,6 +122,8 @@ final class LocalKafkaFetch {
     results.clear();
     wakers.clear();
     traffic.clear();
+    leases.forEach(Lease::release);
+    leases.clear();
     bytes = 0;
     reservedBytes = memory.reserve(0);
     LongPoll.awaitAny(
@@ -216,7 +221,9 @@ final class LocalKafkaFetch {
     var sink = new KafkaSink(reads.conversions(), known.topic().topicId());
     Partition partition = reads.partitions().get(view.groupId());
     Scan scan =
-        mayBlock ? partition.scan(view, range, sink) : partition.scanCached(view, range, sink);
+        mayBlock
+            ? partition.scanLeased(view, range, sink)
+            : partition.scanCached(view, range, sink);
     if (scan == null) {
       resume(true);
       return null;
@@ -224,9 +231,11 @@ final class LocalKafkaFetch {
     isFull = scan.bytes() >= leftBytes;
     isDue |= isFull;
     if (bytes > 0 && scan.bytes() > bytesMax) {
+      scan.lease().release();
       return withoutRecords(known, offset, view);
     }
     bytes += scan.bytes();
+    leases.add(scan.lease());
     cursors.remember(view.groupId(), scan.nextOffset(), scan.nextIndex());
     traffic.add(
         () -> broker.measurements().traffic().read(known.topic(), scan.records(), scan.bytes()));

@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.codec.CodecException;
 import dev.almadia.internal.v1.StagedRange;
 import dev.almadia.raft.core.Entry;
@@ -64,9 +65,10 @@ final class EntryBatches {
 
   /** Gives a data entry's batches to a receiver, from the one that holds an offset on. */
   void read(Entry entry, long fromOffset, Receiver receiver) {
-    StoredBatches.Stored stored = StoredBatches.read(entry.payload());
+    ByteSlice payload = ByteSlice.of(entry.payloadView());
+    StoredBatches.Stored stored = StoredBatches.read(payload);
     if (!stored.transaction().isRelease()) {
-      boolean unused = receiver.take(ReadableBatch.of(entry.payload(), stored));
+      boolean unused = receiver.take(ReadableBatch.of(payload, stored));
       return;
     }
     List<StagedRange> ranges = new ArrayList<>();
@@ -116,7 +118,7 @@ final class EntryBatches {
       throw corrupt(offset, "entry " + holder.index() + " is not the one that was staged");
     }
     try {
-      return ReadableBatch.released(holder.payload(), range, release, offset);
+      return ReadableBatch.released(ByteSlice.of(holder.payloadView()), range, release, offset);
     } catch (CodecException e) {
       throw corrupt(offset, String.valueOf(e.problem()));
     }

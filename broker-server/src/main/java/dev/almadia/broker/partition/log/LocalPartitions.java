@@ -10,6 +10,7 @@ import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.transport.core.ArrayPool;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.store.LogStore;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /** The replicas of partitions on this broker, and what they share. Any thread. */
 public final class LocalPartitions {
   private static final long UNFINISHED_BYTES_MAX = 16 << 20;
+  private static final long POOLED_BYTES_MAX = 64 << 20;
 
   /**
    * The partitions use these parts of the broker.
@@ -49,6 +51,8 @@ public final class LocalPartitions {
   final Limits limits;
   final ProduceMeters meters;
   final UnfinishedEntries unfinished = new UnfinishedEntries(UNFINISHED_BYTES_MAX);
+  final ArrayPool arrays =
+      new ArrayPool(Math.min(POOLED_BYTES_MAX, Runtime.getRuntime().maxMemory() / 16));
   private final ReadPool filterLane;
   private final PartitionTransactions transactions;
   private final Map<Long, Partition> open = new ConcurrentHashMap<>();
@@ -65,6 +69,7 @@ public final class LocalPartitions {
         new ReadPool(broker.brokerId(), task -> broker.readPool().executor().execute(task))
             .newLane();
     transactions = new PartitionTransactions(this);
+    Metric.READ_ALLOCATED_BYTES.read(broker.meters(), arrays, ArrayPool::allocatedBytes);
     Metric.PRODUCERS.read(broker.meters(), this, all -> all.sum(PartitionMachine::producerCount));
     Metric.RECORD_IDS.read(broker.meters(), this, all -> all.sum(PartitionMachine::recordIdCount));
   }

@@ -50,7 +50,7 @@ final class LogReader {
     if (range.index() == 0 || range.offset() < list.endOffset()) {
       return null;
     }
-    Scan scan = new Scan(range, sink, list, machine.kafka().aborted(), false);
+    Scan scan = new Scan(range, sink, list, machine.kafka().aborted(), null);
     scan.skipTo(range.index());
     var source =
         new EntryBatches((from, to, bytesMax) -> broker.raft().cached(raftGroupId, from, bytesMax));
@@ -65,7 +65,11 @@ final class LogReader {
   }
 
   Scan scan(GroupView view, SegmentList list, Scan.Range range, Scan.Sink sink) {
-    Scan scan = new Scan(range, sink, list, machine.kafka().aborted(), true);
+    return scan(view, list, range, sink, Lease.NONE);
+  }
+
+  Scan scan(GroupView view, SegmentList list, Scan.Range range, Scan.Sink sink, Lease lease) {
+    Scan scan = new Scan(range, sink, list, machine.kafka().aborted(), lease);
     // The list may be ahead of the view.
     long listedEnd = Math.min(list.endOffset(), view.highWatermark());
     segments.scan(scan, listedEnd);
@@ -79,7 +83,8 @@ final class LogReader {
   }
 
   private void scanLog(GroupView view, Scan scan, Scan.Sink sink) {
-    EntryBatches source = storedBatches();
+    EntryBatches source =
+        new EntryBatches((from, to, bytesMax) -> entries(from, to, bytesMax, scan.lease()));
     // The entries between two releases are staged for later ones, or aborted. Where they are large,
     // a search for the next release costs less than reading them.
     boolean searches = machine.staged().summary().lastUsedIndex() >= view.firstIndex();
@@ -93,11 +98,20 @@ final class LogReader {
       load(view, scan, source, searches);
       long gained = scan.scannedBytes() - before;
       searches = searches ? gained >= SEARCH_BYTES_MIN : gained == 0;
-      if (!sink.filters() && !scan.batches().isEmpty() && gained > scan.bytesLeft()) {
-        // Another one like it would be loaded and then not fit.
+      if (!sink.filters()
+          && !scan.batches().isEmpty()
+          && (gained > scan.bytesLeft()
+              || isNextTooLarge(view, scan))) { // The next entry would be loaded and then not fit.
         break;
       }
     }
+  }
+
+  private boolean isNextTooLarge(GroupView view, Scan scan) {
+    return !scan.isFull()
+        && scan.nextIndex() <= view.durableIndex()
+        && scan.bytes() >= SEARCH_BYTES_MIN
+        && header(scan.nextIndex()).payloadBytes() > scan.bytesLeft();
   }
 
   /** Gives the scan its next entries. */
@@ -108,13 +122,16 @@ final class LogReader {
         kept != null
             ? List.of(kept)
             : entries(
-                index, onlyOne ? index : view.commitIndex(), onlyOne ? 1 : scan.bytesToLoad());
+                index,
+                onlyOne ? index : view.commitIndex(),
+                onlyOne ? 1 : scan.bytesToLoad(),
+                scan.lease());
     scan.take(entries, view.commitIndex(), source);
     Entry last = entries.get(entries.size() - 1);
     if (last.index() == scan.nextIndex()
         && last.index() <= view.commitIndex()
         && last.costBytes() >= SEARCH_BYTES_MIN) {
-      unfinished.keep(raftGroupId, last);
+      unfinished.keep(raftGroupId, kept != null ? kept : scan.lease().outliving(last));
     }
   }
 
@@ -248,6 +265,10 @@ final class LogReader {
   }
 
   private List<Entry> entries(long index, long toIndex, long bytesMax) {
+    return entries(index, toIndex, bytesMax, Lease.NONE);
+  }
+
+  private List<Entry> entries(long index, long toIndex, long bytesMax, Lease lease) {
     List<Entry> cached = broker.raft().cached(raftGroupId, index, bytesMax);
     if (!cached.isEmpty()) {
       return cached;
@@ -259,7 +280,7 @@ final class LogReader {
       throw new StoreException(
           StoreException.Reason.NOT_FOUND, "entry " + index + " is not on this disk yet");
     }
-    return reporting(() -> store.read(raftGroupId, index, lastIndex, bytesMax));
+    return reporting(() -> store.read(raftGroupId, index, lastIndex, bytesMax, lease));
   }
 
   /** The header of an entry that is durable here. Read pool only. */

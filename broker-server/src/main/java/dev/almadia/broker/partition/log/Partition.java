@@ -142,6 +142,14 @@ public final class Partition {
     return segments.withList(list -> reader.scan(view, list, range, sink));
   }
 
+  /** As {@link #scan}, into pooled memory. The caller owns the scan's {@link Scan#lease}. */
+  public Scan scanLeased(GroupView view, Scan.Range range, Scan.Sink sink) {
+    Scan scan =
+        segments.withList(list -> reader.scan(view, list, range, sink, new Lease(shared.arrays)));
+    scan.shrink();
+    return scan;
+  }
+
   /** Scans only the tail cache, and converts nothing. Returns null if that gives no batch. */
   public @Nullable Scan scanCached(GroupView view, Scan.Range range, Scan.Sink sink) {
     return reader.scanCached(view, range, sink);

@@ -11,11 +11,14 @@ import dev.almadia.broker.partition.core.segment.SegmentReader;
 import dev.almadia.broker.partition.core.segment.SegmentTable;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.store.StoreException;
+import dev.almadia.storage.SegmentFiles;
 import dev.almadia.v1.ErrorReason;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -96,9 +99,28 @@ public final class PartitionSegments {
     }
   }
 
+  /** A segment's file, whose blocks are read into a lease. */
+  private record File(SegmentFiles files, long raftGroupId, String name, Lease lease)
+      implements SegmentReader.Source {
+    @Override
+    public byte[] read(long position, int length) {
+      return files.read(raftGroupId, name, position, length);
+    }
+
+    @Override
+    public ByteSlice readBlocks(long position, int length) {
+      ByteBuffer blocks = lease.take(length);
+      files.read(raftGroupId, name, position, blocks);
+      return ByteSlice.of(blocks);
+    }
+  }
+
   public <T> T read(Segment segment, Function<SegmentReader, T> step) {
-    SegmentReader.Source file =
-        (position, length) -> local.files().read(raftGroupId, segment.getName(), position, length);
+    return read(segment, Lease.NONE, step);
+  }
+
+  private <T> T read(Segment segment, Lease lease, Function<SegmentReader, T> step) {
+    SegmentReader.Source file = new File(local.files(), raftGroupId, segment.getName(), lease);
     try {
       IndexName name = new IndexName(raftGroupId, segment.getName());
       CachedIndex cached = (CachedIndex) local.cache.getIfPresent(name);
@@ -184,7 +206,7 @@ public final class PartitionSegments {
       Segment segment = segmentAt(scan.list(), scan.nextOffset());
       long bytesMax = Math.min(READ_BYTES_MAX, scan.bytesToLoad());
       List<SegmentReader.Batch> batches =
-          read(segment, reader -> reader.read(scan.nextOffset(), bytesMax));
+          read(segment, scan.lease(), reader -> reader.read(scan.nextOffset(), bytesMax));
       if (batches.isEmpty()) {
         scan.skipGap(Math.min(endOffset, segment.getEndOffset()));
       }

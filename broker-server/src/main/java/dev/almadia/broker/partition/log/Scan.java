@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.log;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.StoredBatches;
@@ -14,6 +15,7 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One scan of a partition: its range, and the batches that a sink has encoded so far. One thread.
@@ -74,6 +76,7 @@ public final class Scan {
   private final boolean mayBlock;
   private final SegmentList list;
   private final AbortedRanges aborted;
+  private final Lease lease;
   private final List<ByteString> batches = new ArrayList<>();
   private long nextOffset;
   private long nextIndex;
@@ -83,12 +86,14 @@ public final class Scan {
   private boolean isFull;
   private boolean isAborted;
 
-  Scan(Range range, Sink sink, SegmentList list, AbortedRanges aborted, boolean mayBlock) {
+  /** A scan without a lease may not block. */
+  Scan(Range range, Sink sink, SegmentList list, AbortedRanges aborted, @Nullable Lease lease) {
     this.aborted = aborted;
     this.list = list;
     this.range = range;
     this.sink = sink;
-    this.mayBlock = mayBlock;
+    this.mayBlock = lease != null;
+    this.lease = lease == null ? Lease.NONE : lease;
     this.nextOffset = range.offset();
   }
 
@@ -122,6 +127,19 @@ public final class Scan {
 
   public List<ByteString> batches() {
     return batches;
+  }
+
+  /** The memory of the batches. */
+  public Lease lease() {
+    return lease;
+  }
+
+  /** Copies batches that fill little of the lease, because readers count only their own bytes. */
+  void shrink() {
+    if (bytes < lease.bytes() / 2) {
+      batches.replaceAll(batch -> UnsafeByteOperations.unsafeWrap(batch.toByteArray()));
+      lease.release();
+    }
   }
 
   public long records() {

@@ -6,10 +6,12 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.v1.FetchRequest;
 import io.grpc.Context;
+import io.grpc.stub.StreamObserver;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -31,8 +33,15 @@ public final class FetchHandler {
     this.broker = reads.leaders().broker();
   }
 
-  /** Serves a fetch. During shutdown a long poll returns at once, as if its wait had expired. */
-  public CompletableFuture<OpaqueFetchResponse> fetch(FetchRequest request, CallContext call) {
+  /** Serves a fetch. Every transport has copied a message when its onNext returns. */
+  public void serve(FetchRequest request, StreamObserver<OpaqueFetchResponse> out) {
+    CompletableFuture<PartitionReader.Fetched> read = fetch(request, CallContext.current());
+    Answers.sendWhenDone(
+        out, read, PartitionReader.Fetched::response, sent -> sent.lease().release());
+  }
+
+  /** During shutdown a long poll returns at once, as if its wait had expired. */
+  private CompletableFuture<PartitionReader.Fetched> fetch(FetchRequest request, CallContext call) {
     Decision<Ok> valid = ReadChecks.check(request);
     if (valid.isRefused()) {
       return Async.refused(valid.error());
@@ -64,7 +73,7 @@ public final class FetchHandler {
     }
   }
 
-  private CompletableFuture<OpaqueFetchResponse> read(FetchRequest request, CallContext call) {
+  private CompletableFuture<PartitionReader.Fetched> read(FetchRequest request, CallContext call) {
     var limits =
         new PartitionReader.Limits(
             request.getMaxRecords(), request.getMaxBytes(), request.getMaxWaitMs());

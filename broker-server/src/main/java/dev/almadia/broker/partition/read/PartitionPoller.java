@@ -8,7 +8,6 @@ import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.FetchRequest;
@@ -28,8 +27,8 @@ public final class PartitionPoller {
 
   /** Gets the outcome of a poll: exactly one of the {@code on} methods is called. */
   public interface Listener {
-    /** The read succeeded, with or without records. */
-    void onRead(OpaqueFetchResponse response);
+    /** The read succeeded, with or without records. The listener owns the lease. */
+    void onRead(PartitionReader.Fetched fetched);
 
     /** The offset was trimmed, and the client asked to skip lost records. */
     void onDataLoss(DataLoss loss);
@@ -135,7 +134,7 @@ public final class PartitionPoller {
     int waitMs = permit.isTurn() ? 0 : limits.waitMs();
     Async.whenDone(
         polled.read(new PartitionReader.Limits(limits.recordsMax(), bytesMax, waitMs)),
-        response -> executor.execute(() -> end(() -> onRead(polled, response, listener))),
+        fetched -> executor.execute(() -> end(() -> onRead(polled, fetched, listener))),
         error -> executor.handOff(() -> end(() -> onError(polled, error, listener))));
   }
 
@@ -159,15 +158,16 @@ public final class PartitionPoller {
     turns.resume();
   }
 
-  private void onRead(PartitionReader polled, OpaqueFetchResponse response, Listener listener) {
+  private void onRead(PartitionReader polled, PartitionReader.Fetched fetched, Listener listener) {
     if (!polled.equals(reader)) {
+      fetched.lease().release();
       retry(listener);
       return;
     }
     busy = false;
     failing = false;
-    highWatermark = response.getHighWatermark();
-    listener.onRead(response);
+    highWatermark = fetched.response().getHighWatermark();
+    listener.onRead(fetched);
   }
 
   private void onError(PartitionReader polled, BrokerError error, Listener listener) {

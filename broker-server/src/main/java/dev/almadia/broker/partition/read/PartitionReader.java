@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.CodecSet;
 import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
+import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.routing.Async;
@@ -111,8 +112,13 @@ public final class PartitionReader {
     }
   }
 
+  /** A response, whose batches are valid until its lease is released. */
+  public record Fetched(OpaqueFetchResponse response, Lease lease) {
+    static final Fetched NONE = new Fetched(OpaqueFetchResponse.getDefaultInstance(), Lease.NONE);
+  }
+
   /** Reads the next records, waiting for them if the limits allow it. */
-  CompletableFuture<OpaqueFetchResponse> read(Limits limits) {
+  CompletableFuture<Fetched> read(Limits limits) {
     if (knownTopic == null) {
       return reads
           .topics()
@@ -126,13 +132,13 @@ public final class PartitionReader {
     if (spec.getPartition() >= knownTopic.partitions().size()) {
       knownTopic = broker.image().newest(knownTopic);
     }
-    return new Read(knownTopic, limits)
-        .start()
+    Read read = new Read(knownTopic, limits);
+    return read.start()
         .thenApply(
             response -> {
               checkFits(response);
               seek(response.getNextOffset());
-              return response;
+              return new Fetched(response, read.lease);
             });
   }
 
@@ -173,6 +179,10 @@ public final class PartitionReader {
     private final Limits limits;
     private final RetryBudget budget = leaders.budget(call.deadline());
     private final Deadline waitUntil;
+
+    /** That of the last local attempt. It is set before that attempt completes. */
+    private Lease lease = Lease.NONE;
+
     private boolean needsLeader =
         spec.getConsistency() != ReadConsistency.READ_CONSISTENCY_BOUNDED_STALENESS;
 
@@ -306,6 +316,10 @@ public final class PartitionReader {
       return !Retryable.isOverload(error)
           && (LeaderCall.Steps.super.isRetryable(error, wasForwarded)
               || error.reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION);
+    }
+
+    void hold(Lease ofScan) {
+      lease = ofScan;
     }
 
     FetchRequest spec() {

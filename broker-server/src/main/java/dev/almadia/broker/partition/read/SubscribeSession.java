@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.read;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
 import dev.almadia.broker.routing.Retryable;
@@ -238,7 +239,7 @@ final class SubscribeSession {
     private long sentNanos; // time of the last records or progress message
 
     /** The unsent response while the partition is in the send queue; empty otherwise. */
-    private OpaqueFetchResponse buffered = OpaqueFetchResponse.getDefaultInstance();
+    private PartitionReader.Fetched buffered = PartitionReader.Fetched.NONE;
 
     private Partition(PartitionPoller poller, ResolvedOffset start, long stopOffset) {
       this.poller = poller;
@@ -265,8 +266,8 @@ final class SubscribeSession {
     }
 
     @Override
-    public void onRead(OpaqueFetchResponse response) {
-      buffered = response;
+    public void onRead(PartitionReader.Fetched fetched) {
+      buffered = fetched;
       sendQueue.add(this);
       drain();
     }
@@ -304,12 +305,13 @@ final class SubscribeSession {
 
     @Override
     public boolean isBuffering() {
-      return buffered.getBatchesCount() > 0;
+      return buffered.response().getBatchesCount() > 0;
     }
 
     private void sendBuffered() {
-      OpaqueFetchResponse response = buffered;
-      buffered = OpaqueFetchResponse.getDefaultInstance();
+      OpaqueFetchResponse response = buffered.response();
+      Lease lease = buffered.lease();
+      buffered = PartitionReader.Fetched.NONE;
       boolean wasCaughtUp = isCaughtUp();
       highWatermark = Math.max(highWatermark, response.getHighWatermark());
       nextOffset = response.getNextOffset();
@@ -332,6 +334,7 @@ final class SubscribeSession {
                         .setDeletesRemovedBefore(response.getDeletesRemovedBefore())));
         wasCaughtUp = false;
       }
+      lease.release();
       if (owesProgress || isDone() || (isCaughtUp() && !wasCaughtUp)) {
         sendProgress();
       }

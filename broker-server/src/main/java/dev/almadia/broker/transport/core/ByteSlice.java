@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.core;
 
+import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
@@ -20,6 +21,12 @@ public record ByteSlice(byte[] array, int offset, int length) {
 
   public static ByteSlice of(byte[] array) {
     return new ByteSlice(array, 0, array.length);
+  }
+
+  /** The remaining bytes of a buffer that has an array. */
+  public static ByteSlice of(ByteBuffer buffer) {
+    return new ByteSlice(
+        buffer.array(), buffer.arrayOffset() + buffer.position(), buffer.remaining());
   }
 
   /** A part of this one, from and to counted from its beginning. */

@@ -8,6 +8,8 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,11 +33,21 @@ public final class Answers {
 
   /** Ends the call when the future does, with its error as a status. */
   public static <R> void sendWhenDone(StreamObserver<R> observer, CompletableFuture<R> future) {
+    sendWhenDone(observer, future, answer -> answer, sent -> {});
+  }
+
+  /** As {@link #sendWhenDone}, for an answer that lies in memory which is freed after the send. */
+  public static <T, R> void sendWhenDone(
+      StreamObserver<R> observer,
+      CompletableFuture<T> future,
+      Function<T, R> answerOf,
+      Consumer<T> free) {
     var unused =
         future.whenComplete(
-            (answer, thrown) -> {
+            (result, thrown) -> {
               if (thrown == null) {
-                send(observer, answer);
+                send(observer, answerOf.apply(result));
+                free.accept(result);
               } else {
                 quietly(() -> observer.onError(statusOf(thrown)));
               }

@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueStoredBatch;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,8 @@ class BufferedBatchesTest {
             .addBatches(batch(10))
             .addBatches(batch(25))
             .setNextOffset(40)
-            .build());
+            .build(),
+        Lease.NONE);
   }
 
   private static ByteString batch(long firstOffset) {

@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.internal.v1.OpaqueConsumeRecords;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,7 +14,13 @@ class FilteredGapsTest {
   private void sent(long recordsEnd, long nextOffset) {
     gaps.add(
         new BufferedBatches.Piece(
-            List.of(), recordsEnd, nextOffset, 1, 1, OpaqueConsumeRecords.getDefaultInstance()));
+            List.of(),
+            recordsEnd,
+            nextOffset,
+            1,
+            1,
+            OpaqueConsumeRecords.getDefaultInstance(),
+            Lease.NONE));
   }
 
   @Test

@@ -15,10 +15,11 @@ import dev.almadia.internal.v1.StagedRange;
  */
 public record ReadableBatch(StoredBatches.Stored stored, ByteString bytes) {
   /** The batch of a plain entry. */
-  public static ReadableBatch of(byte[] payload, StoredBatches.Stored stored) {
+  public static ReadableBatch of(ByteSlice payload, StoredBatches.Stored stored) {
     return new ReadableBatch(
         stored,
-        UnsafeByteOperations.unsafeWrap(payload, 0, StoredBatches.publicBytes(payload, stored)));
+        UnsafeByteOperations.unsafeWrap(
+            payload.array(), payload.offset(), StoredBatches.publicBytes(payload, stored)));
   }
 
   /**
@@ -28,7 +29,7 @@ public record ReadableBatch(StoredBatches.Stored stored, ByteString bytes) {
    * @param firstOffset the offset of the range's first record
    */
   public static ReadableBatch released(
-      byte[] payload, StagedRange range, StoredBatches.Stored release, long firstOffset)
+      ByteSlice payload, StagedRange range, StoredBatches.Stored release, long firstOffset)
       throws CodecException {
     StoredBatches.Stored staged = StoredBatches.read(payload);
     if (range.getRecordCount() == staged.count()) {

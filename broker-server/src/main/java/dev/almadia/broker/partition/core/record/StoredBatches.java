@@ -218,11 +218,12 @@ public final class StoredBatches {
    * The length of the prefix that readers get. Broker-only fields come last, and could push a
    * response over the reader's size limit.
    */
-  public static int publicBytes(byte[] payload, Stored batch) {
-    int end = before(payload, payload.length, KEPT_FROM_TAG, batch.transaction().keptFrom());
+  public static int publicBytes(ByteSlice whole, Stored batch) {
+    byte[] payload = whole.array();
+    int end = before(payload, whole.end(), KEPT_FROM_TAG, batch.transaction().keptFrom());
     end = before(payload, end, STAGED_TAG, batch.transaction().staged());
     end = before(payload, end, LOG_BYTES_TAG, batch.logBytes());
-    return before(payload, end, RECORD_IDS_TAG, batch.recordIds());
+    return before(payload, end, RECORD_IDS_TAG, batch.recordIds()) - whole.offset();
   }
 
   private static int before(byte[] payload, int end, int tag, ByteSlice value) {

@@ -19,6 +19,11 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
   /** The bytes of a segment's file. */
   public interface Source {
     byte[] read(long position, int length);
+
+    /** Reads blocks for a scan, which may have memory of its own for them. */
+    default ByteSlice readBlocks(long position, int length) {
+      return ByteSlice.of(read(position, length));
+    }
   }
 
   /** A serialized StoredBatch, with the highest time of its records. */
@@ -59,14 +64,15 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
       return batches;
     }
     int start = index.position(from);
-    ByteSlice bytes = ByteSlice.of(file.read(start, index.position(to) - start));
+    ByteSlice bytes = file.readBlocks(start, index.position(to) - start);
     for (int block = from; block < to; block++) {
       check(
           bytes.part(index.position(block) - start, index.position(block + 1) - start),
           index.blockCrc32c(block),
           "block " + block);
     }
-    for (ByteBuffer in = ByteBuffer.wrap(bytes.array()); in.hasRemaining(); ) {
+    for (ByteBuffer in = ByteBuffer.wrap(bytes.array(), bytes.offset(), bytes.length()).slice();
+        in.hasRemaining(); ) {
       int length = in.getInt();
       byte flags = in.get();
       if ((flags & ~SegmentIndex.ABORTED) != 0) {

@@ -184,7 +184,7 @@ class RecordBytesTest {
 
       assertThat(OpaqueStoredBatch.parseFrom(bytes).toByteArray()).isEqualTo(bytes);
       StoredBatches.Stored read = StoredBatches.read(bytes);
-      byte[] shown = Arrays.copyOf(bytes, StoredBatches.publicBytes(bytes, read));
+      byte[] shown = Arrays.copyOf(bytes, StoredBatches.publicBytes(ByteSlice.of(bytes), read));
       StoredBatch parsed = StoredBatch.parseFrom(shown);
       assertThat(parsed.getUnknownFields().asMap()).isEmpty();
       assertThat(parsed.toByteArray()).isEqualTo(shown);

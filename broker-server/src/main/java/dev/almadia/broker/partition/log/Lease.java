@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.log;
+
+import dev.almadia.broker.transport.core.ArrayPool;
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.store.ReadBuffers;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The pooled memory that the batches of one scan lie in. Its owner releases it once they are copied
+ * to the transport. One thread at a time.
+ */
+public final class Lease implements ReadBuffers {
+  /** For batches that lie in no pooled memory. */
+  public static final Lease NONE = new Lease(null);
+
+  /** Small entries share arrays, which grow with the scan up to this size. */
+  private static final int SHARED_BYTES_MAX = 128 << 10;
+
+  private final @Nullable ArrayPool pool;
+  private final List<byte[]> arrays = new ArrayList<>();
+  private ByteBuffer rest = ByteBuffer.allocate(0);
+  private long bytes;
+
+  Lease(@Nullable ArrayPool pool) {
+    this.pool = pool;
+  }
+
+  @Override
+  public ByteBuffer take(int wantedBytes) {
+    if (pool == null) {
+      return ByteBuffer.allocate(wantedBytes);
+    }
+    if (rest.remaining() < wantedBytes) {
+      boolean isShared = wantedBytes < SHARED_BYTES_MAX / 4;
+      rest =
+          ByteBuffer.wrap(
+              pool.take(
+                  isShared
+                      ? (int) Math.max(wantedBytes, Math.min(bytes, SHARED_BYTES_MAX))
+                      : wantedBytes));
+      arrays.add(rest.array());
+      bytes += rest.capacity();
+    }
+    ByteBuffer taken = rest.slice(rest.position(), wantedBytes);
+    rest.position(rest.position() + wantedBytes);
+    return taken;
+  }
+
+  /** The entry, or a copy if it lies in this memory. */
+  Entry outliving(Entry entry) {
+    ByteSlice payload = ByteSlice.of(entry.payloadView());
+    return arrays.contains(payload.array())
+        ? new Entry(
+            entry.header(), Arrays.copyOfRange(payload.array(), payload.offset(), payload.end()))
+        : entry;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  /** Ends the life of the batches. Further calls do nothing. */
+  public void release() {
+    if (pool != null) {
+      arrays.forEach(pool::giveBack);
+      arrays.clear();
+      rest = ByteBuffer.allocate(0);
+      bytes = 0;
+    }
+  }
+}
