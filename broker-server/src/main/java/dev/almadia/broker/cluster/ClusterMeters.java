@@ -26,8 +26,11 @@ import java.util.concurrent.atomic.AtomicLong;
  * the gauges work without a majority. A scrape reads the last result.
  */
 final class ClusterMeters {
-  /** Well below the usual scrape interval of 15 s. Each turn visits all partitions. */
+  /** Well below the usual scrape interval of 15 s. */
   private static final long TURN_MS = 3_000;
+
+  /** Each turn visits all partitions, so a large cluster takes longer between turns. */
+  private static final int PARTITIONS_PER_MS = 3;
 
   private final BrokerContext context;
   private final Router router;
@@ -71,8 +74,11 @@ final class ClusterMeters {
   }
 
   private void turn() {
-    Async.schedule(context, this::turn, TURN_MS);
     MetadataImage image = context.image();
+    Async.schedule(
+        context,
+        this::turn,
+        Math.max(TURN_MS, image.partitionsByRaftGroup().size() / PARTITIONS_PER_MS));
     reachable.register(
         image.brokers().keySet().stream().<MultiGauge.Row<?>>map(this::reachability).toList());
     measurePartitions(image);

@@ -38,6 +38,9 @@ final class ClusterWatches {
   /** Without watchers, comparing less often affects only the remembered times. */
   private static final int IDLE_LOOKS = 5;
 
+  /** A comparison visits all partitions, so it is left out once for each so many of them. */
+  private static final int PARTITIONS_PER_LOOK = 5_000;
+
   /** More watchers than this indicate a bug in a client. */
   private static final int WATCHERS_MAX = 64;
 
@@ -124,7 +127,8 @@ final class ClusterWatches {
         watchers.clear();
       } else {
         Async.schedule(context, this::look, LOOK_MS);
-        if (++looks % IDLE_LOOKS == 0 || !present.isEmpty() || !wasServing) {
+        int stride = 1 + context.image().partitionsByRaftGroup().size() / PARTITIONS_PER_LOOK;
+        if (++looks % ((long) stride * (present.isEmpty() && wasServing ? IDLE_LOOKS : 1)) == 0) {
           compare();
         }
       }

@@ -36,6 +36,9 @@ final class ControllerLoop {
   private static final long TURN_MS = 500;
   private static final long CALL_MS = 2000;
 
+  /** A turn visits every partition. While nothing happens, it waits this long for each of them. */
+  private static final long IDLE_NANOS_PER_PARTITION = 200_000;
+
   private final ControlContext context;
   private final Router router;
   private final Forwarder forwarder;
@@ -49,6 +52,10 @@ final class ControllerLoop {
 
   /** The metadata term for which the controller was created. */
   private long term;
+
+  // The last turn that had nothing to do. Written by the end of a turn, read by the next.
+  private volatile long idleRevision = -1;
+  private volatile long idleUntilNanos;
 
   /** The latest turn; the next one starts only after it is done. */
   private @Nullable CompletableFuture<?> turn;
@@ -107,12 +114,23 @@ final class ControllerLoop {
     if (disks != null) {
       disks.turn();
     }
+    if (image.revision() == idleRevision && idleUntilNanos - context.nanoTime() > 0) {
+      return;
+    }
     ClusterController running = present;
     turn = collector.gather().thenCompose(facts -> act(running, facts));
   }
 
   private CompletableFuture<Void> act(ClusterController running, ClusterFacts facts) {
-    ClusterActions actions = running.turn(context.image(), facts);
+    MetadataImage image = context.image();
+    ClusterActions actions = running.turn(image, facts);
+    boolean isIdle =
+        actions.commands().isEmpty()
+            && actions.handOvers().isEmpty()
+            && image.runningOperations().isEmpty();
+    idleRevision = isIdle ? image.revision() : -1;
+    idleUntilNanos =
+        context.nanoTime() + IDLE_NANOS_PER_PARTITION * image.partitionsByRaftGroup().size();
     handOverUnlessStopping(actions.handOvers());
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     for (MetadataCommand command : actions.commands()) {

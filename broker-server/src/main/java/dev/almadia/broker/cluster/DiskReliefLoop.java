@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,11 +39,11 @@ final class DiskReliefLoop {
     this.context = context;
     this.collector = collector;
     this.statuses = statuses;
-    this.lastMillis = collector.now().nowMillis();
+    this.lastMillis = TimeUnit.NANOSECONDS.toMillis(context.nanoTime());
   }
 
   void turn() {
-    long nowMillis = collector.now().nowMillis();
+    long nowMillis = TimeUnit.NANOSECONDS.toMillis(context.nanoTime());
     CompletableFuture<?> underWay = turn;
     if (nowMillis - lastMillis < TURN_MILLIS || (underWay != null && !underWay.isDone())) {
       return;

@@ -61,7 +61,11 @@ public final class LeaderReads {
 
   /** The Raft groups that this broker leads and may serve. */
   public static List<Long> ledRaftGroups(BrokerContext broker) {
-    return broker.raft().views().stream()
+    return ledAmong(broker.raft().views());
+  }
+
+  static List<Long> ledAmong(List<GroupView> views) {
+    return views.stream()
         .filter(view -> view.role() == Role.LEADER && view.confirmed())
         .map(GroupView::groupId)
         .toList();

@@ -58,6 +58,7 @@ final class BrokerMeters {
   private static void register(MeterRegistry meters, RaftShard shard) {
     ofShard(Metric.SHARD_GROUPS, meters, shard, ShardStats::groups);
     ofShard(Metric.SHARD_LED_GROUPS, meters, shard, ShardStats::ledGroups);
+    ofShard(Metric.SHARD_SLEEPING_GROUPS, meters, shard, ShardStats::sleepingGroups);
     ofShard(Metric.SHARD_MAILBOX_DEPTH, meters, shard, ShardStats::mailboxDepth);
     ofShard(Metric.SHARD_TURN_MAX, meters, shard, s -> s.turnNanosMax() / NANOS_PER_SECOND);
     ofShard(Metric.SHARD_COMMIT_MAX, meters, shard, s -> s.commitNanosMax() / NANOS_PER_SECOND);

@@ -136,6 +136,9 @@ final class MembershipLoop implements AutoCloseable {
         TURN_MS,
         () -> {
           peers.detectFailures();
+          if (Features.isUsed(Feature.SLEEPING_GROUPS, broker.image())) {
+            broker.node().allowSleep();
+          }
           disk.measureFreeSpace();
           broker.node().setFull(disk.isLow());
           joining.turn(member.isRegistered(), followsMetadataLeader());
@@ -159,6 +162,8 @@ final class MembershipLoop implements AutoCloseable {
           if (Features.isUsed(Feature.PAYLOAD_FILES, broker.image())) {
             broker.store().allowNewestFormat();
           }
+
+          trimMetadataLog();
           disk.measure();
           peers.exchangeStatus();
           handleRollback(joining);
@@ -166,6 +171,15 @@ final class MembershipLoop implements AutoCloseable {
           damage.turn(partitions.damaged(), partitions::isVoting);
           unsupported.turn(partitions.newer());
         });
+  }
+
+  /** Keeps the newest entries, so that a broker that was away briefly needs no checkpoint. */
+  private void trimMetadataLog() {
+    GroupView view = broker.node().view(MetadataImage.METADATA_GROUP);
+    int kept = platform.metadataEntriesKept();
+    if (view != null && view.confirmed() && view.commitIndex() - view.firstIndex() > 2L * kept) {
+      broker.node().advanceLogStart(MetadataImage.METADATA_GROUP, view.commitIndex() - kept);
+    }
   }
 
   private void everyMillis(long periodMs, Runnable task) {

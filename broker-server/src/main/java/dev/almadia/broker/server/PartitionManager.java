@@ -130,6 +130,10 @@ final class PartitionManager implements MetadataListener {
     image = after;
     boolean wasCaughtUp = caughtUp;
     caughtUp = caughtUp || (replayed && isOfThisDisk());
+    if (after.revision() > before.revision() + 1) {
+      // A checkpoint may have skipped the whole life of a topic.
+      forgetDeleted();
+    }
     if (caughtUp == wasCaughtUp && changesOnlyAccess(before, after)) {
       return;
     }
@@ -161,12 +165,11 @@ final class PartitionManager implements MetadataListener {
     }
     caughtUp = true;
     image.topics().values().forEach(this::follow);
-    for (long raftGroupId : List.copyOf(running.keySet())) {
-      if (raftGroupId < image.nextRaftGroupId()
-          && !image.partitionsByRaftGroup().containsKey(raftGroupId)) {
-        forget(raftGroupId);
-      }
-    }
+    forgetDeleted();
+  }
+
+  private void forgetDeleted() {
+    List.copyOf(running.keySet()).stream().filter(image::isDeleted).forEach(this::forget);
   }
 
   /** A replay may hold thousands of grants, and must not visit every partition for each. */
@@ -248,8 +251,8 @@ final class PartitionManager implements MetadataListener {
 
   private List<Long> withProblem(boolean isNewer) {
     List<Long> found = new ArrayList<>();
-    for (long raftGroupId : image.partitionsByRaftGroup().keySet()) {
-      if (raft.problem(raftGroupId) != null && raft.isNewer(raftGroupId) == isNewer) {
+    for (long raftGroupId : raft.withProblem()) {
+      if (image.partitionOf(raftGroupId) != null && raft.isNewer(raftGroupId) == isNewer) {
         found.add(raftGroupId);
       }
     }

@@ -20,6 +20,7 @@ import dev.almadia.broker.transport.peer.PeerNetwork;
 import dev.almadia.raft.link.PeerBatch;
 import dev.almadia.raft.link.PeerInbox;
 import dev.almadia.raft.link.PeerLinks;
+import dev.almadia.raft.shard.RaftNode;
 import io.grpc.ManagedChannel;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ final class PeerConnections implements AutoCloseable {
     this.meters = base.meters();
     this.images = images;
     directory = new PeerDirectory(config, images);
-    failureDetector = new PeerFailureDetector(silentTurns(config), this::cancelCalls);
+    failureDetector = new PeerFailureDetector(silentTurns(config), this::silenceChanged);
     channels =
         new PeerChannels(
             brokerId -> failureDetector.isSilent(brokerId) ? null : directory.addressOf(brokerId),
@@ -105,8 +106,14 @@ final class PeerConnections implements AutoCloseable {
     return recorded.isEmpty() ? images.get().clusterId() : recorded;
   }
 
-  private void cancelCalls(int brokerId) {
-    channels.end(brokerId);
+  private void silenceChanged(int brokerId, boolean isSilent) {
+    if (isSilent) {
+      channels.end(brokerId);
+    }
+    RaftNode node = relay.target;
+    if (node != null) {
+      node.setSilent(brokerId, isSilent);
+    }
   }
 
   ChecksumChannel openChannel(Endpoint address) {
@@ -119,9 +126,9 @@ final class PeerConnections implements AutoCloseable {
     return failureDetector.through(disks.through(links));
   }
 
-  /** Delivers incoming Raft messages to this inbox from now on. */
-  void deliverTo(PeerInbox inbox) {
-    relay.bind(inbox);
+  /** Delivers incoming Raft messages to this node from now on. */
+  void deliverTo(RaftNode node) {
+    relay.bind(node);
   }
 
   /** Keeps links to all known brokers. */
@@ -193,7 +200,7 @@ final class PeerConnections implements AutoCloseable {
     private final PeerDiskPositions disks;
 
     // Set once, before the ports open.
-    private volatile @Nullable PeerInbox target;
+    private volatile @Nullable RaftNode target;
 
     InboxRelay(
         PeerChannels channels, PeerFailureDetector failureDetector, PeerDiskPositions disks) {
@@ -202,8 +209,8 @@ final class PeerConnections implements AutoCloseable {
       this.failureDetector = failureDetector;
     }
 
-    void bind(PeerInbox inbox) {
-      target = inbox;
+    void bind(RaftNode node) {
+      target = node;
     }
 
     @Override

@@ -76,6 +76,11 @@ public interface Platform extends AutoCloseable {
     return StateTransfers.PIECE_BYTES;
   }
 
+  /** The number of entries that a trim of the metadata log leaves; the simulator makes it small. */
+  default int metadataEntriesKept() {
+    return 500;
+  }
+
   /** The links of Raft; called once. */
   PeerNetwork links(PeerContext peerContext, PeerInbox inbox);
 

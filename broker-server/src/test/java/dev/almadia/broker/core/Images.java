@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.core;
 
+import dev.almadia.broker.metadata.core.Checkpoints;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.broker.metadata.core.MetadataResult;
@@ -108,6 +109,10 @@ public final class Images {
 
   /** After a command that must not be refused. */
   public static MetadataImage apply(MetadataImage image, MetadataCommand command) {
+    if (command.hasChangeAccess() && image.revision() < 100) {
+      Checkpoints.assertRestored(
+          MetadataImages.apply(image, image.revision() + 1, command).image());
+    }
     MetadataResult result = MetadataImages.apply(image, image.revision() + 1, command);
     if (result.outcome().isRefused()) {
       throw new AssertionError(result.outcome().error());

@@ -97,7 +97,8 @@ class NewerVersionTest {
             .toByteArray();
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       cluster.createTopic("orders", 1);
-      cluster.stop(3);
+      // A stop would leave a checkpoint, and the start would not replay the entry.
+      cluster.kill(3);
       long last = NewerRows.lastIndex(disk, MetadataImage.METADATA_GROUP);
       NewerRows.Content known =
           NewerRows.replace(disk, MetadataImage.METADATA_GROUP, last, 2, command);

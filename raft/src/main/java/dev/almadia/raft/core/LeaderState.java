@@ -98,4 +98,24 @@ final class LeaderState {
     }
     return null;
   }
+
+  /**
+   * Whether heartbeats would tell nobody anything: the group is at its target, and all peers are
+   * calm and have just answered. Peers on lost brokers do not count, if a quorum remains.
+   */
+  boolean isIdle(RaftState state) {
+    long lastIndex = state.log.lastIndex();
+    int withinTicks = 2 * state.config.calmHeartbeatTicks();
+    return state.log.commitIndex() == lastIndex
+        && transferTarget == 0
+        && !reads.isWaiting()
+        && state.quorum.isVoter(state.selfId())
+        && (state.target == null || state.isTargetReached)
+        && state.quorum.isQuorum(replica -> !state.isLost(replica))
+        && peers.stream()
+            .allMatch(
+                peer ->
+                    state.isLost(peer.replicaId())
+                        || (peer.isCalm(lastIndex) && peer.isActive(state.nowTick, withinTicks)));
+  }
 }

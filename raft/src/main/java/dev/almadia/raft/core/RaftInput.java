@@ -64,9 +64,9 @@ public sealed interface RaftInput {
   }
 
   /**
-   * The connection from this broker closed, so its replicas are unreachable. If it hosts the
-   * leader, a follower drops leader stickiness and starts a pre-vote after a short random pause. A
-   * leader stops its pipeline to that peer.
+   * This broker fell silent or its connection closed, so its replicas are unreachable. If it hosts
+   * the leader, a follower drops leader stickiness and starts a pre-vote after a short random
+   * pause. A leader stops its pipeline to that peer.
    */
   record PeerUnreachable(int brokerId) implements RaftInput {
     @Override
@@ -75,7 +75,7 @@ public sealed interface RaftInput {
     }
   }
 
-  /** The broker connected (again): a leader probes it at once. */
+  /** The broker connected or is heard again: a leader probes it at once. */
   record PeerReachable(int brokerId) implements RaftInput {
     @Override
     public Kind kind() {

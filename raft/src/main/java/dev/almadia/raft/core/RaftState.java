@@ -6,6 +6,7 @@ import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.config.MemberTarget;
 import dev.almadia.raft.core.config.QuorumMath;
+import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.core.log.RaftLog;
 import dev.almadia.raft.core.log.RestoredLog;
 import java.util.TreeSet;
@@ -78,7 +79,7 @@ final class RaftState {
    */
   int quickCampaigns;
 
-  /** Ids of the brokers whose connection closed and that have not been heard since. */
+  /** Ids of the brokers that became unreachable and have not been heard since. */
   final TreeSet<Integer> lostPeers = new TreeSet<>();
 
   /** Forced configuration to lead with once the own vote is durable; null if none. Per term. */
@@ -234,6 +235,11 @@ final class RaftState {
   HardState takeHardState() {
     isHardStateChanged = false;
     return new HardState(term, votedFor);
+  }
+
+  /** Whether a replica's broker is unreachable. */
+  boolean isLost(int replicaId) {
+    return lostPeers.contains(ReplicaId.broker(replicaId));
   }
 
   /** Role of a replica that neither leads nor campaigns. */

@@ -294,6 +294,29 @@ public final class SteadyState {
     state.nowTick += ticks;
   }
 
+  /** Whether this replica leads, and may stop its heartbeats. */
+  public boolean isIdleLeader() {
+    LeaderState leader = state.leading;
+    return leader != null && leader.isIdle(state);
+  }
+
+  /**
+   * Advances the clock of a sleeping replica. The others count as heard, because the owner reports
+   * a broker that falls silent.
+   */
+  public void sleep(long ticks) {
+    state.nowTick += ticks;
+    state.silentTicks = 0;
+    LeaderState leader = state.leading;
+    if (leader != null) {
+      for (ReplicaProgress other : leader.peers) {
+        if (!state.isLost(other.replicaId())) {
+          other.heard(state.nowTick);
+        }
+      }
+    }
+  }
+
   /** Counts ticks, at most {@link #spareTicks}. */
   public void pass(int ticks) {
     int spareTicks = spareTicks();

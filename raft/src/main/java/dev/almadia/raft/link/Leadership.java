@@ -6,5 +6,11 @@ package dev.almadia.raft.link;
  * calls. The higher term wins.
  *
  * @param leaderBrokerId 0 if the sender lost leadership in this term
+ * @param sleepIndex the last index of a leader that sleeps, and so sends no heartbeats; else 0
  */
-public record Leadership(long groupId, long term, int leaderBrokerId) {}
+public record Leadership(long groupId, long term, int leaderBrokerId, long sleepIndex) {
+  /** The news of a leader that is awake. */
+  public Leadership(long groupId, long term, int leaderBrokerId) {
+    this(groupId, term, leaderBrokerId, 0);
+  }
+}

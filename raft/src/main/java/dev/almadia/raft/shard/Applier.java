@@ -54,7 +54,7 @@ final class Applier {
   private final GroupSlot slot;
   private final StateMachine machine;
   private final TailCache.GroupTail tail;
-  private final boolean keepsLog;
+
   private long appliedIndex;
   private long appliedTerm;
   private boolean loading;
@@ -76,7 +76,6 @@ final class Applier {
     this.slot = slot;
     this.machine = machine;
     this.tail = tail;
-    this.keepsLog = machine.keepsLog();
     this.appliedIndex = restored.prev().index();
     this.appliedTerm = restored.prev().term();
     Checkpoint checkpoint = restored.checkpoint();
@@ -112,7 +111,7 @@ final class Applier {
 
   /** Whether the state machine needs all entries, so that the log must not be trimmed. */
   boolean keepsLog() {
-    return keepsLog;
+    return machine.keepsLog();
   }
 
   /**
@@ -122,8 +121,7 @@ final class Applier {
    */
   boolean canTake(Message.ResetLog reset) {
     Checkpoint checkpoint = reset.checkpoint();
-    return !keepsLog
-        && checkpoint != null
+    return checkpoint != null
         && checkpoint.index() >= reset.start().index()
         && machine.canRestore(checkpoint.state());
   }
@@ -131,7 +129,7 @@ final class Applier {
   /** Restarts the state for a log reset. The write of the reset also stores the state. */
   void reset(Effects.Reset reset) {
     Checkpoint checkpoint = reset.checkpoint();
-    if (keepsLog || checkpoint == null) {
+    if (checkpoint == null) {
       throw new InvariantViolation("a machine lost the entries up to " + reset.start());
     }
     isLost = false;
@@ -162,13 +160,13 @@ final class Applier {
 
   /** The state as it is now. */
   Checkpoint checkpoint() {
-    Invariant.check(!keepsLog && !isLost, "no checkpoint at {}", appliedIndex);
+    Invariant.check(!keepsLog() && !isLost, "no checkpoint at {}", appliedIndex);
     return new Checkpoint(new EntryId(appliedTerm, appliedIndex), machine.checkpoint());
   }
 
   /** Whether the state has changed since the newest checkpoint. */
   boolean isChanged() {
-    return !keepsLog && !isLost && savedIndex != appliedIndex;
+    return !keepsLog() && !isLost && savedIndex != appliedIndex;
   }
 
   /** Whether the log has grown enough since the newest checkpoint to justify another one. */

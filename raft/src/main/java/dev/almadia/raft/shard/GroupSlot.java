@@ -31,8 +31,9 @@ import org.jspecify.annotations.Nullable;
  * prevents an election timeout.
  *
  * <p>{@link SlotRequests} answers clients, {@link SlotLeadership} tracks leadership, {@link
- * Applier} feeds the state machine, {@link SlotLoads} reads entries back, and {@link SlotView}
- * publishes the state. Tick counting stays here, so that an idle group touches few objects.
+ * Applier} feeds the state machine, {@link SlotLoads} reads entries back, {@link SlotSleep} stops
+ * the ticks of an idle group, and {@link SlotView} publishes the state. Tick counting stays here,
+ * so that an idle group touches few objects.
  */
 final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   /** One group's share of a turn; the rest waits for the next turn, after the other groups. */
@@ -46,6 +47,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   private final ShardContext context;
   private final long groupId;
   private final int selfId;
+  private final boolean isVital;
   private final RaftCore core;
   private final SteadyState steady;
   private final TailCache.GroupTail tail;
@@ -54,6 +56,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   private final SlotView view;
   private final SlotLeadership leadership;
   private final SlotRequests requests;
+  private final SlotSleep sleep;
 
   /** Local inputs for the next turn, in order; never dropped while the slot is open. */
   private final ArrayDeque<RaftInput> inputs = new ArrayDeque<>();
@@ -68,6 +71,9 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
 
   /** Whether the slot is queued for a turn; it is queued at most once. */
   private boolean isReady;
+
+  /** Whether the slot has inputs, and waits in the shard's {@link WakeQueue}. */
+  private boolean isWaking;
 
   /** Whether the replica has stopped; never cleared. */
   private boolean closed;
@@ -104,6 +110,8 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     AckQueue acks = new AckQueue();
     this.leadership = new SlotLeadership(context, groupId, core, applier, acks);
     this.requests = new SlotRequests(context, core, spec.machine(), leadership, acks);
+    this.sleep = new SlotSleep(context, groupId, core, spec.machine().isVital());
+    this.isVital = spec.machine().isVital();
     core.setCompleteness(
         replica -> leadership.isApplied() && spec.machine().isComplete(replica, core.term()));
     applier.advance(core.commitIndex());
@@ -188,6 +196,9 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
       context.mailbox.release(message);
       return;
     }
+    if (message.kind() != Message.Kind.HEARTBEAT_RESPONSE) {
+      sleep.noteWork();
+    }
     messages.addLast(message);
     context.ready(this);
   }
@@ -200,7 +211,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
     // The core only answers a reset below its commit index, and needs no state for that.
     boolean isStale = reset.start().index() <= core.commitIndex();
-    if (!isStale && !applier.keepsLog() && isAddressee(reset.to(), reset.term())) {
+    if (!isStale && isAddressee(reset.to(), reset.term())) {
       context.fetches.want(this, reset, name, context.turnNanos);
     }
     return isStale;
@@ -213,7 +224,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     }
   }
 
-  /** False for a log that is never trimmed, and for a state that cannot be read here. */
+  /** False for a state that cannot be read here. */
   private boolean canTake(Message.ResetLog reset) {
     try {
       return applier.canTake(reset);
@@ -228,6 +239,48 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   void input(RaftInput input) {
     inputs.addLast(input);
     context.ready(this);
+  }
+
+  /** Takes news of a broker. Groups that are awake act on it before those that sleep. */
+  void inputOfBroker(RaftInput input) {
+    if (!sleep.isAsleep()) {
+      input(input);
+      return;
+    }
+    inputs.addLast(input);
+    if (!isWaking) {
+      isWaking = true;
+      context.waking.add(this);
+    }
+  }
+
+  /** Keeps a restored replica from campaigning until it has a message, or its turn in the queue. */
+  void startAsleep() {
+    if (!isVital) {
+      sleep.hold();
+      context.waking.add(this);
+    }
+  }
+
+  void leaveWakeQueue() {
+    sleep.endHold();
+    context.ready(this);
+  }
+
+  /** Takes another broker's announcement. */
+  void hear(Leadership news, int fromBroker) {
+    passTicks();
+    sleep.hear(news, fromBroker);
+    wakeLater();
+  }
+
+  /** Repeats a leader's announcement. Wakes a follower that has not had one for long. */
+  void repeatNews() {
+    if (leads()) {
+      context.outboxes.announce(leadership());
+    } else if (sleep.isUnconfirmed()) {
+      context.ready(this);
+    }
   }
 
   /** Hands leadership to the voter on that broker: the newest life, should two of them vote. */
@@ -257,6 +310,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
 
   void forceConfig(List<Integer> voters, CompletableFuture<ForceResult> answer) {
     passTicks();
+    sleep.endHold();
     force.start(core, voters, answer);
     if (core.isForcing() && applier.endAt(core.last())) {
       core.applied(applier.appliedIndex());
@@ -266,6 +320,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   }
 
   void request(ShardMailbox.Request request) {
+    sleep.noteWork();
     requests.add(request);
     context.ready(this);
   }
@@ -275,7 +330,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
    * whenever other work waits, so that a peer's messages stay in order.
    */
   boolean takeSteady(Message message) {
-    if (isReady || closed || !steady.is(message)) {
+    if (isReady || isWaking || closed || !steady.is(message)) {
       return false;
     }
     passTicks();
@@ -292,6 +347,9 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
       return;
     }
     wakeTick = 0;
+    if (sleep.isAsleep() && isApplied) {
+      return;
+    }
     boolean isSpare = context.ticks.now() - passedTick <= spareTicks();
     if (isApplied && (isSpare || maybeRepeatHeartbeats())) {
       wakeLater();
@@ -321,7 +379,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
 
   /** Skips ticks unless this replica leads. */
   void skipTicks(int ticks) {
-    if (!leads()) {
+    if (!sleep.isAsleep() && !leads()) {
       steady.skip(ticks);
       passedTick += ticks;
     }
@@ -330,7 +388,10 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   /** Gives the core the outstanding ticks that only count. */
   private void passTicks() {
     long waiting = context.ticks.now() - passedTick;
-    if (waiting > 0) {
+    if (sleep.isAsleep()) {
+      steady.sleep(waiting);
+      passedTick += waiting;
+    } else if (waiting > 0) {
       int ticks = (int) Math.min(waiting, steady.spareTicks());
       steady.pass(ticks);
       passedTick += ticks;
@@ -343,6 +404,12 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   }
 
   private void wakeLater() {
+    if (sleep.update()) {
+      context.outboxes.announce(leadership());
+    }
+    if (sleep.isAsleep() && isApplied) {
+      return;
+    }
     long tick = context.ticks.within(passedTick + spareTicks() + 1);
     if (wakeTick == 0 || tick < wakeTick) {
       wakeTick = tick;
@@ -359,10 +426,11 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   }
 
   Leadership leadership() {
-    return leadership.announcement();
+    return new Leadership(groupId, core.term(), context.selfBroker(), sleep.index());
   }
 
   List<PeerStatus> peers() {
+    passTicks();
     return core.peers();
   }
 
@@ -372,8 +440,9 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
       return 0;
     }
     isReady = false;
+    isWaking = false;
     passTicks();
-    core.setFull(context.parts.room().isFull() && !applier.keepsLog());
+    core.setFull(context.parts.room().isFull() && !isVital);
     int work = stepInputs() + stepMessages() + tick() + requests.serve(this);
     settle();
     wakeLater();
@@ -549,6 +618,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     context.fetches.remove(this);
     context.lateCheckpoints.remove(this);
     leadership.close();
+    sleep.close();
     context.parts.cache().close(groupId);
     context.parts.views().close(groupId);
   }

@@ -5,6 +5,7 @@ import dev.almadia.raft.store.StoreException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -35,6 +36,7 @@ final class GroupViews {
   private final ConcurrentHashMap<Long, AtomicReference<@Nullable GroupView>> cells =
       new ConcurrentHashMap<>();
   private final ConcurrentHashMap<Long, Problem> problems = new ConcurrentHashMap<>();
+  private final Set<Long> awake = ConcurrentHashMap.newKeySet();
 
   /**
    * Why a group is not served.
@@ -51,17 +53,35 @@ final class GroupViews {
   AtomicReference<@Nullable GroupView> open(long groupId) {
     AtomicReference<@Nullable GroupView> cell = new AtomicReference<>();
     cells.put(groupId, cell);
+    awake.add(groupId);
     return cell;
   }
 
   void close(long groupId) {
     cells.remove(groupId);
+    awake.remove(groupId);
     failures.remove(groupId);
   }
 
   @Nullable GroupView view(long groupId) {
     AtomicReference<@Nullable GroupView> cell = cells.get(groupId);
     return cell == null ? null : cell.get();
+  }
+
+  void setAwake(long groupId, boolean isAwake) {
+    if (isAwake) {
+      awake.add(groupId);
+    } else {
+      awake.remove(groupId);
+    }
+  }
+
+  List<Long> awake() {
+    return List.copyOf(awake);
+  }
+
+  List<Long> withProblem() {
+    return problems.keySet().stream().sorted().toList();
   }
 
   List<GroupView> all() {

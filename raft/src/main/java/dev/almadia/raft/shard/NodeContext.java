@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.shard;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+
 /**
  * The objects that all shards of a broker share. Any shard thread may use them.
  *
@@ -11,6 +13,7 @@ package dev.almadia.raft.shard;
  * @param catchUp bound of what is read for followers
  * @param views what others see of the groups
  * @param room whether records may be written
+ * @param maySleep whether all brokers understand sleeping leaders
  */
 record NodeContext(
     RaftNodeConfig config,
@@ -19,4 +22,5 @@ record NodeContext(
     EntryLoader loader,
     CatchUpRate catchUp,
     GroupViews views,
-    DiskFullFlag room) {}
+    DiskFullFlag room,
+    AtomicBoolean maySleep) {}

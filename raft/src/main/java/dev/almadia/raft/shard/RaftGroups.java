@@ -127,6 +127,12 @@ public interface RaftGroups {
   /** All groups that run here. */
   List<GroupView> views();
 
+  /** The ids of the groups that run here and do not sleep. */
+  List<Long> awake();
+
+  /** The ids of the groups that have a {@link #problem}, ascending. */
+  List<Long> withProblem();
+
   /** A leader's view of its followers; answered on the shard thread, empty if it does not lead. */
   void peers(long groupId, Consumer<List<PeerStatus>> answer);
 

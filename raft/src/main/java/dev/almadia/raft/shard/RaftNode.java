@@ -3,9 +3,11 @@ package dev.almadia.raft.shard;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.PeerStatus;
+import dev.almadia.raft.core.RaftInput;
 import dev.almadia.raft.core.config.MemberTarget;
 import dev.almadia.raft.core.log.StateName;
 import dev.almadia.raft.link.GroupMessage;
+import dev.almadia.raft.link.Leadership;
 import dev.almadia.raft.link.NewerMessage;
 import dev.almadia.raft.link.PeerBatch;
 import dev.almadia.raft.link.PeerInbox;
@@ -15,6 +17,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,12 +29,17 @@ import org.jspecify.annotations.Nullable;
  * <p>It creates no threads: the broker runs each of {@link #agents()} on its own thread.
  */
 public final class RaftNode implements RaftGroups, PeerInbox {
+  /** Announcements that may wait for shards. More are dropped, which only delays a sleep. */
+  private static final int WAITING_NEWS_MAX = 200_000;
+
   private final RaftNodeServices services;
   private final TailCache cache;
   private final EntryLoader loader;
   private final CatchUpRate catchUp = new CatchUpRate();
   private final GroupViews views;
   private final DiskFullFlag room = new DiskFullFlag();
+  private final AtomicBoolean maySleep = new AtomicBoolean();
+  private final AtomicInteger waitingNews = new AtomicInteger();
   private final LogWriter writer;
   private final BatchChecks checks;
   private final List<RaftShard> shards;
@@ -49,7 +58,8 @@ public final class RaftNode implements RaftGroups, PeerInbox {
             services.environment(),
             callbacks.fatalHandler(),
             callbacks.wakers().apply(LogWriter.NAME));
-    NodeContext parts = new NodeContext(config, services, cache, loader, catchUp, views, room);
+    NodeContext parts =
+        new NodeContext(config, services, cache, loader, catchUp, views, room, maySleep);
     List<RaftShard> made = new ArrayList<>();
     for (int number = 0; number < config.shards(); number++) {
       made.add(new RaftShard(number, parts, writer));
@@ -109,8 +119,8 @@ public final class RaftNode implements RaftGroups, PeerInbox {
 
   /**
    * Sets whether the disk is too full for records. Groups that this broker leads then refuse
-   * records; groups that it follows continue without it. Groups whose state machine needs the whole
-   * log still accept all entries.
+   * records; groups that it follows continue without it. {@link StateMachine#isVital Vital} groups
+   * still accept all entries.
    */
   public void setFull(boolean isFull) {
     room.set(isFull);
@@ -198,6 +208,16 @@ public final class RaftNode implements RaftGroups, PeerInbox {
   }
 
   @Override
+  public List<Long> awake() {
+    return views.awake();
+  }
+
+  @Override
+  public List<Long> withProblem() {
+    return views.withProblem();
+  }
+
+  @Override
   public @Nullable String problem(long groupId) {
     return views.problem(groupId);
   }
@@ -246,6 +266,7 @@ public final class RaftNode implements RaftGroups, PeerInbox {
   public void receive(int fromBroker, PeerBatch batch) {
     if (!batch.leaderships().isEmpty()) {
       services.callbacks().leadershipListener().onLeaderships(fromBroker, batch.leaderships());
+      passOn(fromBroker, batch.leaderships());
     }
     for (NewerMessage message : batch.newer()) {
       post(message.groupId(), shard -> shard.receiveNewer(message));
@@ -266,6 +287,40 @@ public final class RaftNode implements RaftGroups, PeerInbox {
     for (int number = 0; number < parts.size(); number++) {
       shards.get(number).mailbox().receive(parts.get(number));
     }
+  }
+
+  private void passOn(int fromBroker, List<Leadership> all) {
+    if (waitingNews.get() > WAITING_NEWS_MAX) {
+      return;
+    }
+    for (RaftShard owner : shards) {
+      List<Leadership> own = all.stream().filter(news -> shard(news.groupId()) == owner).toList();
+      waitingNews.addAndGet(own.size());
+      owner
+          .mailbox()
+          .post(
+              shard -> {
+                waitingNews.addAndGet(-own.size());
+                own.forEach(news -> shard.hear(news, fromBroker));
+              });
+    }
+  }
+
+  /**
+   * Lets idle groups sleep from now on. All brokers must understand that, and the owner must call
+   * {@link #setSilent}.
+   */
+  public void allowSleep() {
+    maySleep.set(true);
+  }
+
+  /**
+   * Reports that a broker has fallen silent, or is heard again. Sleeping groups cannot notice it.
+   */
+  public void setSilent(int brokerId, boolean isSilent) {
+    RaftInput input =
+        isSilent ? new RaftInput.PeerUnreachable(brokerId) : new RaftInput.PeerReachable(brokerId);
+    shards.forEach(shard -> shard.mailbox().post(s -> s.tellAll(input)));
   }
 
   @Override

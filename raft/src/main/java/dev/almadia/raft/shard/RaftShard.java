@@ -46,9 +46,10 @@ public final class RaftShard implements RaftAgent {
 
   /**
    * Interval for repeating leadership announcements. A broker without a replica has no other
-   * source, so one lost frame would leave it unable to route until the next election.
+   * source, so one lost frame would leave it unable to route until the next election. They also
+   * keep sleeping followers asleep.
    */
-  private static final int NEWS_TICKS = 100;
+  static final int NEWS_TICKS = 100;
 
   private record Opening(GroupSpec spec, @Nullable RestoredGroup restored) {}
 
@@ -181,7 +182,7 @@ public final class RaftShard implements RaftAgent {
     ticksSinceNews += ticks;
     if (ticksSinceNews >= NEWS_TICKS) {
       ticksSinceNews = 0;
-      slots.values().stream().filter(GroupSlot::leads).forEach(this::announce);
+      slots.values().forEach(GroupSlot::repeatNews);
     }
     if (clock.isBeatDue()) {
       context.outboxes.releaseBeats();
@@ -202,10 +203,13 @@ public final class RaftShard implements RaftAgent {
       slots.values().forEach(slot -> slot.skipTicks(ticks));
     }
     context.ticks.advance(ticks);
+    if (ticks > 0) {
+      context.waking.release(parts.maySleep().get() && isCrowded());
+    }
   }
 
-  private void announce(GroupSlot slot) {
-    context.outboxes.announce(slot.leadership());
+  private boolean isCrowded() {
+    return slots.size() - context.sleepingGroups >= WakeQueue.AWAKE_MAX;
   }
 
   private int runTasks() {
@@ -354,7 +358,11 @@ public final class RaftShard implements RaftAgent {
     Checkpoint checkpoint = log.checkpoint();
     try {
       if (checkpoint == null || spec.machine().canRestore(checkpoint.state())) {
-        start(new GroupSlot(context, spec, log), groupId);
+        GroupSlot slot = new GroupSlot(context, spec, log);
+        if (slots.size() >= WakeQueue.AWAKE_MAX / 3) {
+          slot.startAsleep();
+        }
+        start(slot, groupId);
         return;
       }
       parts.views().problem(groupId, checkpoint + " cannot be read");
@@ -515,19 +523,26 @@ public final class RaftShard implements RaftAgent {
   }
 
   void connected(int brokerId) {
-    List<Leadership> led = new ArrayList<>(context.ledGroups);
-    for (GroupSlot slot : slots.values()) {
-      if (slot.leads()) {
-        led.add(slot.leadership());
-      }
-      slot.input(new RaftInput.PeerReachable(brokerId));
-    }
-    context.outboxes.connected(brokerId, led);
+    context.outboxes.connected(
+        brokerId,
+        slots.values().stream().filter(GroupSlot::leads).map(GroupSlot::leadership).toList());
+    tellAll(new RaftInput.PeerReachable(brokerId));
   }
 
   void disconnected(int brokerId) {
     context.outboxes.disconnected(brokerId);
-    slots.values().forEach(slot -> slot.input(new RaftInput.PeerUnreachable(brokerId)));
+    tellAll(new RaftInput.PeerUnreachable(brokerId));
+  }
+
+  void tellAll(RaftInput ofBroker) {
+    slots.values().forEach(slot -> slot.inputOfBroker(ofBroker));
+  }
+
+  void hear(Leadership news, int fromBroker) {
+    GroupSlot slot = slots.get(news.groupId());
+    if (slot != null) {
+      slot.hear(news, fromBroker);
+    }
   }
 
   /** Fails everything that waits. What was appended has an unknown fate: a peer may commit it. */

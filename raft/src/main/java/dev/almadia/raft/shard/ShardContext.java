@@ -18,6 +18,7 @@ final class ShardContext {
   final StateFetches fetches;
   final ShardCounters counters = new ShardCounters();
   final TickWheel ticks = new TickWheel();
+  final WakeQueue waking = new WakeQueue();
   final LateCheckpoints lateCheckpoints = new LateCheckpoints();
 
   /** Reused for all groups; a group is done with it before the next has its turn. */
@@ -31,6 +32,9 @@ final class ShardContext {
 
   /** Groups that this broker leads here. */
   int ledGroups;
+
+  /** Replicas that sleep here. */
+  int sleepingGroups;
 
   private final ArrayDeque<GroupSlot> ready = new ArrayDeque<>();
   private final List<GroupSlot> waitingForRoom = new ArrayList<>();

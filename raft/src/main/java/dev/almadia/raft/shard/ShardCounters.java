@@ -38,6 +38,7 @@ final class ShardCounters {
         shard.number(),
         shard.groupCount(),
         context.ledGroups,
+        context.sleepingGroups,
         turns,
         turnNanos.max(context.turnNanos),
         context.mailbox.depth(),

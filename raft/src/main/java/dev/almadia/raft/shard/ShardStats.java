@@ -9,6 +9,7 @@ import java.util.List;
  * @param shard its number
  * @param groups groups that it runs
  * @param ledGroups those that this broker leads
+ * @param sleepingGroups those whose replica sleeps
  * @param turns turns that found work
  * @param turnNanosMax longest turn within about the last ten seconds
  * @param mailboxDepth messages and requests that waited
@@ -31,6 +32,7 @@ public record ShardStats(
     int shard,
     int groups,
     int ledGroups,
+    int sleepingGroups,
     long turns,
     long turnNanosMax,
     int mailboxDepth,

@@ -56,7 +56,7 @@ final class SlotLeadership {
     }
     if (leads && ledTerm == 0) {
       ledTerm = core.term();
-      context.outboxes.announce(announcement());
+      context.outboxes.announce(new Leadership(groupId, ledTerm, context.selfBroker()));
       context.ledGroups++;
     }
     if (leads) {
@@ -94,11 +94,6 @@ final class SlotLeadership {
 
   long provenIndex() {
     return provenIndex;
-  }
-
-  /** Names this broker as the leader of the current term. */
-  Leadership announcement() {
-    return new Leadership(groupId, core.term(), context.selfBroker());
   }
 
   /** Announces the end of the leadership, if there is one. */

@@ -13,10 +13,17 @@ import dev.almadia.raft.core.Entry;
  */
 public interface StateMachine {
   /**
-   * Whether the state can only be rebuilt from the whole log. If so, the machine has no checkpoints
-   * and its log is never trimmed.
+   * Whether the state must be rebuilt from the whole log. While it must, the machine is asked for
+   * no checkpoint and its log is not trimmed. Once false, it stays false.
    */
-  boolean keepsLog();
+  default boolean keepsLog() {
+    return false;
+  }
+
+  /** Whether the group takes entries on a full disk, and never sleeps. */
+  default boolean isVital() {
+    return false;
+  }
 
   /**
    * Applies the next committed entry of any kind, exactly once. Entries start at the log's

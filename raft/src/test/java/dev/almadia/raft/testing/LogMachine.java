@@ -41,6 +41,11 @@ public final class LogMachine implements StateMachine {
   }
 
   @Override
+  public boolean isVital() {
+    return keepsLog;
+  }
+
+  @Override
   public boolean keepsLog() {
     return keepsLog;
   }
@@ -69,7 +74,7 @@ public final class LogMachine implements StateMachine {
 
   @Override
   public boolean canRestore(byte[] bytes) {
-    return bytes.length == BYTES;
+    return !keepsLog && bytes.length == BYTES;
   }
 
   @Override

@@ -51,6 +51,9 @@ public final class ClusterController {
   /** Hand-overs off draining brokers in a turn. */
   private static final int DRAINED_PER_TURN_MAX = 50;
 
+  /** A turn has one more hand-over for so many partitions, or a large cluster would need hours. */
+  private static final int PARTITIONS_PER_HAND_OVER = 500;
+
   /** Targets in one command, so that it stays small. */
   private static final int TARGETS_PER_TURN_MAX = 500;
 
@@ -241,14 +244,18 @@ public final class ClusterController {
 
   private List<HandOver> handOvers(MetadataImage image, ClusterFacts facts) {
     LeaderBalance balance = new LeaderBalance(image, facts, settings.leadAfterMillis());
+    int more = image.partitionsByRaftGroup().size() / PARTITIONS_PER_HAND_OVER;
     List<HandOver> drained = new ArrayList<>();
     List<HandOver> balanced = new ArrayList<>();
     for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       HandOver off =
-          drained.size() < DRAINED_PER_TURN_MAX ? asked(balance.offBroker(placed), facts) : null;
+          drained.size() < DRAINED_PER_TURN_MAX + more
+              ? asked(balance.offBroker(placed), facts)
+              : null;
       if (off != null) {
         drained.add(off);
-      } else if (image.leaderBalancing() && balanced.size() < settings.handOversPerTurnMax()) {
+      } else if (image.leaderBalancing()
+          && balanced.size() < settings.handOversPerTurnMax() + more) {
         HandOver to = asked(balance.toPreferred(placed), facts);
         if (to != null) {
           balanced.add(to);

@@ -242,11 +242,6 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
   }
 
   @Override
-  public boolean keepsLog() {
-    return false;
-  }
-
-  @Override
   public void apply(Entry entry) {
     if (entry.kind() != EntryKind.CONTROL) {
       return;

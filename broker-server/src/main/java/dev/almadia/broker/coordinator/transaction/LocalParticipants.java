@@ -95,9 +95,9 @@ final class LocalParticipants {
         .thenApply(result -> List.of());
   }
 
-  /** The participants in which a Kafka transaction may be open. */
-  List<Long> withKafka() {
-    return LeaderReads.ledRaftGroups(broker).stream()
+  /** Those of these participants in which a Kafka transaction may be open. */
+  List<Long> withKafka(List<Long> led) {
+    return led.stream()
         .filter(
             one -> MetadataImage.isCoordinator(one) ? isHolding(one) : partitions.hasOpenKafka(one))
         .toList();
@@ -142,7 +142,7 @@ final class LocalParticipants {
 
   private CompletableFuture<DeliverResponse> forceAbort(String id) {
     List<CompletableFuture<List<List<ReleasedPart>>>> aborts = new ArrayList<>();
-    for (long participant : withKafka()) {
+    for (long participant : withKafka(LeaderReads.ledRaftGroups(broker))) {
       aborts.add(
           openKafka(participant)
               .thenCompose(

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ReplicaSweep;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.DecideRequest;
 import dev.almadia.internal.v1.Inquiry;
@@ -37,6 +38,8 @@ final class MarkerSweeper {
   private final BrokerContext broker;
   private final LocalParticipants participants;
   private final DecisionCalls calls;
+  private final ReplicaSweep replicas;
+  private List<Long> withOpen = List.of();
   private final Set<Long> sweeping = ConcurrentHashMap.newKeySet();
 
   /** By participant: the transactions that its last sweep saw. Most end within a turn. */
@@ -46,6 +49,7 @@ final class MarkerSweeper {
     this.broker = broker;
     this.participants = participants;
     this.calls = calls;
+    this.replicas = new ReplicaSweep(broker.raft());
   }
 
   /** Takes turns until the broker's timers end. */
@@ -55,9 +59,9 @@ final class MarkerSweeper {
 
   private void turn() {
     start();
-    List<Long> open = participants.withKafka();
-    seen.keySet().retainAll(new HashSet<>(open));
-    for (long participant : open) {
+    withOpen = participants.withKafka(replicas.nextLed(withOpen));
+    seen.keySet().retainAll(new HashSet<>(withOpen));
+    for (long participant : withOpen) {
       if (sweeping.add(participant)) {
         Async.whenDone(
             participants.openKafka(participant).thenCompose(all -> sweep(participant, all)),

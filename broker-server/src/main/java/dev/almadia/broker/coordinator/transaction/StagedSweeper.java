@@ -11,7 +11,7 @@ import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.partition.log.PartitionTransactions;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.ReplicaSweep;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.DecideRequest;
 import dev.almadia.internal.v1.Inquiry;
@@ -51,6 +51,11 @@ final class StagedSweeper {
   private final BrokerContext broker;
   private final PartitionTransactions partitions;
   private final DecisionCalls calls;
+  private final ReplicaSweep replicas;
+
+  /** The partitions that had staged entries in the last turn. */
+  private Set<Long> staging = Set.of();
+
   private final Counter expired;
   private final Set<Long> sweeping = ConcurrentHashMap.newKeySet();
 
@@ -61,6 +66,7 @@ final class StagedSweeper {
     this.broker = broker;
     this.partitions = partitions;
     this.calls = calls;
+    this.replicas = new ReplicaSweep(broker.raft());
     this.expired = Metric.TRANSACTION_EXPIRED.counter(broker.meters());
   }
 
@@ -82,8 +88,9 @@ final class StagedSweeper {
 
   private void turn() {
     start();
-    Set<Long> staging = new HashSet<>();
-    for (long partition : LeaderReads.ledRaftGroups(broker)) {
+    List<Long> led = replicas.nextLed(staging);
+    staging = new HashSet<>();
+    for (long partition : led) {
       StagedTable.Summary summary = partitions.summary(partition);
       if (summary.entries() > 0) {
         staging.add(partition);

@@ -100,19 +100,8 @@ final class BrokerChanges {
     edit.brokers()
         .put(
             id,
-            new BrokerImage(
-                id,
-                command.getIncarnation(),
-                command.getEndpoint(),
-                command.getInternalEndpoint(),
-                command.getHttpEndpoint(),
-                command.getKafkaEndpoint(),
-                command.getVersion(),
-                command.getZone(),
-                known == null ? BrokerState.BROKER_STATE_ACTIVE : known.state(),
-                command.getFeatureLevel(),
-                command.getTls(),
-                command.getCertificateFingerprint()));
+            BrokerImage.of(
+                command, known == null ? BrokerState.BROKER_STATE_ACTIVE : known.state()));
     followAll(edit);
     return Decision.ok();
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.v1.BrokerState;
 
 /**
@@ -33,6 +34,22 @@ public record BrokerImage(
     int featureLevel,
     boolean tls,
     String certificateFingerprint) {
+  static BrokerImage of(BrokerRegistration broker, BrokerState state) {
+    return new BrokerImage(
+        broker.getBrokerId(),
+        broker.getIncarnation(),
+        broker.getEndpoint(),
+        broker.getInternalEndpoint(),
+        broker.getHttpEndpoint(),
+        broker.getKafkaEndpoint(),
+        broker.getVersion(),
+        broker.getZone(),
+        state,
+        broker.getFeatureLevel(),
+        broker.getTls(),
+        broker.getCertificateFingerprint());
+  }
+
   /** Whether it may lead and be given replicas. */
   public boolean isActive() {
     return state == BrokerState.BROKER_STATE_ACTIVE;

@@ -6,6 +6,8 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.NewerFields;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
@@ -16,6 +18,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,25 +59,34 @@ public final class MetadataStateMachine implements StateMachine {
     return new MetadataResult(refusals.getOrDefault(index, Decision.ok()), image, index);
   }
 
-  /** The metadata log is small and is never trimmed. */
+  /** Earlier versions can only replay the whole log. */
   @Override
   public boolean keepsLog() {
+    return !Features.isUsed(Feature.METADATA_CHECKPOINTS, image);
+  }
+
+  @Override
+  public boolean isVital() {
     return true;
   }
 
   @Override
   public byte[] checkpoint() {
-    throw new IllegalStateException("metadata are made of their whole log");
+    return ImageWriter.write(image);
   }
 
+  /** An older image is refused, because its missing topics would look deleted. */
   @Override
   public boolean canRestore(byte[] state) {
-    return false;
+    MetadataImage read = ImageReader.read(state);
+    return read != null && read.revision() >= image.revision();
   }
 
   @Override
   public void restore(byte[] state) {
-    throw new IllegalStateException("metadata are made of their whole log");
+    MetadataImage before = image;
+    image = Objects.requireNonNull(ImageReader.read(state));
+    listeners.forEach(listener -> listener.imageChanged(before, image));
   }
 
   @Override

@@ -11,6 +11,7 @@ import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ReplicaSweep;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
@@ -28,9 +29,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Trims the partitions that this broker leads to their topics' retention limits.
  *
- * <p>The loop checks all partitions every second, and more often when busy. The cached first batch
- * shows without a read whether a trim is due. The read pool then finds the trim point, and the
- * leader replicates the new log start. The next leader needs none of this class's state.
+ * <p>The loop checks the partitions of a {@link ReplicaSweep} every second, and more often when
+ * busy. The cached first batch shows without a read whether a trim is due. The read pool then finds
+ * the trim point, and the leader replicates the new log start. The next leader needs none of this
+ * class's state.
  *
  * <p>A trim costs each replica a write. So within a minute of the last trim a limit may be exceeded
  * slightly; after that it applies exactly.
@@ -52,6 +54,7 @@ public final class RetentionLoop {
   private final BrokerContext broker;
   private final LocalPartitions partitions;
   private final GroupHolds holds;
+  private final ReplicaSweep sweep;
   private final Counter trims;
   private final Counter records;
   private final Counter bytes;
@@ -78,6 +81,7 @@ public final class RetentionLoop {
     this.broker = broker;
     this.partitions = partitions;
     this.holds = holds;
+    this.sweep = new ReplicaSweep(broker.raft());
     this.trims = Metric.RETENTION_CUTS.counter(broker.meters());
     this.records = Metric.RETENTION_RECORDS.counter(broker.meters());
     this.bytes = Metric.RETENTION_BYTES.counter(broker.meters());
@@ -116,7 +120,7 @@ public final class RetentionLoop {
     }
     MetadataImage image = broker.image();
     List<GroupView> due = new ArrayList<>();
-    for (GroupView view : broker.raft().views()) {
+    for (GroupView view : sweep.next(List.of())) {
       if (view.groupId() < MetadataImage.FIRST_PARTITION_RAFT_GROUP) {
         continue;
       }

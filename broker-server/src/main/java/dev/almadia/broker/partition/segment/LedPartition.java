@@ -108,6 +108,11 @@ final class LedPartition {
     return lateMs;
   }
 
+  /** Whether a job runs, is due or has failed. */
+  boolean hasWork() {
+    return isBusy || hasFailed || dueSinceNanos != NEVER || waiting != null || served != null;
+  }
+
   /** Rolls all that the log has now, and then runs a thorough pass. */
   CompletableFuture<CompactPartitionResponse> compact(long highWatermark) {
     Request request =

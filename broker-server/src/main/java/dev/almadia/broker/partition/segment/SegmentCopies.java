@@ -238,14 +238,18 @@ public final class SegmentCopies {
         .thenApply(ok -> response.build());
   }
 
-  /** Looks at all files once. Called about every second. */
-  void turn(List<Partition> listing) {
+  /** Looks at all files once. Called about every second. Returns the partitions that lack some. */
+  List<Long> turn(List<Partition> listing) {
+    List<Long> incomplete = new ArrayList<>();
     preparing.values().removeIf(job -> job.isHeld.isDone());
     retryNanos.values().removeIf(nanos -> nanos - broker.nanoTime() <= 0);
     int missing = 0;
     for (Partition partition : listing) {
       int own = partition.segments().shelf().missing(partition.segments().list()).size();
       missing += own;
+      if (own > 0) {
+        incomplete.add(partition.raftGroupId());
+      }
       if (own > 0
           && !retryNanos.containsKey(partition.raftGroupId())
           && repairing.putIfAbsent(partition.raftGroupId(), "") == null) {
@@ -254,6 +258,7 @@ public final class SegmentCopies {
     }
     missingCount = missing;
     List.copyOf(local.raftGroups()).forEach(this::sweep);
+    return incomplete;
   }
 
   private void sweep(long raftGroupId) {

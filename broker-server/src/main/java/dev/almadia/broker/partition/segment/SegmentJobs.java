@@ -8,13 +8,14 @@ import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.retention.GroupHolds;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ReplicaSweep;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.CompactPartitionResponse;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -22,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Looks at all local partitions every second, and starts the work on their segments. The next
- * leader needs none of this state. Public methods may be called on any thread.
+ * Looks at the partitions of a {@link ReplicaSweep} every second, and starts the work on their
+ * segments. The next leader needs none of this state. Public methods may be called on any thread.
  */
 public final class SegmentJobs {
   private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -39,7 +40,15 @@ public final class SegmentJobs {
   private final BrokerContext broker;
   private final SegmentCopies copies;
   private final Map<Long, LedPartition> led = new TreeMap<>();
-  private long loggedBytes;
+  private final ReplicaSweep sweep;
+
+  /** The partitions that had work to do in the last turn. */
+  private Set<Long> unfinished = new TreeSet<>();
+
+  /** The logged bytes of the last turn's partitions. */
+  private Map<Long, Long> loggedBytes = Map.of();
+
+  private long revision;
   private long turnNanos;
   private double journalLoad;
 
@@ -50,6 +59,7 @@ public final class SegmentJobs {
     this.work = work;
     this.broker = work.broker;
     this.holds = holds;
+    this.sweep = new ReplicaSweep(broker.raft());
     this.builds = new SegmentBuilds(work);
     this.copies = new SegmentCopies(work, builds);
     this.writes = work.new Turns(1);
@@ -77,7 +87,11 @@ public final class SegmentJobs {
 
   /** Compacts a partition that this broker leads, up to a confirmed view's end. */
   public CompletableFuture<CompactPartitionResponse> compact(GroupView view) {
-    return work.start(() -> of(view).compact(work.partitions.get(view.groupId()).stableEnd(view)));
+    return work.start(
+        () -> {
+          unfinished.add(view.groupId());
+          return of(view).compact(work.partitions.get(view.groupId()).stableEnd(view));
+        });
   }
 
   /** What writers append, as a multiple of the rate of the segments; 0 if that has no limit. */
@@ -103,37 +117,64 @@ public final class SegmentJobs {
     if (broker.isStopping() || !Features.isUsed(Feature.SEGMENTS, image)) {
       return;
     }
-    Set<Long> ended = new TreeSet<>(led.keySet());
+    closeEnded(image);
     List<Partition> listing = new ArrayList<>();
-    long bytes = 0;
+    Map<Long, Long> logged = new HashMap<>();
+    List<GroupView> views = sweep.next(unfinished);
+    unfinished = new TreeSet<>();
     long latestMs = 0;
-    for (GroupView view : broker.raft().views()) {
+    for (GroupView view : views) {
       MetadataImage.PartitionOfTopic placed = image.partitionOf(view.groupId());
       if (placed == null || !work.partitions.isOpen(view.groupId())) {
         continue;
       }
       Partition partition = work.partitions.get(view.groupId());
-      bytes += partition.loggedBytes();
+      logged.put(view.groupId(), partition.loggedBytes());
       if (!partition.segments().list().isEmpty()) {
         listing.add(partition);
       }
       if (view.role() == Role.LEADER && view.confirmed()) {
-        ended.remove(view.groupId());
-        latestMs = Math.max(latestMs, of(view).turn(view, placed));
+        LedPartition leading = of(view);
+        latestMs = Math.max(latestMs, leading.turn(view, placed));
+        if (leading.hasWork()) {
+          unfinished.add(view.groupId());
+        }
+      } else {
+        close(view.groupId());
       }
     }
-    ended.stream().map(led::remove).filter(Objects::nonNull).forEach(LedPartition::close);
     lateMs = latestMs;
-    measureJournal(bytes);
-    copies.turn(listing);
+    measureJournal(logged);
+    unfinished.addAll(copies.turn(listing));
   }
 
-  private void measureJournal(long bytes) {
+  /** A sweep does not show replicas that are gone. */
+  private void closeEnded(MetadataImage image) {
+    List.copyOf(image.revision() == revision ? unfinished : led.keySet()).stream()
+        .filter(
+            raftGroupId ->
+                !work.partitions.isOpen(raftGroupId) || broker.raft().view(raftGroupId) == null)
+        .forEach(this::close);
+    revision = image.revision();
+  }
+
+  private void close(long raftGroupId) {
+    LedPartition ended = led.remove(raftGroupId);
+    if (ended != null) {
+      ended.close();
+    }
+  }
+
+  private void measureJournal(Map<Long, Long> logged) {
+    long bytes =
+        logged.entrySet().stream()
+            .mapToLong(
+                one -> one.getValue() - loggedBytes.getOrDefault(one.getKey(), one.getValue()))
+            .sum();
     long rate = work.allowance.bytesPerSecond();
     long nowNanos = broker.nanoTime();
-    journalLoad =
-        rate == 0 ? 0 : (bytes - loggedBytes) * 1e9 / Math.max(1, nowNanos - turnNanos) / rate;
-    loggedBytes = bytes;
+    journalLoad = rate == 0 ? 0 : bytes * 1e9 / Math.max(1, nowNanos - turnNanos) / rate;
+    loggedBytes = logged;
     turnNanos = nowNanos;
   }
 }

@@ -7,7 +7,6 @@ import dev.almadia.raft.link.PeerLinks;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Detects silent brokers. Any thread; the timer thread calls {@link #turn}.
  *
  * <p>Connections to a partitioned or frozen broker stay open for many seconds, and calls to it wait
- * as long. Raft notices after an election timeout, but only between a follower and its leader. Here
+ * as long. Raft notices after an election timeout, but only in a Raft group that is awake. Here
  * every batch on a link counts as a heartbeat, and an idle broker sends empty batches. Silence is
  * therefore meaningful between any two brokers.
  *
@@ -35,10 +34,15 @@ public final class PeerFailureDetector {
   private static final int SILENT_TURNS_MIN = 10;
 
   private final int silentTurnsMax;
-  private final IntConsumer onSilence;
+  private final Listener listener;
   private final Map<Integer, Peer> peers = new ConcurrentHashMap<>();
   // Written by the timer thread, read by any.
   private volatile boolean cutOff;
+
+  /** Hears on the timer thread that a broker fell silent, or responds again. */
+  public interface Listener {
+    void changed(int brokerId, boolean isSilent);
+  }
 
   /** Tracks another broker. The timer thread runs its turns. */
   private static final class Peer {
@@ -55,11 +59,10 @@ public final class PeerFailureDetector {
    * Creates a detector that suspects no peer yet.
    *
    * @param silentTurnsMax turns without a message after which a broker is silent
-   * @param onSilence called on the timer thread for each broker that falls silent
    */
-  public PeerFailureDetector(int silentTurnsMax, IntConsumer onSilence) {
+  public PeerFailureDetector(int silentTurnsMax, Listener listener) {
     this.silentTurnsMax = Math.max(SILENT_TURNS_MIN, silentTurnsMax);
-    this.onSilence = onSilence;
+    this.listener = listener;
   }
 
   /** The links for Raft, whose messages are signs of life. */
@@ -116,11 +119,12 @@ public final class PeerFailureDetector {
       if (peer.silent) {
         peer.silent = false;
         LOG.info("broker {} responds again", brokerId);
+        listener.changed(brokerId, false);
       }
     } else if (!peer.silent && ++peer.silentTurns >= silentTurnsMax) {
       peer.silent = true;
       LOG.info("broker {} is silent", brokerId);
-      onSilence.accept(brokerId);
+      listener.changed(brokerId, true);
     }
   }
 

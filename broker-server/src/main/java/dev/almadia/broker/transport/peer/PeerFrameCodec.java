@@ -61,7 +61,8 @@ public final class PeerFrameCodec {
           dev.almadia.internal.v1.Leadership.newBuilder()
               .setGroupId(leadership.groupId())
               .setTerm(leadership.term())
-              .setLeaderBrokerId(leadership.leaderBrokerId()));
+              .setLeaderBrokerId(leadership.leaderBrokerId())
+              .setSleepIndex(leadership.sleepIndex()));
       frame = frame.nextIfFull(frames);
     }
     for (GroupMessage message : batch.messages()) {
@@ -231,7 +232,10 @@ public final class PeerFrameCodec {
       header.getBeatsList().forEach(this::readBeats);
       List<Leadership> leaderships =
           header.getLeadershipsList().stream()
-              .map(l -> new Leadership(l.getGroupId(), l.getTerm(), l.getLeaderBrokerId()))
+              .map(
+                  l ->
+                      new Leadership(
+                          l.getGroupId(), l.getTerm(), l.getLeaderBrokerId(), l.getSleepIndex()))
               .toList();
       PeerBatch.Synced synced = new PeerBatch.Synced(header.getRunId(), header.getSyncedRound());
       return new Decoded.Sound(new PeerBatch(messages, leaderships, newer, synced));

@@ -4,6 +4,7 @@ package dev.almadia.broker.cluster.core;
 import dev.almadia.broker.cluster.core.ClusterActions.HandOver;
 import dev.almadia.broker.core.Commands;
 import dev.almadia.broker.core.Images;
+import dev.almadia.broker.metadata.core.Checkpoints;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.MetadataImages;
@@ -79,6 +80,9 @@ final class ToyCluster {
   MetadataResult apply(MetadataCommand command) {
     MetadataResult result = MetadataImages.apply(image, image.revision() + 1, command);
     image = result.image();
+    if (image.revision() % 16 == 0) {
+      Checkpoints.assertRestored(image);
+    }
     return result;
   }
 

@@ -18,7 +18,14 @@ class PeerFailureDetectorTest {
   private static final int SILENT_TURNS = 15;
 
   private final List<Integer> fellSilent = new ArrayList<>();
-  private final PeerFailureDetector signs = new PeerFailureDetector(SILENT_TURNS, fellSilent::add);
+  private final PeerFailureDetector signs =
+      new PeerFailureDetector(
+          SILENT_TURNS,
+          (broker, isSilent) -> {
+            if (isSilent) {
+              fellSilent.add(broker);
+            }
+          });
   private final Wires wires = new Wires();
 
   /** Links that are up, and remember to whom something was sent. */

@@ -556,7 +556,9 @@ public final class SimBroker implements BrokerWatch {
           world.invariants().deleted(groupId);
         }
       }
-      noteBrokers(before, after);
+      if (after.revision() == before.revision() + 1) {
+        noteBrokers(before, after);
+      }
     }
 
     private void noteSettled(@Nullable PartitionOfTopic before, PartitionImage after) {

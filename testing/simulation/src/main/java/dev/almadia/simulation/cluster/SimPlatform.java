@@ -182,6 +182,11 @@ final class SimPlatform implements Platform {
   }
 
   @Override
+  public int metadataEntriesKept() {
+    return ground.world().options().limits().areTiny() ? 2 : Platform.super.metadataEntriesKept();
+  }
+
+  @Override
   public ManagedChannel channel(Endpoint address) {
     return new OneHopChannel(
         new SimChannel(

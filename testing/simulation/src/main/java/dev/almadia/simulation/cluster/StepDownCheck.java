@@ -13,8 +13,9 @@ import java.util.TreeMap;
 
 /**
  * Checks several times a second that a leader steps down when it cannot hear a majority. Otherwise
- * its readers stay stale without bound (G4) and its followers elect no successor (bug class 22).
- * The check considers network cuts and stopped processes, not delay or packet loss.
+ * its readers stay stale without bound (G4) and its followers elect no successor (bug class 22). A
+ * follower must likewise give up a leader that it cannot hear, also while it sleeps. The check
+ * considers network cuts and stopped processes, not delay or packet loss.
  */
 final class StepDownCheck {
   private static final long LOOK_NANOS = 250_000_000L;
@@ -37,20 +38,30 @@ final class StepDownCheck {
       RunningBroker running = broker.running();
       for (GroupView view : running == null ? List.<GroupView>of() : running.node().views()) {
         long key = view.groupId() << 8 | broker.id();
-        if (!broker.isRunning() || view.role() != Role.LEADER || hearsQuorum(broker, view)) {
+        if (!broker.isRunning() || !isLeft(broker, view)) {
           leftSince.remove(key);
         } else if (now - leftSince.computeIfAbsent(key, unused -> now) > LEFT_NANOS_MAX) {
           cluster
               .world()
               .violations()
               .add(
-                  "G4",
-                  "a leader that hears no majority steps down",
-                  "broker " + broker.id() + " still leads: " + view);
+                  view.role() == Role.LEADER ? "G4" : "G11",
+                  view.role() == Role.LEADER
+                      ? "a leader that hears no majority steps down"
+                      : "a follower gives up a leader that it cannot hear",
+                  "broker " + broker.id() + " has " + view);
         }
       }
     }
     EventLoop.Event unused = cluster.loop().after(LOOK_NANOS, this::watch);
+  }
+
+  private boolean isLeft(SimBroker broker, GroupView view) {
+    return view.role() == Role.LEADER
+        ? !hearsQuorum(broker, view)
+        : view.role() == Role.FOLLOWER
+            && view.leaderId() != 0
+            && !isHeard(view.leaderId(), broker.id());
   }
 
   private boolean hearsQuorum(SimBroker broker, GroupView view) {

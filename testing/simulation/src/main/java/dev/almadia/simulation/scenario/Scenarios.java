@@ -7,6 +7,7 @@ import dev.almadia.simulation.fault.kinds.FaultKinds;
 import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
 import dev.almadia.simulation.workload.access.AccessWorkload;
+import dev.almadia.simulation.workload.admin.IdleWorkload;
 import dev.almadia.simulation.workload.produce.GrowthWorkload;
 import java.util.List;
 
@@ -213,6 +214,12 @@ public final class Scenarios {
                   MIX)
               .withRolls(1)
               .withVariants(CompactionScenario::drawTransactional),
+          Scenario.of(
+                  "idle",
+                  "unused partitions sleep, while the metadata changes often and its log is trimmed",
+                  MIX)
+              .withWorkload(IdleWorkload::start)
+              .withVariants(IdleScenario::draw),
           Scenario.of("tiny", "the mix with tiny limits everywhere", MIX)
               .with(new ClusterHints(List.of(), true, 0, false, false)));
 

@@ -3,6 +3,7 @@ package dev.almadia.broker.metadata.core.access;
 
 import dev.almadia.broker.core.Caller;
 import dev.almadia.internal.v1.ChangeAccess;
+import dev.almadia.internal.v1.HashedApiKey;
 import dev.almadia.internal.v1.StoredPassword;
 import dev.almadia.v1.Acl;
 import dev.almadia.v1.Binding;
@@ -92,6 +93,27 @@ public final class AccessImage {
   /** The image after the change at this metadata index. */
   public AccessImage apply(long index, ChangeAccess change) {
     return new AccessImage(this, index, change);
+  }
+
+  /** The change that makes this image from the empty one. */
+  public ChangeAccess asChange() {
+    return ChangeAccess.newBuilder()
+        .setMode(mode)
+        .addAllPutBindings(bindings())
+        .addAllPutKeys(
+            keys().stream()
+                .map(
+                    key ->
+                        HashedApiKey.newBuilder()
+                            .setKey(key.toProto())
+                            .setSha256(key.sha256())
+                            .build())
+                .toList())
+        .addAllPutQuotas(quotas())
+        .addAllRefuseFingerprints(refusedFingerprints())
+        .addAllPutPasswords(passwords())
+        .addAllPutAcls(acls())
+        .build();
   }
 
   private static BucketMap<List<CompiledBinding>> changeBindings(

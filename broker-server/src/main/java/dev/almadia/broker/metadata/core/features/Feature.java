@@ -45,7 +45,11 @@ public enum Feature {
   PASSWORDS("passwords", 2),
 
   /** Kafka's ACLs. */
-  ACLS("acls", 2);
+  ACLS("acls", 2),
+  /** Idle Raft groups send no heartbeats. */
+  SLEEPING_GROUPS("sleeping-groups", 2),
+  /** The metadata has checkpoints, and its log is trimmed. */
+  METADATA_CHECKPOINTS("metadata-checkpoints", 2);
 
   private final String apiName;
   private final int level;

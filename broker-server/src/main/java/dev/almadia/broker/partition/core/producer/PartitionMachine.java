@@ -143,11 +143,6 @@ public final class PartitionMachine implements StateMachine {
     return segments.isComplete(replicaId, term);
   }
 
-  @Override
-  public boolean keepsLog() {
-    return false;
-  }
-
   // hot path
   @Override
   public void apply(Entry entry) {

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.metadata.core;
+
+import dev.almadia.internal.v1.BrokerRegistration;
+import dev.almadia.internal.v1.GroupTarget;
+import dev.almadia.internal.v1.MetadataState;
+import dev.almadia.internal.v1.NoteForced;
+import dev.almadia.internal.v1.OperationRecord;
+import dev.almadia.internal.v1.StoredBroker;
+import dev.almadia.internal.v1.StoredMembers;
+import dev.almadia.internal.v1.StoredNote;
+import dev.almadia.internal.v1.StoredOperation;
+import dev.almadia.internal.v1.StoredPartition;
+import dev.almadia.internal.v1.StoredTopic;
+import dev.almadia.v1.Topic;
+import java.util.TreeMap;
+
+/**
+ * Writes an image as a checkpoint, which {@link ImageReader} reads. Equal images give equal bytes.
+ */
+final class ImageWriter {
+  private ImageWriter() {}
+
+  static byte[] write(MetadataImage image) {
+    MetadataGroupImage raftGroup = image.metadataGroup();
+    MetadataState.Builder state =
+        MetadataState.newBuilder()
+            .setRevision(image.revision())
+            .setClusterId(image.clusterId())
+            .setFeatureLevel(image.featureLevel())
+            .setFeatureVersion(image.featureVersion())
+            .setNextGroupId(image.nextRaftGroupId())
+            .setMembers(
+                members(raftGroup.members(), raftGroup.targetRevision(), raftGroup.isSettled()))
+            .setVoterCount(raftGroup.voters().size())
+            .putAllFormedWith(raftGroup.formedWith())
+            .setLeaderBalancing(image.leaderBalancing())
+            .setAccess(image.access().asChange())
+            .setAccessRevision(image.access().revision());
+    image.brokers().values().forEach(broker -> state.addBrokers(broker(broker)));
+    image.topics().values().forEach(topic -> state.addTopics(topic(topic)));
+    image.operations().values().forEach(operation -> state.addOperations(operation(operation)));
+    image.forced().forEach(note -> state.addForced(note(note)));
+    image
+        .givenUp()
+        .forEach(
+            (broker, disks) ->
+                disks.forEach(
+                    disk ->
+                        state.addGivenUp(
+                            BrokerRegistration.newBuilder()
+                                .setBrokerId(broker)
+                                .setIncarnation(disk))));
+    return state.build().toByteArray();
+  }
+
+  private static StoredBroker.Builder broker(BrokerImage broker) {
+    return StoredBroker.newBuilder()
+        .setState(broker.state())
+        .setRegistration(
+            BrokerRegistration.newBuilder()
+                .setBrokerId(broker.brokerId())
+                .setIncarnation(broker.incarnation())
+                .setEndpoint(broker.endpoint())
+                .setInternalEndpoint(broker.internalEndpoint())
+                .setHttpEndpoint(broker.httpEndpoint())
+                .setKafkaEndpoint(broker.kafkaEndpoint())
+                .setVersion(broker.version())
+                .setZone(broker.zone())
+                .setFeatureLevel(broker.featureLevel())
+                .setTls(broker.tls())
+                .setCertificateFingerprint(broker.certificateFingerprint()));
+  }
+
+  private static StoredTopic.Builder topic(TopicImage topic) {
+    StoredTopic.Builder stored =
+        StoredTopic.newBuilder()
+            .setTopic(
+                Topic.newBuilder()
+                    .setTopic(topic.name())
+                    .setReplicationFactor(topic.replicationFactor())
+                    .setConfig(topic.config())
+                    .putAllLabels(new TreeMap<>(topic.labels())))
+            .setCreateTimeMs(topic.createTimeMs())
+            .setTopicId(topic.topicId())
+            .setRevision(topic.revision())
+            .setChangeRevision(topic.changeRevision())
+            .setCreatedBy(topic.createdBy());
+    topic
+        .growths()
+        .forEach(growth -> stored.putGrowths(growth.partitionsBefore(), growth.revision()));
+    for (PartitionImage partition : topic.partitions()) {
+      stored.addPartitions(
+          StoredPartition.newBuilder()
+              .setGroupId(partition.raftGroupId())
+              .setMembers(
+                  members(partition.members(), partition.targetRevision(), partition.isSettled()))
+              .addAllCreatedWith(partition.createdWith()));
+    }
+    return stored;
+  }
+
+  private static StoredMembers.Builder members(
+      Members members, long targetRevision, boolean isSettled) {
+    return StoredMembers.newBuilder()
+        .addAllTarget(members.target())
+        .addAllLeaving(members.leaving())
+        .putAllLives(members.lives())
+        .setTargetRevision(targetRevision)
+        .setSettled(isSettled);
+  }
+
+  private static StoredOperation.Builder operation(OperationImage operation) {
+    OperationRecord.Builder asked =
+        OperationRecord.newBuilder()
+            .setKind(operation.kind().apiName())
+            .setBrokerId(operation.brokerId())
+            .setTopic(operation.topic())
+            .setRequestedBy(operation.requestedBy())
+            .setThrottleBytesPerSecond(operation.throttleBytesPerSecond())
+            .setReplicationFactor(operation.replicationFactorBefore());
+    for (OperationImage.Move move : operation.moves()) {
+      asked.addMoves(
+          GroupTarget.newBuilder()
+              .setGroupId(move.raftGroupId())
+              .addAllExpectedBrokerIds(move.before())
+              .addAllBrokerIds(move.after()));
+    }
+    return StoredOperation.newBuilder()
+        .setId(operation.id())
+        .setRecord(asked)
+        .setTotal(operation.total())
+        .setDone(operation.done())
+        .setState(operation.state())
+        .setStartTimeMs(operation.startTimeMs())
+        .setEndTimeMs(operation.endTimeMs())
+        .setMessage(operation.message());
+  }
+
+  private static StoredNote.Builder note(ForcedNote note) {
+    return StoredNote.newBuilder()
+        .setIndex(note.index())
+        .setTimeMs(note.timeMs())
+        .setNote(NoteForced.newBuilder().setGroupId(note.raftGroupId()).setMessage(note.message()));
+  }
+}
