@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
-import dev.almadia.broker.transport.core.ArrayPool;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.store.ReadBuffers;

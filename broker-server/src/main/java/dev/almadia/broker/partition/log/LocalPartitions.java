@@ -10,7 +10,6 @@ import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.core.Router;
-import dev.almadia.broker.transport.core.ArrayPool;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.store.LogStore;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.transport.core;
+package dev.almadia.broker.partition.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

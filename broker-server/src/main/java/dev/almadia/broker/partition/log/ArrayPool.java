@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.transport.core;
+package dev.almadia.broker.partition.log;
 
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * <p>An array has one owner, who gives it back at most once. An array that nobody gives back is
  * plain garbage, so a path that ends in an error may just drop it.
  */
-public final class ArrayPool {
+final class ArrayPool {
   static final int ARRAY_BYTES_MIN = 4 << 10;
   static final int ARRAY_BYTES_MAX = 16 << 20;
 
@@ -30,7 +30,7 @@ public final class ArrayPool {
   private long freeBytes;
   private long allocatedBytes;
 
-  public ArrayPool(long freeBytesMax) {
+  ArrayPool(long freeBytesMax) {
     this.freeBytesMax = freeBytesMax;
   }
 
@@ -43,7 +43,7 @@ public final class ArrayPool {
   }
 
   /** An array of at least this length, with any content. */
-  public byte[] take(int bytes) {
+  byte[] take(int bytes) {
     int length = lengthFor(bytes);
     synchronized (this) {
       if (free.containsKey(length)) {
@@ -55,14 +55,14 @@ public final class ArrayPool {
   }
 
   /** Takes an array that nobody reads or writes any more. */
-  public synchronized void giveBack(byte[] array) {
+  synchronized void giveBack(byte[] array) {
     int length = array.length;
     if (length != lengthFor(length) || length > Math.min(ARRAY_BYTES_MAX, freeBytesMax)) {
       return;
     }
     Arrays.fill(array, 0, WIPED_BYTES, (byte) -1);
     while (freeBytes + length > freeBytesMax) {
-      // The sizes in use have changed: the farthest from this one goes.
+      // The sizes in use have changed, so drop the size that is farthest from this one.
       var unused =
           remove(
               (long) length * length > (long) free.firstKey() * free.lastKey()
@@ -83,7 +83,7 @@ public final class ArrayPool {
   }
 
   /** The bytes of all arrays that had to be made. They grow with the load if a path leaks. */
-  public synchronized long allocatedBytes() {
+  synchronized long allocatedBytes() {
     return allocatedBytes;
   }
 
