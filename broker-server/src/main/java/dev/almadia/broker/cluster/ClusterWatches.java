@@ -38,7 +38,7 @@ final class ClusterWatches {
   /** Without watchers, comparing less often affects only the remembered times. */
   private static final int IDLE_LOOKS = 5;
 
-  /** A comparison visits all partitions, so it is left out once for each so many of them. */
+  /** A comparison visits all partitions, so a large cluster skips one look per this many. */
   private static final int PARTITIONS_PER_LOOK = 5_000;
 
   /** More watchers than this indicate a bug in a client. */

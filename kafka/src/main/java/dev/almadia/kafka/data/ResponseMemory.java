@@ -83,7 +83,7 @@ final class ResponseMemory {
       }
     }
 
-    /** The response has left or was dropped. */
+    /** The response has left or was dropped, so its arrays go back to the pool. */
     void release() {
       synchronized (ResponseMemory.this) {
         leases.forEach(Lease::release);

@@ -61,6 +61,7 @@ final class SlotSleep {
     }
   }
 
+  /** Puts a restored replica to sleep until {@link #endHold}. */
   void hold() {
     set(Long.MAX_VALUE);
     isHeld = true;

@@ -51,7 +51,10 @@ public final class ClusterController {
   /** Hand-overs off draining brokers in a turn. */
   private static final int DRAINED_PER_TURN_MAX = 50;
 
-  /** A turn has one more hand-over for so many partitions, or a large cluster would need hours. */
+  /**
+   * A turn allows one extra hand-over per this many partitions, or a large cluster would need
+   * hours.
+   */
   private static final int PARTITIONS_PER_HAND_OVER = 500;
 
   /** Targets in one command, so that it stays small. */
