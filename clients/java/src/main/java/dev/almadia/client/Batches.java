@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -16,6 +17,7 @@ import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
 import io.grpc.Status;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.zip.CRC32C;
 
@@ -177,8 +179,42 @@ public final class Batches {
   }
 
   static int crc32c(ByteString bytes) {
-    CRC32C crc = new CRC32C();
-    bytes.asReadOnlyByteBufferList().forEach(crc::update);
-    return (int) crc.getValue();
+    Checksum sum = new Checksum();
+    try {
+      UnsafeByteOperations.unsafeWriteTo(bytes, sum);
+    } catch (IOException e) {
+      throw new IllegalStateException("no I/O takes place", e);
+    }
+    return (int) sum.crc.getValue();
+  }
+
+  /** Gets the arrays behind a byte string. CRC32C would copy a read-only view of them. */
+  private static final class Checksum extends ByteOutput {
+    private final CRC32C crc = new CRC32C();
+
+    @Override
+    public void write(byte value) {
+      crc.update(value);
+    }
+
+    @Override
+    public void write(byte[] value, int offset, int length) {
+      crc.update(value, offset, length);
+    }
+
+    @Override
+    public void writeLazy(byte[] value, int offset, int length) {
+      crc.update(value, offset, length);
+    }
+
+    @Override
+    public void write(ByteBuffer value) {
+      crc.update(value);
+    }
+
+    @Override
+    public void writeLazy(ByteBuffer value) {
+      crc.update(value);
+    }
   }
 }

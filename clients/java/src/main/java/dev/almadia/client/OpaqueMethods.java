@@ -36,19 +36,25 @@ final class OpaqueMethods {
   static final MethodDescriptor<FetchRequest, OpaqueFetchResponse> FETCH =
       ConsumerServiceGrpc.getFetchMethod().toBuilder(
               ProtoUtils.marshaller(FetchRequest.getDefaultInstance()),
-              ProtoUtils.marshaller(OpaqueFetchResponse.getDefaultInstance()))
+              new SharingMarshaller<>(
+                  OpaqueFetchResponse.parser(),
+                  ProtoUtils.marshaller(OpaqueFetchResponse.getDefaultInstance())))
           .build();
 
   static final MethodDescriptor<SubscribeRequest, OpaqueSubscribeResponse> SUBSCRIBE =
       ConsumerServiceGrpc.getSubscribeMethod().toBuilder(
               ProtoUtils.marshaller(SubscribeRequest.getDefaultInstance()),
-              ProtoUtils.marshaller(OpaqueSubscribeResponse.getDefaultInstance()))
+              new SharingMarshaller<>(
+                  OpaqueSubscribeResponse.parser(),
+                  ProtoUtils.marshaller(OpaqueSubscribeResponse.getDefaultInstance())))
           .build();
 
   static final MethodDescriptor<ConsumeRequest, OpaqueConsumeResponse> CONSUME =
       ConsumerServiceGrpc.getConsumeMethod().toBuilder(
               ProtoUtils.marshaller(ConsumeRequest.getDefaultInstance()),
-              ProtoUtils.marshaller(OpaqueConsumeResponse.getDefaultInstance()))
+              new SharingMarshaller<>(
+                  OpaqueConsumeResponse.parser(),
+                  ProtoUtils.marshaller(OpaqueConsumeResponse.getDefaultInstance())))
           .build();
 
   private OpaqueMethods() {}
