@@ -5,6 +5,7 @@ import collections
 import json
 import os
 import pathlib
+import ssl
 import subprocess
 import time
 import urllib.request
@@ -63,10 +64,10 @@ def wait_for(probe: Callable[[], T], condition: str, *programs: Program, seconds
     return result
 
 
-def call_json(url: str, body: object = None, method: str | None = None) -> Any:
+def call_json(url: str, body: object = None, method: str | None = None, context: ssl.SSLContext | None = None) -> Any:
     data = None if body is None else json.dumps(body).encode()
     request = urllib.request.Request(url, data, {"content-type": "application/json"}, method=method)
-    with urllib.request.urlopen(request, timeout=60) as reply:
+    with urllib.request.urlopen(request, timeout=60, context=context) as reply:
         return json.load(reply)
 
 

@@ -17,12 +17,14 @@ final class KafkaAdmin {
   /**
    * Runs one action.
    *
-   * @param args servers, then {@code create TOPIC PARTITIONS [NAME=VALUE]}, {@code delete TOPIC} or
-   *     {@code write TOPIC}
+   * @param args the client's settings with semicolons, then {@code create TOPIC PARTITIONS
+   *     [NAME=VALUE]}, {@code delete TOPIC} or {@code write TOPIC}
    */
   public static void main(String[] args) throws Exception {
     Properties options = new Properties();
-    options.put("bootstrap.servers", args[0]);
+    for (String setting : args[0].split(";")) {
+      options.put(setting.split("=")[0], setting.split("=")[1]);
+    }
     String action = args[1];
     String topic = args[2];
     try (Admin admin = Admin.create(options)) {
@@ -50,8 +52,8 @@ final class KafkaAdmin {
   }
 
   /**
-   * Returns when all leaders and followers are at work. Before that, an idempotent producer's second
-   * batch can overtake its first, which then never gets in.
+   * Returns when all leaders and followers are at work. Before that, an idempotent producer's
+   * second batch can overtake its first, which then never gets in.
    */
   private static void writeToEachPartition(Properties options, String topic) throws Exception {
     options.put("enable.idempotence", "false");

@@ -5,13 +5,16 @@ import json
 import os
 import pathlib
 import re
+import ssl
+import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 from measure import ALMADIA, WARM, Failed  # noqa: E402
-from kafka_cluster import KafkaCluster  # noqa: E402
+from certificates import Certificates  # noqa: E402
+from kafka_cluster import KafkaCluster, call_json  # noqa: E402
 from languages import class_path  # noqa: E402
-from warm_client import WarmClient  # noqa: E402
+from warm_client import CLASSES, WarmClient  # noqa: E402
 
 
 def figures(client):
@@ -19,10 +22,14 @@ def figures(client):
 
 
 class Almadia:
-    def __init__(self, directory, prepared=False, command=ALMADIA, jvm_options=""):
+    def __init__(self, directory, prepared=False, command=ALMADIA, jvm_options="", tls=False):
         self.cluster = KafkaCluster(directory)
         self.cluster.environments = {b: {**os.environ, "ALMADIA_KAFKA_LISTEN": f"127.0.0.1:{port}", "ALMADIA_JVM_OPTS": jvm_options}
                                      for b, port in self.cluster.kafka.items()}
+        # The directory of the certificates, if all links have TLS.
+        self.certs = Certificates(self.cluster).directory if tls else None
+        for b, environment in self.cluster.environments.items() if tls else ():
+            environment["ALMADIA_CERTS"] = str(self.certs / f"broker-{b}")
         self.cluster.commands = dict.fromkeys(self.cluster.ids, command)
         self.directory = self.cluster.directory
         self.prepared = prepared
@@ -31,7 +38,23 @@ class Almadia:
 
     def bench(self, action, *args):
         client = self.writer if action == "produce" else self.reader
-        return client.start("almadia", "bench", action, *args, "--server", self.cluster.servers(), "--timeout", "30s", "-o", "json")
+        certs = ["--certs", self.certs / "admin"] if self.certs else []
+        return client.start("almadia", "bench", action, *args, *certs, "--server", self.cluster.servers(), "--timeout", "30s", "-o", "json")
+
+    def new_client(self):
+        """A JVM with what a program of a user has. Like Kafka's, it has no backend for its log."""
+        jars = ":".join(path for path in class_path().split(":") if not re.search("log4j|bouncycastle", path))
+        source = pathlib.Path(__file__).parent / "almadia-client/PacedProducer.java"
+        if not (CLASSES / "PacedProducer.class").exists() or source.stat().st_mtime > (CLASSES / "PacedProducer.class").stat().st_mtime:
+            subprocess.run(["javac", "-proc:none", "-cp", f"{CLASSES}:{jars}", "-d", CLASSES, source], check=True)
+        return WarmClient(jars)
+
+    def call(self, method, request):
+        if not self.certs:
+            return self.cluster.call(method, request)
+        context = ssl.create_default_context(cafile=self.certs / "admin/ca.crt")
+        context.load_cert_chain(self.certs / "admin/tls.crt", self.certs / "admin/tls.key")
+        return call_json(f"https://127.0.0.1:{self.cluster.http[1]}/almadia.v1.{method}", request, context=context)
 
     def start(self):
         self.cluster.start()
@@ -43,9 +66,9 @@ class Almadia:
     def create(self, topic, partitions, synced, retention_bytes=0):
         """Always synced: that is its default."""
         wanted = {"topic": topic, "partitions": partitions, "replicationFactor": 3, "config": {"retentionBytes": retention_bytes}}
-        self.cluster.call("TopicService/CreateTopic", {"topic": wanted})
+        self.call("TopicService/CreateTopic", {"topic": wanted})
         # This waits for the leaders.
-        self.cluster.call("ConsumerService/ResolveOffsets", {"topic": topic, "position": {"latest": {}}})
+        self.call("ConsumerService/ResolveOffsets", {"topic": topic, "position": {"latest": {}}})
 
     def roll(self, topic):
         """Moves all records into segments. They have no keys, so compaction removes none."""
@@ -54,11 +77,15 @@ class Almadia:
         self.cluster.compact(topic)
 
     def delete(self, topic):
-        self.cluster.call("TopicService/DeleteTopic", {"topic": topic})
+        self.call("TopicService/DeleteTopic", {"topic": topic})
 
     def produce(self, topic, load, records, uncounted=0):
         """Records one by one, as Kafka's tool gives them to its client; with a rate always, as batches form by time then."""
         batch = load["batch"]
+        if "cold" in load:
+            self.writer.start("PacedProducer", topic, records, uncounted, load["rate"], 1, load["record"], self.cluster.servers(), batch,
+                              load.get("linger", 5))
+            return {"rate": load["rate"], **self.writer.latencies()}
         how = ["--rate", load["rate"], "--burst", load.get("burst", 1)] if "rate" in load else []
         if uncounted:
             how += ["--warmup", f"{WARM}s"]

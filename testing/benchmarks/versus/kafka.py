@@ -49,10 +49,20 @@ def fetch():
     return f"{classes}:{lib}/*"
 
 
+def tls_settings(certs, name):
+    """Settings for one of the certificates that `almadia certs` has made. Kafka wants the key and the certificate in one file."""
+    keystore = certs / f"{name}.pem"
+    keystore.write_text("".join((certs / name / file).read_text() for file in ("tls.key", "tls.crt")))
+    return ["ssl.keystore.type=PEM", f"ssl.keystore.location={keystore}", "ssl.truststore.type=PEM",
+            f"ssl.truststore.location={certs / name / 'ca.crt'}"]
+
+
 class KafkaClients:
     """Kafka's tools, against the brokers at the first three ports."""
 
-    def __init__(self, directory, ports, clients, tuned):
+    def __init__(self, directory, ports, clients, tuned, certs=None):
+        self.certs = certs
+        self.security = ["security.protocol=SSL", *tls_settings(certs, "admin")] if certs else []
         self.tuned = tuned
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True)
@@ -75,6 +85,9 @@ class KafkaClients:
             raise Failed(f"{main} {' '.join(args)}: {done.stdout}{done.stderr}")
         return done.stdout
 
+    def new_client(self):
+        return WarmClient(self.class_path)
+
     def payloads(self, size):
         """Records to choose from: else its tool makes each letter by letter, and that costs more than all the rest."""
         path = self.directory / f"payloads-{size}"
@@ -86,16 +99,15 @@ class KafkaClients:
     def produce(self, topic, load, records, uncounted=0):
         """Without the first records."""
         options = ["acks=all", "enable.idempotence=true", f"batch.size={load['batch']}", f"linger.ms={load.get('linger', 5)}"]
-        options += TUNED_CLIENT if self.tuned else []
+        options += self.security + (TUNED_CLIENT if self.tuned else [])
         return (self.paced if "rate" in load else self.fast)(topic, load, records, uncounted, options)
 
     def paced(self, topic, load, records, uncounted, options):
         """At the load's rate, as Almadia's load client does it."""
-        told = self.writer.start(
+        self.writer.start(
             "PacedKafkaProducer", topic, str(records), str(uncounted), str(load["rate"]), str(load.get("burst", 1)),
-            str(load["record"]), f"bootstrap.servers={self.servers()}", *options).output()
-        p50, p99, p999, longest = (int(micros) / 1000 for micros in told.splitlines()[-1].split())
-        return {"rate": load["rate"], "p50": p50, "p99": p99, "p99.9": p999, "max": longest}
+            str(load["record"]), f"bootstrap.servers={self.servers()}", *options)
+        return {"rate": load["rate"], **self.writer.latencies()}
 
     def fast(self, topic, load, records, uncounted, options):
         """As fast as it goes: what its own load tool says."""
@@ -115,7 +127,8 @@ class KafkaClients:
     def consumer(self, topic, records, group):
         return self.reader.start(
             "org.apache.kafka.tools.ConsumerPerformance", "--bootstrap-server", self.servers(), "--topic", topic, "--num-records",
-            str(records), "--group", group, "--timeout", "30000", "--hide-header", *(["--socket-buffer-size", "-1"] if self.tuned else []))
+            str(records), "--group", group, "--timeout", "30000", "--hide-header", *(["--socket-buffer-size", "-1"] if self.tuned else []),
+            *(word for setting in self.security for word in ("--command-property", setting)))
 
     @staticmethod
     def consumed(consumer, records):
@@ -142,13 +155,13 @@ class KafkaClients:
 
 
 class Kafka(KafkaClients):
-    def __init__(self, directory, tuned=False):
-        super().__init__(directory, free_ports(6), [WarmClient(fetch()), WarmClient(fetch())], tuned)
+    def __init__(self, directory, tuned=False, certs=None):
+        super().__init__(directory, free_ports(6), [WarmClient(fetch()), WarmClient(fetch())], tuned, certs)
         self.admin = WarmClient(fetch())
         self.processes = []
 
     def administer(self, *args):
-        self.admin.start("KafkaAdmin", self.servers(), *args).output()
+        self.admin.start("KafkaAdmin", ";".join([f"bootstrap.servers={self.servers()}", *self.security]), *args).output()
 
     def create(self, topic, partitions, synced):
         self.administer("create", topic, partitions, *(["flush.messages=1"] if synced else []))
@@ -158,12 +171,15 @@ class Kafka(KafkaClients):
 
     def start(self):
         voters = ",".join(f"{b}@127.0.0.1:{self.ports[2 + b]}" for b in (1, 2, 3))
+        protocol = "SSL" if self.certs else "PLAINTEXT"
         for b in (1, 2, 3):
+            security = ["ssl.client.auth=required", *tls_settings(self.certs, f"broker-{b}")] if self.certs else []
             settings = self.directory / f"{b}.properties"
             settings.write_text("\n".join([
                 "process.roles=broker,controller", f"node.id={b}", f"controller.quorum.voters={voters}",
-                f"listeners=PLAINTEXT://127.0.0.1:{self.ports[b - 1]},CONTROLLER://127.0.0.1:{self.ports[2 + b]}",
-                "controller.listener.names=CONTROLLER", "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
+                f"listeners=BROKER://127.0.0.1:{self.ports[b - 1]},CONTROLLER://127.0.0.1:{self.ports[2 + b]}",
+                "controller.listener.names=CONTROLLER", "inter.broker.listener.name=BROKER",
+                f"listener.security.protocol.map=CONTROLLER:{protocol},BROKER:{protocol}", *security,
                 f"log.dirs={self.directory}/data-{b}", "offsets.topic.replication.factor=3", "min.insync.replicas=2",
                 "default.replication.factor=3", "auto.create.topics.enable=false",
                 # So that the disk is free again soon, and a consumer begins at once: neither changes what is measured.

@@ -31,8 +31,9 @@ from warm_client import use_java  # noqa: E402
 
 PORT = "almadia-kafka-port"
 TUNED = "kafka-tuned"
-QUICK = ("1KiB-16p-128KiB", "1KiB-1p-128KiB", "1KiB-1000p-128KiB", "cached-16p", "cached-1p", "cached-1000p", "500/s-1p", "5000/s-16p")
-QUICK_WARM_SECONDS = 60
+QUICK = ("1KiB-16p-128KiB", "1KiB-1p-128KiB", "cached-16p", "5000/s-16p", "new-jvm-500/s")
+TLS = ("1KiB-16p-128KiB", "cached-16p")
+QUICK_WARM_SECONDS = 140
 # These loads are measured again after the soak.
 REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16p", "cached-16p")
 # The report opens with these loads: name, description, figure.
@@ -76,10 +77,12 @@ SETTINGS = """\
   in that buffer, and Kafka reports it in whole milliseconds.
 - At a fixed rate both clients receive evenly spaced records (`tens`: ten every 2 ms), and latency counts from the time a record was due.
   `PacedKafkaProducer.java` replaces Kafka's tool here, because that tool sends 2 ms bursts and counts from the send.
+- A load named `new-jvm` starts a new client JVM for each run. Its client's processor time includes the start and the compilers.
 - The first {warm} s of each producer's run do not count.
 - `othersCpu` in `versus.json` is the CPU use of the kernel and other programs, in per cent of a core: median {others:.0f}, highest {most:.0f}.
 - The page cache is filled before each run, as on a broker that has run for a while. On a virtual machine free memory can be slow at its first
   use, which would count against Kafka.
+- A `cached` load reads the same records again and again, as many groups would. The Kafka port then sends most of them with `sendfile`.
 - Old data is evicted from the page cache before each run."""
 
 
@@ -135,6 +138,8 @@ def demands(results, ratios):
     for load in (name for name in results if LOADS[name]["kind"] == "latency"):
         demand("p50 at {}, against Kafka unsynced", load, "p50", 1, most=True)
         demand("p99 at {}, against Kafka unsynced", load, "p99", 0.5, most=True)
+    for load in (name for name in results if "cold" in LOADS[name]):
+        demand("client's processor time, {}", load, "clientMsPerMb", 1.1, most=True)
     if "500/s-1p" in results:
         ours = results["500/s-1p"]["almadia"]
         ratio = median(ours, "p50") / median(ours, "syncMs")
@@ -182,10 +187,10 @@ def load_table(kind, results):
             if "p50" in runs[0]:
                 row += [f"{median(runs, 'p50'):.1f}", f"{median(runs, 'p99'):.1f}"]
                 row += [*([] if counts else [spread(runs, "p99")]), f"{median(runs, 'max'):.0f}"]
-            rows.append([*row, f"{median(runs, 'brokerMsPerMb'):.1f}", f"{median(runs, 'clientMsPerMb'):.1f}", ratio])
+            rows.append([*row, *(f"{median(runs, cpu):.1f}" for cpu in ("brokerMsPerMb", "brokerJitMsPerMb", "clientMsPerMb")), ratio])
     latency = {"produce": ["p50 ms", "p99 ms", "max ms"], "latency": ["p50 ms", "p99 ms", "spread", "max ms"]}.get(kind, [])
     throughput = ["records/s", "spread"] if counts else []
-    return table(["load", "system", *throughput, *latency, "brokers' CPU ms/MB", "client's CPU ms/MB",
+    return table(["load", "system", *throughput, *latency, "brokers' CPU ms/MB", "of that, compilers", "client's CPU ms/MB",
                   "Almadia / this" + ("" if counts else " (p99)")], rows)
 
 
@@ -253,6 +258,7 @@ def report(facts, results, soak, warm_up, store, args):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true", help="the main loads against the tuned Kafka, with short warm-ups and no soak")
+    parser.add_argument("--tls", action="store_true", help="a quick run of one write and one read load, with TLS on all links")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load and system")
     parser.add_argument("--seconds", type=int, default=4, help="length of a run, about")
     parser.add_argument("--warm", type=int, default=300, help="longest warm-up of each system, in seconds")
@@ -263,6 +269,8 @@ def main():
     parser.add_argument("--no-log-store", dest="log_store", action="store_false", help="without the log store beside a plain file")
     parser.add_argument("--out", help="directory for the report, its charts and all figures")
     args = parser.parse_args()
+    if args.tls:
+        args.quick, args.load = True, args.load or TLS
     if args.quick:
         args.load, args.soak, args.log_store = args.load or QUICK, 0, False
         args.warm, args.seconds = min(args.warm, QUICK_WARM_SECONDS), min(args.seconds, 3)
@@ -272,18 +280,23 @@ def main():
     begun = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="almadia-versus-") as directory:
         measure.need_space(directory, 50)
-        kafka, almadia = Kafka(f"{directory}/tuned", tuned=True), Almadia(f"{directory}/almadia", args.prepared)
+        almadia = Almadia(f"{directory}/almadia", args.prepared, tls=args.tls)
+        kafka = Kafka(f"{directory}/tuned", tuned=True, certs=almadia.certs)
         clusters = {"almadia": almadia, TUNED: kafka, **({} if args.quick else {"kafka": Kafka(f"{directory}/kafka")})}
         compared = {**clusters, PORT: KafkaPort(almadia, kafka)}
         turns = Turns({**compared, "kafka-synced": kafka}, args.rounds, args.seconds, args.quick)
-        facts = {**measure.machine(directory), "Kafka": kafka.version()}
+        facts = {**measure.machine(directory), "Kafka": kafka.version(), "links": "TLS" if args.tls else "plain"}
         print(measure.facts(facts), flush=True)
         soaked, later = [], {}
         try:
             for cluster in clusters.values():
                 cluster.start()
-            warm_up = {who: turns.warm(who, args.warm) for who in compared}
-            results = {name: turns.run(name, LOADS[name], [*compared, *LOADS[name].get("also", ())]) for name in args.load or LOADS}
+            # The port has the same brokers, which are warm by its turn.
+            warm_up = {who: turns.warm(who, args.warm // (4 if who == PORT else 1)) for who in compared}
+            results = {}
+            for name in args.load or LOADS:
+                results[name] = turns.run(name, LOADS[name], [*compared, *LOADS[name].get("also", ())])
+                print(f"{name} is done after {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
             if args.soak:
                 if args.out:  # A failed soak must not cost the figures so far.
                     measure.write(args.out, report(facts, results, ([], {}), warm_up, ({}, ""), args))

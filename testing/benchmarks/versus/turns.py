@@ -24,6 +24,7 @@ UNSYNCED = ("kafka", "kafka-tuned")
 # rate: records/s that are sent, one by one, or as many at once as burst says.
 # records: of old data, so many that the start of a client does not count.
 # linger: milliseconds that a batch waits for more records; without it 5, the default of both clients.
+# cold: each run has a new JVM as its client. It takes COLD_SECONDS, and all its records count.
 # also: further systems that run this load.
 LOADS: dict[str, Load] = {
     "1KiB-1p-128KiB": {"kind": "produce", "record": KIB, "partitions": 1, "batch": BIG, "guess": 80_000},
@@ -46,7 +47,10 @@ LOADS: dict[str, Load] = {
     "cached-100B-16p": {"kind": "cached", "record": 100, "partitions": 16, "batch": BIG, "records": 5_000_000},
     "old-1p": {"kind": "read", "record": KIB, "partitions": 1, "batch": BIG, "records": 1_000_000},
     "old-16p": {"kind": "read", "record": KIB, "partitions": 16, "batch": BIG, "records": 1_000_000},
+    "new-jvm-20000/s": {"kind": "latency", "record": KIB, "partitions": 16, "batch": BIG, "rate": 20_000, "cold": True},
+    "new-jvm-500/s": {"kind": "latency", "record": KIB, "partitions": 1, "batch": SMALL, "rate": 500, "linger": 0, "cold": True},
 }
+COLD_SECONDS = 10
 FIRST = LOADS["1KiB-16p-128KiB"]
 WARMING = [FIRST, {**LOADS["cached-16p"], "records": 300_000}, LOADS["5000/s-16p"]]
 # A system is warm when its JIT compilers use less than this, in per cent of a core.
@@ -157,6 +161,8 @@ class Turns:
     def once(self, name: str, who: str, load: Load) -> Figures:
         if who not in self.topics:
             self.create(who, load)
+        if "cold" in load:
+            return self.in_new_jvm(name, who, load)
         key = who, repr(load)
         rate: float = load["rate"] if "rate" in load else self.rates.get(key, load.get("guess", 0) / 2)
         seconds = self.seconds + (0 if load["kind"] == "follow" else WARM)
@@ -170,6 +176,17 @@ class Turns:
         show(name, who, result)
         return result
 
+    def in_new_jvm(self, name: str, who: str, load: Load) -> Figures:
+        system = self.switch_to(who)
+        warm, system.writer = system.writer, system.new_client()
+        try:
+            result = self.measured(who, load, load["rate"] * COLD_SECONDS, COLD_SECONDS)
+        finally:
+            system.writer.stop()
+            system.writer = warm
+        show(name, who, result)
+        return result
+
     def measured(self, who: str, load: Load, records: int, counted_seconds: int) -> Figures:
         system, topic = self.switch_to(who), self.topics[who]
         if load["kind"] == "read":
@@ -178,11 +195,11 @@ class Turns:
             measure.settle()
         self.page_cache.fill()
         disk = measure.sync_ms(system.directory) if load["kind"] == "latency" else 0
-        client_pids = [client.process.pid for client in system.clients]
+        client_pids = [client.process.pid for client in {*system.clients, system.writer}]
 
         def clocks() -> tuple[float, ...]:
             return (time.monotonic(), measure.machine_seconds(), measure.cpu_seconds(system.pids()), measure.cpu_seconds(client_pids),
-                    compiler_seconds(system.pids() + client_pids), wake_ups(system.pids()))
+                    compiler_seconds(system.pids() + client_pids), compiler_seconds(system.pids()), wake_ups(system.pids()))
 
         before = clocks()
         if "records" in load:
@@ -190,14 +207,14 @@ class Turns:
         elif load["kind"] == "follow":
             result = system.follow(topic, load, records)
         else:
-            result = system.produce(topic, load, records, records * WARM // (counted_seconds + WARM))
-        seconds, machine, brokers, clients, compilers, woken = (end - start for start, end in zip(before, clocks()))
+            result = system.produce(topic, load, records, 0 if "cold" in load else records * WARM // (counted_seconds + WARM))
+        seconds, machine, brokers, clients, compilers, compiled, woken = (end - start for start, end in zip(before, clocks()))
         self.busy[tuple(system.pids())] += seconds
         self.topic_bytes[who] += 0 if "records" in load else records * load["record"]
         megabytes = records * load["record"] / 1e6
         return {**result, "syncMs": disk, "brokerMsPerMb": brokers * 1000 / megabytes, "clientMsPerMb": clients * 1000 / megabytes,
                 "wakeUpsPerMb": woken / megabytes, "othersCpu": 100 * (machine - brokers - clients) / seconds,
-                "compilerCpu": 100 * compilers / seconds, "records": records}
+                "compilerCpu": 100 * compilers / seconds, "brokerJitMsPerMb": compiled * 1000 / megabytes, "records": records}
 
 
 def show(name: str, who: str, result: Figures) -> None:

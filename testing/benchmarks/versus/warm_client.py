@@ -69,6 +69,10 @@ class WarmClient:
         self.wait_for(ENDED + "0")
         return "".join(self.lines)
 
+    def latencies(self) -> dict[str, float]:
+        """What a Pacer has printed, in milliseconds."""
+        return dict(zip(("p50", "p99", "p99.9", "max"), (int(micros) / 1000 for micros in self.output().splitlines()[-1].split())))
+
     def stop(self) -> None:
         self.process.kill()
         self.process.wait()
