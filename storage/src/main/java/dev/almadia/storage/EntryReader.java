@@ -41,8 +41,7 @@ final class EntryReader {
    * @param maxBytes bound on their cost; the first one is read even so
    */
   List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers into) {
-    try (PayloadReader payloads = new PayloadReader(files.journalFolder(), into);
-        HeaderTable headers = new HeaderTable(files, groupId);
+    try (HeaderTable headers = new HeaderTable(files, groupId);
         LogRows rows = new LogRows(groupId, toIndex)) {
       List<Entry> entries = new ArrayList<>();
       long costBytes = 0;
@@ -56,8 +55,8 @@ final class EntryReader {
         }
         Entry entry =
             row.place() == null
-                ? decode(rows.valueOf(index), groupId, index, payloads)
-                : load(groupId, row.header(), row.place(), payloads);
+                ? decode(rows.valueOf(index), groupId, index, into)
+                : load(groupId, row.header(), row.place(), into);
         // The headers are one snapshot. The other rows are a later one, perhaps after a truncation.
         if (entry.term() != row.header().term()) {
           throw StoreErrors.corrupt(groupId, index, "entry and header have different terms");
@@ -180,8 +179,9 @@ final class EntryReader {
   }
 
   /** The checked entry whose payload is at this place. */
-  static Entry load(long groupId, EntryHeader header, JournalPlace place, PayloadReader payloads) {
-    ByteBuffer payload = payloads.read(groupId, header.index(), place, header.payloadBytes());
+  Entry load(long groupId, EntryHeader header, JournalPlace place, ReadBuffers into) {
+    ByteBuffer payload =
+        files.payloads().read(groupId, header.index(), place, header.payloadBytes(), into);
     return checked(groupId, new Entry(header, payload));
   }
 
@@ -192,25 +192,24 @@ final class EntryReader {
     return entry;
   }
 
-  private static ByteBuffer payloadOf(
-      ByteBuffer row, long groupId, long index, PayloadReader payloads) {
+  private ByteBuffer payloadOf(ByteBuffer row, long groupId, long index, ReadBuffers into) {
     if (row.remaining() < HeaderCodec.HEADER_BYTES) {
       throw StoreErrors.corrupt(groupId, index, "row of " + row.remaining() + " bytes");
     }
     JournalPlace place = HeaderCodec.placeInLog(row);
     if (place != null) {
-      return payloads.read(groupId, index, place, HeaderCodec.payloadBytes(row));
+      return files.payloads().read(groupId, index, place, HeaderCodec.payloadBytes(row), into);
     }
-    ByteBuffer payload = payloads.buffers().take(row.remaining() - HeaderCodec.HEADER_BYTES);
+    ByteBuffer payload = into.take(row.remaining() - HeaderCodec.HEADER_BYTES);
     return payload.put(
         payload.position(), row, row.position() + HeaderCodec.HEADER_BYTES, payload.remaining());
   }
 
   /** The checked entry of a row. */
-  private static Entry decode(ByteBuffer row, long groupId, long index, PayloadReader payloads) {
+  private Entry decode(ByteBuffer row, long groupId, long index, ReadBuffers into) {
     Entry entry;
     int start = row.position();
-    ByteBuffer payload = payloadOf(row, groupId, index, payloads);
+    ByteBuffer payload = payloadOf(row, groupId, index, into);
     try {
       entry = new Entry(HeaderCodec.get(row, index), payload);
     } catch (NewerVersionException e) {

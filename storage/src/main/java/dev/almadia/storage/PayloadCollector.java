@@ -183,13 +183,13 @@ final class PayloadCollector implements AutoCloseable {
     long bytes = 0;
     for (PayloadShare share : PayloadShare.inFile(files, file)) {
       long groupId = share.groupId();
-      try (PayloadReader payloads = new PayloadReader(files.journalFolder(), ReadBuffers.NEW)) {
+      try {
         for (long index = census.firstNeededIndex(share);
             index <= share.lastIndex() && !isClosed;
             index++) {
           HeaderTable.Row row = reader.placedRow(groupId, index);
           if (row != null && row.place() != null && row.place().file() == file) {
-            Entry entry = EntryReader.load(groupId, row.header(), row.place(), payloads);
+            Entry entry = reader.load(groupId, row.header(), row.place(), ReadBuffers.NEW);
             moves.add(new Move(groupId, entry, row.place()));
             bytes += entry.costBytes();
           }

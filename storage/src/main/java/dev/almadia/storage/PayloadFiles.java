@@ -73,6 +73,7 @@ final class PayloadFiles implements AutoCloseable {
     collector = new PayloadCollector(files, groups, room, options.journalFileBytes());
     for (JournalFile file : JournalFile.payloadFiles(files.journalFolder())) {
       sizes.put(file.number(), Files.size(file.payloadPath()));
+      files.payloads().onKept(file.number());
     }
   }
 
@@ -97,6 +98,7 @@ final class PayloadFiles implements AutoCloseable {
       }
       sizes.put(file.number(), channel.size());
     }
+    files.payloads().onKept(file.number());
     return true;
   }
 
@@ -163,13 +165,17 @@ final class PayloadFiles implements AutoCloseable {
       return;
     }
     groups.awaitRepeatedReads();
-    List<Path> surplus = new ArrayList<>();
+    List<Long> surplus = new ArrayList<>();
     for (long file : emptied) {
       Path path = new JournalFile(files.journalFolder(), file).payloadPath();
       Long bytes = sizes.remove(file);
+      // A socket may still be sending a lent file, and must not get another topic's records.
+      boolean wasLent = files.payloads().recall(file);
       if (bytes != null
-          && (room.isScarce() || !Files.exists(path) || !journal.recycle(path, bytes))) {
-        surplus.add(path);
+          && (wasLent || room.isScarce() || !Files.exists(path) || !journal.recycle(path, bytes))) {
+        surplus.add(file);
+      } else {
+        files.payloads().onFreed(file);
       }
     }
     emptied.clear();
@@ -179,10 +185,12 @@ final class PayloadFiles implements AutoCloseable {
   }
 
   /** If a power loss brings the file back, the next census frees it again, so nothing is synced. */
-  private void delete(Path file) {
+  private void delete(long number) {
+    Path file = new JournalFile(files.journalFolder(), number).payloadPath();
     try {
       points.before(DurableStep.PAYLOAD_DELETE);
       Files.deleteIfExists(file);
+      files.payloads().onFreed(number);
       points.after(DurableStep.PAYLOAD_DELETE);
     } catch (IOException e) {
       LOG.warn("{} is not needed, but stays until the next start: {}", file, e.toString());

@@ -6,68 +6,68 @@ import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reads payloads from the journal's files, and keeps the last file open. One thread only. */
+/** Reads payloads from the journal's files. Any thread. */
 final class PayloadReader implements AutoCloseable {
   private final Path folder;
-  private final ReadBuffers buffers;
-  private @Nullable FileChannel channel;
-  private long openFile;
+  private final KeptFiles<JournalFile> open = new KeptFiles<>(JournalFile::openToRead);
 
-  PayloadReader(Path folder, ReadBuffers buffers) {
+  /** The payload files, and whether each was lent. */
+  private final Map<Long, Boolean> lent = new ConcurrentHashMap<>();
+
+  PayloadReader(Path folder) {
     this.folder = folder;
-    this.buffers = buffers;
-  }
-
-  ReadBuffers buffers() {
-    return buffers;
   }
 
   /** The caller checks the bytes against the entry's checksum. */
-  ByteBuffer read(long groupId, long index, JournalPlace place, int bytes) {
+  ByteBuffer read(long groupId, long index, JournalPlace place, int bytes, ReadBuffers buffers) {
+    JournalFile file = new JournalFile(folder, place.file());
+    ByteBuffer payload = buffers.take(bytes).slice();
     try {
-      FileChannel file = channelOf(place.file());
-      ByteBuffer payload = buffers.take(bytes).slice();
-      while (payload.hasRemaining()) {
-        if (file.read(payload, (long) place.position() + payload.position()) < 0) {
-          throw StoreErrors.corrupt(groupId, index, nameOf(place) + " is too short");
-        }
+      if (!open.read(file, place.position(), payload)) {
+        throw StoreErrors.corrupt(groupId, index, nameOf(place) + " is too short");
       }
-      return payload.flip();
     } catch (NoSuchFileException e) {
       throw StoreErrors.corrupt(groupId, index, nameOf(place) + " is missing");
     } catch (IOException e) {
       throw new StoreException(Reason.IO, "cannot read " + nameOf(place) + ": " + e, e);
     }
+    buffers.onFilled(payload, () -> lend(file), place.position());
+    return payload;
   }
 
   private String nameOf(JournalPlace place) {
     return "file " + place.file() + " in " + folder;
   }
 
-  private FileChannel channelOf(long file) throws IOException {
-    if (channel == null || openFile != file) {
-      close();
-      channel = new JournalFile(folder, file).openToRead();
-      openFile = file;
-    }
-    return channel;
+  private @Nullable Path lend(JournalFile file) {
+    return lent.replace(file.number(), true) == null ? null : file.payloadPath();
+  }
+
+  /** A file of the journal has become a payload file, which nobody writes. */
+  void onKept(long file) {
+    lent.put(file, false);
+  }
+
+  /**
+   * Ends the lending of a file. Returns whether it was lent, and so must never be written again.
+   */
+  boolean recall(long file) {
+    return Boolean.TRUE.equals(lent.remove(file));
+  }
+
+  /** A file was deleted, or recycled under another number. */
+  void onFreed(long file) {
+    open.forget(new JournalFile(folder, file));
   }
 
   @Override
   public void close() {
-    try {
-      if (channel != null) {
-        channel.close();
-      }
-    } catch (IOException e) {
-      throw new StoreException(Reason.IO, "cannot close a file in " + folder + ": " + e, e);
-    } finally {
-      channel = null;
-    }
+    open.close();
   }
 }

@@ -52,6 +52,7 @@ final class RocksFiles implements AutoCloseable {
   private final boolean holdsFlushes;
   private final boolean writesDirectly;
   private final Path journalFolder;
+  private final PayloadReader payloads;
   private final AtomicLong placedBytes = new AtomicLong();
 
   /** Numbers of families that are not compacted. */
@@ -72,6 +73,7 @@ final class RocksFiles implements AutoCloseable {
       Modes modes) {
     this.writesDirectly = modes.writesDirectly();
     this.journalFolder = journalFolder;
+    payloads = new PayloadReader(this.journalFolder);
     this.db = db;
     this.families = List.copyOf(handles);
     this.manager = manager;
@@ -296,6 +298,10 @@ final class RocksFiles implements AutoCloseable {
     return journalFolder;
   }
 
+  PayloadReader payloads() {
+    return payloads;
+  }
+
   void onPlaced(int payloadBytes) {
     placedBytes.addAndGet(payloadBytes);
   }
@@ -353,6 +359,7 @@ final class RocksFiles implements AutoCloseable {
       handle.close();
       resources.pop();
     }
+    payloads.close();
     db.close();
     closeAll(resources);
   }

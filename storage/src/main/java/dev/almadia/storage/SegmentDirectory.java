@@ -19,15 +19,15 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The segments of a data directory: {@code DIR/segments/GROUP/NAME.segment}. A file is written
  * under another name, synced and renamed, so every segment that a crash leaves is whole.
  *
- * <p>A read opens its file and closes it again, so segments need no more file descriptors than
- * there are threads. Files are not mapped, because a disk error would then kill the process.
+ * <p>Files are not mapped, because a disk error would then kill the process.
  */
-public final class SegmentDirectory implements SegmentFiles {
+public final class SegmentDirectory implements SegmentFiles, AutoCloseable {
   private static final String SUFFIX = ".segment";
   private static final String UNFINISHED_SUFFIX = ".tmp";
   private static final Pattern NAME = Pattern.compile("[0-9a-f-]{1,64}");
@@ -38,6 +38,7 @@ public final class SegmentDirectory implements SegmentFiles {
 
   private final DataDirectory directory;
   private final Path top;
+  private final KeptFiles<Path> open = new KeptFiles<>(FileChannel::open);
 
   private final Map<Long, Map<String, Long>> found = new TreeMap<>();
 
@@ -136,12 +137,9 @@ public final class SegmentDirectory implements SegmentFiles {
   @Override
   public void read(long groupId, String name, long position, ByteBuffer into) {
     Path file = pathOf(groupId, name, SUFFIX);
-    ByteBuffer bytes = into.slice();
-    try (FileChannel channel = FileChannel.open(file)) {
-      while (bytes.hasRemaining()) {
-        if (channel.read(bytes, position + bytes.position()) < 0) {
-          throw new StoreException(Reason.CORRUPT, file + " ends at byte " + channel.size());
-        }
+    try {
+      if (!open.read(file, position, into)) {
+        throw new StoreException(Reason.CORRUPT, file + " ends at byte " + Files.size(file));
       }
     } catch (NoSuchFileException e) {
       throw new StoreException(Reason.NOT_FOUND, file + " does not exist", e);
@@ -155,12 +153,24 @@ public final class SegmentDirectory implements SegmentFiles {
     Path file = pathOf(groupId, name, SUFFIX);
     try {
       Files.deleteIfExists(file);
+      open.forget(file);
       Files.deleteIfExists(folderOf(groupId));
     } catch (DirectoryNotEmptyException e) {
       // The partition has other segments.
     } catch (IOException e) {
       throw failure("cannot delete", file, e);
     }
+  }
+
+  @Override
+  public @Nullable Path lend(long groupId, String name) {
+    Path file = pathOf(groupId, name, SUFFIX);
+    return Files.exists(file) ? file : null;
+  }
+
+  @Override
+  public void close() {
+    open.close();
   }
 
   private Path folderOf(long groupId) {
@@ -218,6 +228,7 @@ public final class SegmentDirectory implements SegmentFiles {
         sync(channel);
         points.before(DurableStep.FILE_RENAME);
         Files.move(unfinished, pathOf(groupId, name, SUFFIX), StandardCopyOption.ATOMIC_MOVE);
+        open.forget(pathOf(groupId, name, SUFFIX));
         points.before(DurableStep.DIRECTORY_SYNC);
         sync(names);
       } catch (IOException e) {

@@ -3,7 +3,9 @@ package dev.almadia.storage;
 
 import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the segments of a broker's partitions as immutable files. It does not know their format.
@@ -37,6 +39,11 @@ public interface SegmentFiles {
   /** Fills a buffer with a range of a file, and fails in the same ways. Its position stays. */
   default void read(long groupId, String name, long position, ByteBuffer into) {
     into.put(into.position(), read(groupId, name, position, into.remaining()));
+  }
+
+  /** The path of a file for a sender that reads it itself; null if there is none. */
+  default @Nullable Path lend(long groupId, String name) {
+    return null;
   }
 
   /** Deletes a file if it exists. A power cut may bring it back. */

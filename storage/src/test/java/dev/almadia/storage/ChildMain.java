@@ -132,6 +132,8 @@ final class ChildMain {
               + OpenFiles.areLeft(directory)
               + " "
               + StoreErrors.corrupt(1, 1, "").reason());
+      // A file that is kept open would need no descriptor.
+      store.files().payloads().close();
       List<FileChannel> held = new ArrayList<>();
       while (OpenFiles.areLeft(directory)) {
         held.add(FileChannel.open(directory));

@@ -18,6 +18,7 @@ import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.NewReplica;
+import dev.almadia.raft.store.ReadBuffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -28,6 +29,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -405,5 +407,44 @@ class PayloadFilesTest {
     flush();
     restart();
     assertThat(payloadFiles()).hasSize(1);
+  }
+
+  @Test
+  void aLentFileIsDeletedAndNeverWrittenAgain() throws Exception {
+    fill();
+    List<ReadBuffers.Origin> origins = new ArrayList<>();
+    ReadBuffers noting =
+        new ReadBuffers() {
+          @Override
+          public ByteBuffer take(int bytes) {
+            return ByteBuffer.allocate(bytes);
+          }
+
+          @Override
+          public void onFilled(ByteBuffer buffer, Origin file, long position) {
+            origins.add(file);
+          }
+        };
+    assertThat(store.read(1, 1, ENTRIES, Long.MAX_VALUE, noting)).hasSize(ENTRIES);
+    List<Path> lent =
+        origins.stream().map(ReadBuffers.Origin::lend).filter(Objects::nonNull).distinct().toList();
+    assertThat(lent).isNotEmpty();
+    Map<Path, byte[]> held = new HashMap<>();
+    for (Path file : lent) {
+      // A link sees what a sender would see that has the file open.
+      held.put(
+          Files.createLink(temp.resolve("held-" + held.size()), file), Files.readAllBytes(file));
+    }
+
+    store.write(synced(destroy(1), destroy(2)));
+    collect();
+    store.write(synced(create(3)));
+    for (int index = 1; index <= 2 * ENTRIES; index += 4) {
+      store.write(synced(append(3, entries(3, 1, index, index + 3, BYTES))));
+    }
+
+    assertThat(origins).allMatch(origin -> origin.lend() == null);
+    Waiting.until(() -> lent.stream().noneMatch(Files::exists));
+    held.forEach((link, bytes) -> assertThat(link).hasBinaryContent(bytes));
   }
 }

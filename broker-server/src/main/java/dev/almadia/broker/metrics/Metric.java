@@ -336,6 +336,11 @@ public enum Metric {
       "bytes",
       "Records converted for readers of the other protocol: to kafka or to grpc",
       "to"),
+  KAFKA_SENDFILE_BYTES(
+      Kind.COUNTER,
+      "almadia.kafka.sendfile.bytes",
+      "bytes",
+      "Records sent straight from their files, because another fetch had just checked them"),
   KAFKA_FETCH_HELD_BYTES(
       Kind.GAUGE,
       "almadia.kafka.fetch.held.bytes",

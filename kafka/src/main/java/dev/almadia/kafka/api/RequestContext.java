@@ -26,6 +26,9 @@ public interface RequestContext {
   /** The client's address as Kafka shows it: {@code /10.0.0.7}. */
   String clientHost();
 
+  /** Whether the connection can send from files now. Event loop only. */
+  boolean takesFiles();
+
   Caller caller();
 
   boolean isSecurityOff();

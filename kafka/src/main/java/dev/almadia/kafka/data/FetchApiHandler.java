@@ -96,6 +96,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
       this.context = context;
       this.session = session;
       account = context.connectionState(ResponseMemory.Account.class, () -> memory.new Account());
+      account.setTakesFiles(context.takesFiles());
       var unused = context.finished().thenRun(account::release);
     }
 
@@ -152,7 +153,8 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
       if (!account.tryHold(KafkaFetches.bytesOf(results))) {
         List<KafkaReadResult> empty =
             results.stream()
-                .map(result -> result.toBuilder().clearPieces().clearAborted().build())
+                .map(
+                    result -> result.toBuilder().clearPieces().clearRanges().clearAborted().build())
                 .toList();
         return Async.pause(data.broker(), EXHAUSTED_PAUSE_MS).thenApply(unused -> empty);
       }
@@ -217,7 +219,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
                   ? ClusterView.UNKNOWN
                   : cluster.nodeIdOf(result.getPreferredBrokerId()))
           .setLogStartOffset(result.getLogStartOffset())
-          .setRecords(new SharedRecords(pieces));
+          .setRecords(new SharedRecords(pieces, result.getRangesList()));
     }
 
     private static PartitionData refusal(Errors error) {

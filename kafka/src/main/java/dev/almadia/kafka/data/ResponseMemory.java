@@ -44,6 +44,20 @@ final class ResponseMemory {
     private long paceBytes = Integer.MAX_VALUE;
     private long readyNanos;
     private List<Lease> leases = List.of();
+    private boolean takesFiles;
+
+    void setTakesFiles(boolean forNextResponse) {
+      synchronized (ResponseMemory.this) {
+        takesFiles = forNextResponse;
+      }
+    }
+
+    @Override
+    public boolean takesFiles() {
+      synchronized (ResponseMemory.this) {
+        return takesFiles;
+      }
+    }
 
     @Override
     public void own(List<Lease> ofResponse) {

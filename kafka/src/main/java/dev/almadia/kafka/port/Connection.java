@@ -9,7 +9,9 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.FileRegion;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -121,6 +123,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   Connection(KafkaPort port, Channel channel) {
     this.port = port;
     this.channel = channel;
+    channel.config().setMessageSizeEstimator(() -> Connection::bytesOf);
     memory = port.memory();
     session = port.host().open(channel);
     sasl = new Sasl(session);
@@ -129,6 +132,25 @@ final class Connection extends ChannelInboundHandlerAdapter {
     ticker =
         executor()
             .scheduleWithFixedDelay(() -> step(this::tick), tickMs, tickMs, TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Netty would count no bytes for a file, and queue any number of them for a client that does not
+   * read.
+   */
+  private static int bytesOf(Object message) {
+    return message instanceof FileRegion region
+        ? (int) region.count()
+        : ((ByteBuf) message).readableBytes();
+  }
+
+  /**
+   * TLS needs the bytes. A file takes a descriptor while it is sent, for which a half-empty port
+   * has room.
+   */
+  boolean takesFiles() {
+    return channel.pipeline().get(SslHandler.class) == null
+        && port.connections() <= port.limits().connectionsMax() / 2;
   }
 
   String clientHost() {
@@ -411,9 +433,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
       if (response == null || response.unsentBytes() == 0) {
         finish(running.remove());
       } else {
-        ByteBuf chunk = response.nextChunk(channel.alloc());
-        transferredBytes += chunk.readableBytes();
-        var unused = channel.write(chunk, channel.voidPromise());
+        int before = response.unsentBytes();
+        var unused = channel.write(response.nextChunk(channel.alloc()), channel.voidPromise());
+        transferredBytes += before - response.unsentBytes();
         hasWritten = true;
       }
     }

@@ -156,6 +156,11 @@ final class Exchange implements RequestContext {
   }
 
   @Override
+  public boolean takesFiles() {
+    return connection.takesFiles();
+  }
+
+  @Override
   public boolean isSecurityOff() {
     return session.isSecurityOff();
   }

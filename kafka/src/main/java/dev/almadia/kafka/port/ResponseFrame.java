@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.port;
 
+import dev.almadia.internal.v1.KafkaFileRange;
 import dev.almadia.kafka.api.SharedRecords;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.DefaultFileRegion;
+import io.netty.util.ReferenceCounted;
+import java.io.File;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -24,6 +28,15 @@ final class ResponseFrame extends ByteBufferAccessor {
 
   private final Deque<ByteBuffer> pieces = new ArrayDeque<>();
   private int unsentBytes;
+
+  /** Each is sent when so many bytes are left. */
+  private final Deque<Range> ranges = new ArrayDeque<>();
+
+  private record Range(KafkaFileRange file, int unsentBytes) {}
+
+  /** The bytes of all pieces and ranges so far. */
+  private int addedBytes;
+
   private int pieceStart;
 
   private ResponseFrame(int copiedBytes, int contentBytes) {
@@ -56,12 +69,18 @@ final class ResponseFrame extends ByteBufferAccessor {
   public void writeByteBuffer(ByteBuffer shared) {
     endPiece();
     pieces.add(shared.duplicate());
+    addedBytes += shared.remaining();
   }
 
   @Override
   public void writeRecords(BaseRecords records) {
     if (records instanceof SharedRecords shared) {
       shared.pieces().forEach(this::writeByteBuffer);
+      for (KafkaFileRange range : shared.ranges()) {
+        endPiece();
+        ranges.add(new Range(range, unsentBytes - addedBytes));
+        addedBytes += range.getBytes();
+      }
     } else {
       super.writeRecords(records);
     }
@@ -71,6 +90,7 @@ final class ResponseFrame extends ByteBufferAccessor {
     int end = buffer().position();
     if (end > pieceStart) {
       pieces.add(buffer().slice(pieceStart, end - pieceStart));
+      addedBytes += end - pieceStart;
       pieceStart = end;
     }
   }
@@ -79,9 +99,18 @@ final class ResponseFrame extends ByteBufferAccessor {
     return unsentBytes;
   }
 
-  /** Removes the next bytes. The caller owns the buffer. */
-  ByteBuf nextChunk(ByteBufAllocator allocator) {
-    int bytes = Math.min(unsentBytes, CHUNK_BYTES);
+  /** Removes the next bytes: a buffer, or a region of a file. The caller owns the result. */
+  ReferenceCounted nextChunk(ByteBufAllocator allocator) {
+    int bytesBeforeRange = unsentBytes - (ranges.isEmpty() ? 0 : ranges.element().unsentBytes());
+    if (bytesBeforeRange == 0) {
+      KafkaFileRange range = ranges.remove().file();
+      unsentBytes -= range.getBytes();
+      // Netty opens the file at its turn. If it is gone by then, the connection closes and the
+      // client asks again.
+      return new DefaultFileRegion(
+          new File(range.getPath()), range.getPosition(), range.getBytes());
+    }
+    int bytes = Math.min(bytesBeforeRange, CHUNK_BYTES);
     ByteBuf chunk = allocator.ioBuffer(bytes, bytes);
     while (chunk.isWritable()) {
       ByteBuffer piece = pieces.element();

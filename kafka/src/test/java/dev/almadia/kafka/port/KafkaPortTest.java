@@ -97,7 +97,8 @@ class KafkaPortTest {
                     (context, request) -> {
                       var records =
                           new SharedRecords(
-                              Collections.nCopies(request.maxBytes(), ByteBuffer.wrap(RECORDS)));
+                              Collections.nCopies(request.maxBytes(), ByteBuffer.wrap(RECORDS)),
+                              List.of());
                       var topic =
                           new FetchableTopicResponse()
                               .setPartitions(List.of(new PartitionData().setRecords(records)));

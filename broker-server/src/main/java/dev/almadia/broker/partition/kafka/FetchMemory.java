@@ -31,6 +31,11 @@ public interface FetchMemory {
   /** Takes over the memory of the results, to release it when they are sent. */
   default void own(List<Lease> leases) {}
 
+  /** Whether the response may have ranges of files in place of bytes. */
+  default boolean takesFiles() {
+    return false;
+  }
+
   /** The bytes that may be read without a reservation. */
   int floorBytes();
 }

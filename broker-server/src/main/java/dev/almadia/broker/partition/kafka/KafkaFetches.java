@@ -16,6 +16,7 @@ import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.FetchKafkaRequest;
 import dev.almadia.internal.v1.FetchKafkaResponse;
+import dev.almadia.internal.v1.KafkaFileRange;
 import dev.almadia.internal.v1.KafkaReadResult;
 import io.grpc.Context;
 import java.util.ArrayList;
@@ -43,11 +44,13 @@ public final class KafkaFetches {
   private final Leaders leaders;
   private final BrokerContext broker;
   private final ReadCursor cursors = new ReadCursor.Shared();
+  private final CheckedPieces checked;
 
   public KafkaFetches(PartitionReads reads) {
     this.reads = reads;
     this.leaders = reads.leaders();
     this.broker = leaders.broker();
+    this.checked = new CheckedPieces(broker::nanoTime, CheckedPieces.memoryBytes());
   }
 
   /**
@@ -64,14 +67,14 @@ public final class KafkaFetches {
           .thenComposeAsync(
               plan ->
                   new LocalKafkaFetch(
-                          new LocalKafkaFetch.Parts(reads, cursors, executor, plan),
+                          new LocalKafkaFetch.Parts(reads, cursors, checked, executor, plan),
                           request,
                           memory,
                           call.context())
                       .start(),
               executor);
     }
-    var parts = new LocalKafkaFetch.Parts(reads, cursors, executor, RackReads.Plan.NONE);
+    var parts = new LocalKafkaFetch.Parts(reads, cursors, checked, executor, RackReads.Plan.NONE);
     return call.hop() == Hop.PROXY && request.getReadsCount() > 0
         ? new ProxiedFetch(request, memory, parts).start(call.context())
         : new LocalKafkaFetch(parts, request, memory, call.context()).start();
@@ -90,6 +93,9 @@ public final class KafkaFetches {
     for (KafkaReadResult result : results) {
       for (ByteString piece : result.getPiecesList()) {
         bytes += piece.size();
+      }
+      for (KafkaFileRange range : result.getRangesList()) {
+        bytes += range.getBytes();
       }
     }
     return bytes;

@@ -6,6 +6,7 @@ import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.log.Conversions;
+import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import java.util.ArrayList;
@@ -28,7 +29,19 @@ final class KafkaSink implements Scan.Sink {
   /** The listed producers whose marker has not followed yet. */
   private final Set<Long> dropped = new HashSet<>();
 
+  private final Listener listener;
+
+  /** Hears of each piece that was read from a file and is the same for all consumers. */
+  interface Listener {
+    void onChecked(Scan scan, long nextOffset, long records, Lease.Place place);
+  }
+
   KafkaSink(Conversions conversions, long topicId) {
+    this(conversions, topicId, (scan, nextOffset, records, place) -> {});
+  }
+
+  KafkaSink(Conversions conversions, long topicId, Listener listener) {
+    this.listener = listener;
     this.conversions = conversions;
     this.topicId = topicId;
   }
@@ -58,8 +71,27 @@ final class KafkaSink implements Scan.Sink {
         conversions.toKafka(stored, scan.nextOffset(), scan.bytesLeft(), topicId);
     if (scan.fits(piece.bytes().length())) {
       note(stored, scan.isAborted());
+      remember(stored, piece, scan);
     }
     scan.addIfItFits(stored, ByteSlices.share(piece.bytes()), piece.nextOffset());
+  }
+
+  /**
+   * What a consumer gets of a transaction depends on its isolation level, so such batches are
+   * always read.
+   */
+  private void remember(StoredBatches.Stored stored, KafkaBatches.Piece piece, Scan scan) {
+    Lease.Place place =
+        piece.bytes().length() < CheckedPieces.PIECE_BYTES_MIN
+            ? null
+            : scan.lease().placeOf(piece.bytes());
+    if (place != null && !KafkaBatches.isTransactional(stored) && !KafkaBatches.isMarker(stored)) {
+      listener.onChecked(
+          scan,
+          piece.nextOffset(),
+          stored.recordsBefore(piece.nextOffset()) - stored.recordsBefore(scan.nextOffset()),
+          place);
+    }
   }
 
   private void note(StoredBatches.Stored stored, boolean isAborted) {

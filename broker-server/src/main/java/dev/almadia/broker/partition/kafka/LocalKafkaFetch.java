@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.kafka;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.partition.log.Partition;
@@ -55,12 +56,18 @@ final class LocalKafkaFetch {
   private static final long POOL_PAUSE_MS = 10;
 
   /** A fetch uses these services. The executor runs its reads from the tail cache. */
-  record Parts(PartitionReads reads, ReadCursor cursors, Executor executor, RackReads.Plan rack) {}
+  record Parts(
+      PartitionReads reads,
+      ReadCursor cursors,
+      CheckedPieces checked,
+      Executor executor,
+      RackReads.Plan rack) {}
 
   private final Leaders leaders;
   private final BrokerContext broker;
   private final PartitionReads reads;
   private final ReadCursor cursors;
+  private final CheckedPieces checked;
   private final FetchKafkaRequest request;
   private final FetchMemory memory;
   private final Context context;
@@ -91,6 +98,7 @@ final class LocalKafkaFetch {
     this.broker = leaders.broker();
 
     this.cursors = parts.cursors();
+    this.checked = parts.checked();
     this.rack = parts.rack();
     this.request = request;
     this.context = context;
@@ -218,8 +226,22 @@ final class LocalKafkaFetch {
     var range =
         new Scan.Range(offset, cursors.indexOf(view.groupId(), offset), bytesMax)
             .until(endOf(view));
-    var sink = new KafkaSink(reads.conversions(), known.topic().topicId());
     Partition partition = reads.partitions().get(view.groupId());
+    SegmentList list = partition.segments().list();
+    CheckedPieces.Run run = memory.takesFiles() ? checked.find(logOf(view, list), range) : null;
+    if (run != null) {
+      count(known, run.records(), run.bytes());
+      traffic.add(
+          () ->
+              Metric.KAFKA_SENDFILE_BYTES.counter(broker.meters()).increment((double) run.bytes()));
+      return reached(run.nextOffset(), view, list).addAllRanges(run.ranges()).build();
+    }
+    var sink =
+        new KafkaSink(
+            reads.conversions(),
+            known.topic().topicId(),
+            (at, nextOffset, records, place) ->
+                checked.add(logOf(view, at.list()), at.nextOffset(), nextOffset, records, place));
     Scan scan =
         mayBlock
             ? partition.scanLeased(view, range, sink)
@@ -234,15 +256,25 @@ final class LocalKafkaFetch {
       scan.lease().release();
       return withoutRecords(known, offset, view);
     }
-    bytes += scan.bytes();
+    count(known, scan.records(), scan.bytes());
     leases.add(scan.lease());
     cursors.remember(view.groupId(), scan.nextOffset(), scan.nextIndex());
-    traffic.add(
-        () -> broker.measurements().traffic().read(known.topic(), scan.records(), scan.bytes()));
+
     return reached(scan.nextOffset(), view, scan.list())
         .addAllPieces(scan.batches())
         .addAllAborted(request.getReadCommitted() ? sink.aborted() : List.of())
         .build();
+  }
+
+  private static CheckedPieces.Log logOf(GroupView view, SegmentList list) {
+    return new CheckedPieces.Log(view.groupId(), view.term(), list.version());
+  }
+
+  private void count(MetadataImage.PartitionOfTopic known, long records, long readBytes) {
+    bytes += readBytes;
+    isFull |= bytes >= reservedBytes;
+    isDue |= isFull;
+    traffic.add(() -> broker.measurements().traffic().read(known.topic(), records, readBytes));
   }
 
   /** The end of what this fetch may read. */

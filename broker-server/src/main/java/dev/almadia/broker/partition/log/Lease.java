@@ -25,6 +25,7 @@ public final class Lease implements ReadBuffers {
   private final List<byte[]> arrays = new ArrayList<>();
   private ByteBuffer rest = ByteBuffer.allocate(0);
   private long bytes;
+  private final List<Filled> filled = new ArrayList<>();
 
   Lease(@Nullable ArrayPool pool) {
     this.pool = pool;
@@ -51,6 +52,32 @@ public final class Lease implements ReadBuffers {
     return taken;
   }
 
+  /** A range of a file. */
+  public record Place(Origin file, long position, int bytes) {}
+
+  private record Filled(ByteSlice bytes, Origin file, long position) {}
+
+  @Override
+  public void onFilled(ByteBuffer buffer, Origin file, long position) {
+    if (pool != null) {
+      filled.add(new Filled(ByteSlice.of(buffer), file, position));
+    }
+  }
+
+  /** Where these bytes lie on the disk; null unless they were read from a file into this memory. */
+  public @Nullable Place placeOf(ByteSlice wanted) {
+    for (int i = filled.size() - 1; i >= 0; i--) {
+      Filled read = filled.get(i);
+      int skipped = wanted.offset() - read.bytes().offset();
+      if (wanted.array() == read.bytes().array()
+          && skipped >= 0
+          && wanted.end() <= read.bytes().end()) {
+        return new Place(read.file(), read.position() + skipped, wanted.length());
+      }
+    }
+    return null;
+  }
+
   /** The entry, or a copy if it lies in this memory. */
   Entry outliving(Entry entry) {
     ByteSlice payload = ByteSlice.of(entry.payloadView());
@@ -69,6 +96,7 @@ public final class Lease implements ReadBuffers {
     if (pool != null) {
       arrays.forEach(pool::giveBack);
       arrays.clear();
+      filled.clear();
       rest = ByteBuffer.allocate(0);
       bytes = 0;
     }

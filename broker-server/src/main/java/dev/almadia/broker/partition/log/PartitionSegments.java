@@ -111,6 +111,7 @@ public final class PartitionSegments {
     public ByteSlice readBlocks(long position, int length) {
       ByteBuffer blocks = lease.take(length);
       files.read(raftGroupId, name, position, blocks);
+      lease.onFilled(blocks, () -> files.lend(raftGroupId, name), position);
       return ByteSlice.of(blocks);
     }
   }

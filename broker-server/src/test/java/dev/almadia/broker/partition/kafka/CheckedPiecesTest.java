@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.Scan;
+import dev.almadia.internal.v1.KafkaFileRange;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+class CheckedPiecesTest {
+  private static final CheckedPieces.Log LOG = new CheckedPieces.Log(7, 1, 1);
+  private static final int BYTES = 100;
+  private long nowNanos;
+  private Path file = Path.of("payloads");
+  private final CheckedPieces checked = new CheckedPieces(() -> nowNanos, 8 * 5 * BYTES);
+
+  /** Adds pieces of ten records each, from offset 0. */
+  private void add(int pieces) {
+    for (long piece = 0; piece < pieces; piece++) {
+      checked.add(
+          LOG, 10 * piece, 10 * piece + 10, 10, new Lease.Place(() -> file, piece * BYTES, BYTES));
+    }
+  }
+
+  private CheckedPieces.Run from(long offset) {
+    return checked.find(LOG, new Scan.Range(offset, 0, Long.MAX_VALUE));
+  }
+
+  @Test
+  void aRunEndsWithTheLastPieceThatFits() {
+    add(4);
+    assertThat(from(10).ranges())
+        .extracting(KafkaFileRange::getPosition)
+        .containsExactly(100L, 200L, 300L);
+    assertThat(checked.find(LOG, new Scan.Range(0, 0, 3 * BYTES - 1)).nextOffset()).isEqualTo(20);
+    assertThat(checked.find(LOG, new Scan.Range(0, 0, Long.MAX_VALUE).until(29)).nextOffset())
+        .isEqualTo(20);
+    assertThat(checked.find(LOG, new Scan.Range(0, 0, BYTES - 1))).isNull();
+    assertThat(from(5)).isNull();
+  }
+
+  @Test
+  void anotherTermOrListHasNoPieces() {
+    add(1);
+    assertThat(checked.find(new CheckedPieces.Log(7, 2, 1), new Scan.Range(0, 0, BYTES))).isNull();
+    assertThat(checked.find(new CheckedPieces.Log(7, 1, 2), new Scan.Range(0, 0, BYTES))).isNull();
+  }
+
+  @Test
+  void sendingAPieceDoesNotProlongItsCheck() {
+    add(1);
+    nowNanos = CheckedPieces.AGE_NANOS_MAX;
+    assertThat(from(0)).isNotNull();
+    nowNanos++;
+    assertThat(from(0)).isNull();
+  }
+
+  @Test
+  void piecesThatMayHaveLeftThePageCacheAreForgotten() {
+    add(6);
+    assertThat(from(0)).isNull();
+    assertThat(from(10).bytes()).isEqualTo(5 * BYTES);
+  }
+
+  @Test
+  void aFileThatIsNotLentIsNotSent() {
+    add(1);
+    file = null;
+    assertThat(from(0)).isNull();
+  }
+}

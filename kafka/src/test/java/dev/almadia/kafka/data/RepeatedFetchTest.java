@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.kafka.data;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.almadia.broker.coordinator.GroupStream;
+import dev.almadia.kafka.KafkaCluster;
+import dev.almadia.kafka.RawClient;
+import dev.almadia.v1.CompactPartitionRequest;
+import dev.almadia.v1.TopicServiceGrpc;
+import io.grpc.ManagedChannel;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MutableRecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Several consumers read the same records from the disk. */
+class RepeatedFetchTest {
+  private static final int RECORDS = 200;
+  private static final int VALUE_BYTES = 50_000;
+  private static final int MIB = 1 << 20;
+
+  @Test
+  void readsReuseTheirArraysAndRepeatedFetchesGetTheSameBytesFromTheFiles(@TempDir Path folder)
+      throws Exception {
+    try (KafkaCluster cluster = new KafkaCluster(folder, 1).startAll();
+        RawClient client = cluster.raw(1)) {
+      ManagedChannel channel = cluster.brokers().channel(1);
+      TestTopic topic = TestTopic.create(channel, "repeated", 2, Map.of());
+      cluster
+          .admin()
+          .incrementalAlterConfigs(
+              Map.of(
+                  new ConfigResource(ConfigResource.Type.TOPIC, topic.name()),
+                  List.of(set("cleanup.policy", "compact"), set("min.compaction.lag.ms", "0"))))
+          .all()
+          .get();
+      Random random = new Random(1);
+      List<SimpleRecord> written = new ArrayList<>();
+      for (int number = 0; number < RECORDS; number++) {
+        byte[] value = new byte[VALUE_BYTES];
+        random.nextBytes(value);
+        written.add(new SimpleRecord(Twins.TIME_MS, ("key " + number).getBytes(UTF_8), value));
+        for (int partition = 0; partition < 2; partition++) {
+          assertThat(
+                  TestTopic.only(
+                          client.call(
+                              topic.produce(
+                                  partition,
+                                  MemoryRecords.withRecords(
+                                      Compression.NONE, written.get(number)))))
+                      .errorCode())
+              .isZero();
+        }
+      }
+      for (int partition = 0; partition < 2; partition++) {
+        var unused =
+            TopicServiceGrpc.newBlockingStub(channel)
+                .compactPartition(
+                    CompactPartitionRequest.newBuilder()
+                        .setTopic(topic.name())
+                        .setPartition(partition)
+                        .build());
+      }
+      MeterRegistry meters = cluster.brokers().runningBroker(1).meters();
+
+      assertThat(topic.readAll(client, 0, MIB).equals(written)).isTrue();
+      assertThat(meters.get("almadia.read.allocated.bytes").functionCounter().count())
+          .isBetween(1.0, RECORDS * VALUE_BYTES / 2.0);
+      assertThat(meters.find("almadia.kafka.sendfile.bytes").counter()).isNull();
+
+      assertThat(topic.readAll(client, 0, MIB / 3).equals(written)).isTrue();
+      assertThat(meters.get("almadia.kafka.sendfile.bytes").counter().count()).isPositive();
+
+      // One response has ranges of files for the first partition, and bytes for the second.
+      for (PartitionData answer : TestTopic.partitions(client.call(topic.fetch(MIB, 0, 0)))) {
+        assertThat(TestTopic.batches(answer).batches())
+            .hasSizeGreaterThan(1)
+            .allSatisfy(MutableRecordBatch::ensureValid);
+      }
+
+      GroupStream member = GroupStream.open(channel, GroupStream.terms("readers", topic.name()));
+      member.credit(2 * RECORDS, Integer.MAX_VALUE);
+      assertThat(member.awaitValues(2 * RECORDS)).hasSize(2 * RECORDS);
+      assertThat(meters.get("almadia.read.allocated.bytes").functionCounter().count())
+          .as("after a gRPC group has read both partitions")
+          .isLessThan(2.0 * RECORDS * VALUE_BYTES);
+    }
+  }
+
+  private static AlterConfigOp set(String name, String value) {
+    return new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
+  }
+}
