@@ -65,8 +65,8 @@ final class KeptFiles<K> implements AutoCloseable {
     }
   }
 
-  private static boolean fill(FileChannel channel, long position, ByteBuffer bytes)
-      throws IOException {
+  /** Fills a buffer from its start. Returns false if the file ends earlier. */
+  static boolean fill(FileChannel channel, long position, ByteBuffer bytes) throws IOException {
     while (bytes.position() < bytes.capacity()) {
       bytes.limit(bytes.position() + Math.min(PIECE_BYTES, bytes.capacity() - bytes.position()));
       if (channel.read(bytes, position + bytes.position()) < 0) {

@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
  * The segments of a data directory: {@code DIR/segments/GROUP/NAME.segment}. A file is written
  * under another name, synced and renamed, so every segment that a crash leaves is whole.
  *
- * <p>Files are not mapped, because a disk error would then kill the process.
+ * <p>A read opens its file and closes it again, so a file that has vanished is noticed at once.
+ * Files are not mapped, because a disk error would then kill the process.
  */
-public final class SegmentDirectory implements SegmentFiles, AutoCloseable {
+public final class SegmentDirectory implements SegmentFiles {
   private static final String SUFFIX = ".segment";
   private static final String UNFINISHED_SUFFIX = ".tmp";
   private static final Pattern NAME = Pattern.compile("[0-9a-f-]{1,64}");
@@ -38,7 +39,6 @@ public final class SegmentDirectory implements SegmentFiles, AutoCloseable {
 
   private final DataDirectory directory;
   private final Path top;
-  private final KeptFiles<Path> open = new KeptFiles<>(FileChannel::open);
 
   private final Map<Long, Map<String, Long>> found = new TreeMap<>();
 
@@ -137,8 +137,8 @@ public final class SegmentDirectory implements SegmentFiles, AutoCloseable {
   @Override
   public void read(long groupId, String name, long position, ByteBuffer into) {
     Path file = pathOf(groupId, name, SUFFIX);
-    try {
-      if (!open.read(file, position, into)) {
+    try (FileChannel channel = FileChannel.open(file)) {
+      if (!KeptFiles.fill(channel, position, into.slice())) {
         throw new StoreException(Reason.CORRUPT, file + " ends at byte " + Files.size(file));
       }
     } catch (NoSuchFileException e) {
@@ -153,7 +153,6 @@ public final class SegmentDirectory implements SegmentFiles, AutoCloseable {
     Path file = pathOf(groupId, name, SUFFIX);
     try {
       Files.deleteIfExists(file);
-      open.forget(file);
       Files.deleteIfExists(folderOf(groupId));
     } catch (DirectoryNotEmptyException e) {
       // The partition has other segments.
@@ -166,11 +165,6 @@ public final class SegmentDirectory implements SegmentFiles, AutoCloseable {
   public @Nullable Path lend(long groupId, String name) {
     Path file = pathOf(groupId, name, SUFFIX);
     return Files.exists(file) ? file : null;
-  }
-
-  @Override
-  public void close() {
-    open.close();
   }
 
   private Path folderOf(long groupId) {
@@ -228,7 +222,6 @@ public final class SegmentDirectory implements SegmentFiles, AutoCloseable {
         sync(channel);
         points.before(DurableStep.FILE_RENAME);
         Files.move(unfinished, pathOf(groupId, name, SUFFIX), StandardCopyOption.ATOMIC_MOVE);
-        open.forget(pathOf(groupId, name, SUFFIX));
         points.before(DurableStep.DIRECTORY_SYNC);
         sync(names);
       } catch (IOException e) {

@@ -27,6 +27,7 @@ import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.DataDirectory;
 import dev.almadia.storage.RepairingLogStore;
 import dev.almadia.storage.SegmentDirectory;
+import dev.almadia.storage.SegmentFiles;
 import dev.almadia.storage.StoreOptions;
 import io.grpc.Server;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -86,7 +87,6 @@ public final class Broker {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final DataDirectory directory;
   private final RepairingLogStore store;
-  private final SegmentDirectory segments;
   private final RunningBroker running;
   private final BrokerServices services;
   private final HealthService health;
@@ -114,13 +114,12 @@ public final class Broker {
       FatalHandler fatalHandler,
       DataDirectory directory,
       RepairingLogStore store,
-      SegmentDirectory segments,
+      SegmentFiles segments,
       BrokerTls tls) {
     this.config = config;
     this.fatalHandler = fatalHandler;
     this.directory = directory;
     this.store = store;
-    this.segments = segments;
     BrokerMeters.registerProcess(meters);
     BrokerMeters.register(meters, store.counters());
     grpcSecurity = new GrpcSecurity(tls, this::peerPolicy, meters);
@@ -207,7 +206,7 @@ public final class Broker {
     BrokerTls tls = BrokerTls.open(config);
     DataDirectory directory = null;
     RepairingLogStore store;
-    SegmentDirectory segments;
+    SegmentFiles segments;
     try {
       directory = DataDirectory.open(config.data(), config.brokerId());
       segments = SegmentDirectory.open(directory);
@@ -512,7 +511,6 @@ public final class Broker {
     shutdownAwait(internalServer);
     peerLoops.close();
     try {
-      segments.close();
       store.close();
       if (beginsAnew) {
         setAside();
