@@ -55,6 +55,7 @@
     <!-- The Kafka port serves every stable version that this release knows, and uses classes that are not its public API. -->
     <kafka.version>4.4.0</kafka.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <aws.version>2.59.7</aws.version>
     <re2j.version>1.8</re2j.version>
     <nimbus.version>10.10</nimbus.version>
     <opentelemetry.version>1.66.0</opentelemetry.version>
@@ -97,6 +98,13 @@
         <groupId>io.grpc</groupId>
         <artifactId>grpc-bom</artifactId>
         <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>bom</artifactId>
+        <version>${aws.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

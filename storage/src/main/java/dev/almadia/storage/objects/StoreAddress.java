@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage.objects;
+
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Where an object store is, and how to log in. It holds no secret.
+ *
+ * @param location {@code s3://BUCKET/PREFIX} or {@code file:DIRECTORY}
+ * @param endpoint of a store other than Amazon's; empty for Amazon's
+ * @param region may be empty if there is an endpoint
+ * @param credentials {@code file:PATH}, {@code env}, {@code web-identity} or {@code instance}
+ */
+public record StoreAddress(String location, String endpoint, String region, String credentials) {
+  static final String FILE = "file:";
+
+  private static final Pattern S3 =
+      Pattern.compile("s3://([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:/[\\w-][\\w.-]*)*)/?");
+  private static final Pattern ENDPOINT =
+      Pattern.compile("https?://([A-Za-z0-9][A-Za-z0-9.-]*|\\[[0-9a-f:]+])(:\\d{1,5})?/?");
+
+  /**
+   * Checks the parts. No message repeats a value, because it may be a secret in the wrong place.
+   *
+   * @throws IllegalArgumentException with the name of the setting
+   */
+  public StoreAddress {
+    if (location.startsWith(FILE) && location.length() > FILE.length()) {
+      demand(
+          (endpoint + region + credentials).isEmpty(),
+          "object-endpoint, object-region and object-credentials need an object-store that begins with s3://");
+    } else {
+      demand(
+          S3.matcher(location).matches(),
+          "object-store must be s3://BUCKET, s3://BUCKET/PREFIX or file:DIRECTORY");
+      demand(
+          endpoint.isEmpty() || ENDPOINT.matcher(endpoint).matches(),
+          "object-endpoint must be like https://s3.example.org:9000, without a user or a path");
+      demand(
+          region.matches("[\\w-]{1,40}") || (region.isEmpty() && !endpoint.isEmpty()),
+          "object-region must name the bucket's region, such as eu-west-1");
+      demand(
+          credentials.matches("file:.+|env|web-identity|instance"),
+          "object-credentials must be file:PATH, env, web-identity or instance");
+    }
+  }
+
+  public static StoreAddress of(Path directory) {
+    return new StoreAddress(FILE + directory, "", "", "");
+  }
+
+  private static void demand(boolean holds, String rule) {
+    if (!holds) {
+      throw new IllegalArgumentException(rule);
+    }
+  }
+
+  /** Makes no request. Only a bucket loads the classes of the SDK. */
+  public ObjectStore open() {
+    Matcher s3 = S3.matcher(location);
+    return s3.matches()
+        ? S3Store.open(
+            this, s3.group(1), s3.group(2).isEmpty() ? "" : s3.group(2).substring(1) + "/")
+        : new ObjectDirectory(Path.of(location.substring(FILE.length())));
+  }
+
+  @Override
+  public String toString() {
+    return endpoint.isEmpty() ? location : location + " at " + endpoint;
+  }
+}
